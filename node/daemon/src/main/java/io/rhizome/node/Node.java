@@ -15,6 +15,7 @@ import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.engines.EnginesFeature;
 import io.rhizome.node.entries.EntriesFeature;
+import io.rhizome.node.events.PendingEvents;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
@@ -56,6 +57,7 @@ public final class Node implements AutoCloseable {
   private final GossipStreams streams;
   private final GossipLoop gossip;
   private final ServingWiring requests;
+  private final PendingEvents events;
   private final List<Feature> features = new ArrayList<>();
   private final Relays relays;
   private final MeshServer mesh;
@@ -92,6 +94,7 @@ public final class Node implements AutoCloseable {
         shutdown.add(LocalExecutor.start(ServingWiring.executorConfig(config)));
     gpuLoss = executor.gpuLoss();
     cluster = new ClusterWiring(config, shutdown);
+    events = new PendingEvents(cluster.name(), cluster.traffic.site(), System::currentTimeMillis);
     policy = new PolicyWiring(cluster);
     // Models open before gossip starts, because gossip advertises them.
     ServingWiring.LocalModels models = ServingWiring.openModels(cluster, policy.routing, executor);
@@ -186,7 +189,8 @@ public final class Node implements AutoCloseable {
         requests.served,
         requests.ingress,
         status::now,
-        this::problems);
+        this::problems,
+        events);
   }
 
   private MeshServer startMeshServer(ApiWiring ports) throws IOException {

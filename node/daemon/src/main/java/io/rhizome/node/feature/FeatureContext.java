@@ -7,6 +7,7 @@ import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.cluster.Membership;
 import io.rhizome.node.cluster.NodeAdvertisement;
 import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.events.EventSink;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.OperatorProofs;
@@ -44,6 +45,7 @@ import java.util.function.Supplier;
  * @param workers the number of requests that the executor runs at once
  * @param status the node's current status, with the problems of all features
  * @param problems the faults that this node sees now
+ * @param events records events in the history of the mesh
  */
 public record FeatureContext(
     NodeConfig config,
@@ -71,7 +73,8 @@ public record FeatureContext(
     ServedModels served,
     Ingress ingress,
     Supplier<StatusResponse> status,
-    Supplier<List<Problem>> problems) {
+    Supplier<List<Problem>> problems,
+    EventSink events) {
 
   /** What is known of the links to peers. */
   public LinkProfiles links() {

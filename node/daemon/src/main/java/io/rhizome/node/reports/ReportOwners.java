@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.reports;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.scheduler.Rendezvous;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
+import java.util.stream.Stream;
+
+/**
+ * Names the two owners of each site and region, by rendezvous hashing among the present nodes. All
+ * nodes with the same view name the same owners, and each side of a partition has its own.
+ *
+ * <p>A region's owners are nodes of the region. Those that other sites can dial come first, then
+ * those at the sites with the fewest metered links. The second is at another site than the first if
+ * that site is as suitable. Immutable.
+ */
+public final class ReportOwners {
+  /** The rank of a node among the owners of a site or region. */
+  public enum Rank {
+    FIRST,
+    SECOND,
+    NONE
+  }
+
+  private static final int OWNERS = 2;
+
+  private final Map<NodeId, ReportingNode> nodes = new HashMap<>();
+  private final SortedMap<String, List<ReportingNode>> sites = new TreeMap<>();
+  private final SortedMap<String, List<String>> regions = new TreeMap<>();
+  private final Map<String, String> regionOfSite = new HashMap<>();
+  private final Map<String, List<ReportingNode>> siteOrders = new ConcurrentHashMap<>();
+  private final Map<String, List<ReportingNode>> regionOrders = new ConcurrentHashMap<>();
+  private final BiPredicate<String, String> metered;
+
+  /**
+   * Creates the owners of one view.
+   *
+   * @param metered tests whether the link between two sites is priced, capped or thin
+   */
+  public ReportOwners(Collection<ReportingNode> admitted, BiPredicate<String, String> metered) {
+    this.metered = metered;
+    for (ReportingNode node : admitted) {
+      nodes.put(node.id(), node);
+      sites.computeIfAbsent(node.site(), site -> new ArrayList<>()).add(node);
+      // The nodes of a site should agree on its region. If they do not, every view picks the same.
+      regionOfSite.merge(node.site(), node.region(), (a, b) -> a.compareTo(b) > 0 ? a : b);
+    }
+    for (String site : sites.keySet()) {
+      regions.computeIfAbsent(regionOf(site), region -> new ArrayList<>()).add(site);
+    }
+  }
+
+  public Optional<ReportingNode> node(NodeId id) {
+    return Optional.ofNullable(nodes.get(id));
+  }
+
+  /** All sites with an admitted node, in alphabetical order. */
+  public Set<String> sites() {
+    return Collections.unmodifiableSet(sites.keySet());
+  }
+
+  /** All regions with an admitted node, in alphabetical order. */
+  public Set<String> regions() {
+    return Collections.unmodifiableSet(regions.keySet());
+  }
+
+  public String regionOf(String site) {
+    return regionOfSite.getOrDefault(site, "");
+  }
+
+  public List<String> sitesIn(String region) {
+    return Collections.unmodifiableList(regions.getOrDefault(region, List.of()));
+  }
+
+  /** The admitted nodes of a site, present or not. */
+  public List<ReportingNode> nodesAt(String site) {
+    return Collections.unmodifiableList(sites.getOrDefault(site, List.of()));
+  }
+
+  public boolean isMetered(String site, String other) {
+    return !site.equals(other) && metered.test(site, other);
+  }
+
+  /** The owners of a site, the first one first; fewer than two if fewer nodes answer. */
+  public List<ReportingNode> ofSite(String site) {
+    return siteOrder(site).stream().limit(OWNERS).toList();
+  }
+
+  /** The owners of a region, the first one first; fewer than two if fewer nodes answer. */
+  public List<ReportingNode> ofRegion(String region) {
+    return regionOrder(region).stream().limit(OWNERS).toList();
+  }
+
+  public Rank rankAtSite(NodeId node, String site) {
+    return rank(node, ofSite(site));
+  }
+
+  public Rank rankInRegion(NodeId node, String region) {
+    return rank(node, ofRegion(region));
+  }
+
+  private static Rank rank(NodeId node, List<ReportingNode> owners) {
+    int index = owners.stream().map(ReportingNode::id).toList().indexOf(node);
+    return index < 0 ? Rank.NONE : index == 0 ? Rank.FIRST : Rank.SECOND;
+  }
+
+  /** The nodes of a site that answer, in the order in which they become its owners. */
+  public List<ReportingNode> siteOrder(String site) {
+    return siteOrders.computeIfAbsent(
+        site, same -> answering(site).sorted(byHash("site " + site)).toList());
+  }
+
+  /** The nodes of a region that answer, in the order in which they become its owners. */
+  public List<ReportingNode> regionOrder(String region) {
+    return regionOrders.computeIfAbsent(region, this::orderRegion);
+  }
+
+  private List<ReportingNode> orderRegion(String region) {
+    Map<String, Long> costs = countMeteredLinks(sitesIn(region));
+    Comparator<ReportingNode> bySuitability =
+        Comparator.comparing(ReportingNode::dialsOutOnly)
+            .thenComparing(node -> costs.getOrDefault(node.site(), 0L));
+    List<ReportingNode> order =
+        new ArrayList<>(sitesIn(region).stream().flatMap(this::answering).toList());
+    order.sort(bySuitability.thenComparing(byHash("region " + region)));
+    for (int i = 1; i < order.size(); i++) {
+      if (!order.get(i).site().equals(order.get(0).site())) {
+        if (bySuitability.compare(order.get(i), order.get(1)) == 0) {
+          order.add(1, order.remove(i));
+        }
+        break;
+      }
+    }
+    return List.copyOf(order);
+  }
+
+  /** Counts the metered links of each site. */
+  private Map<String, Long> countMeteredLinks(List<String> candidates) {
+    Map<String, Long> costs = new HashMap<>();
+    for (String site : candidates) {
+      costs.put(site, sites.keySet().stream().filter(other -> isMetered(site, other)).count());
+    }
+    return costs;
+  }
+
+  private Stream<ReportingNode> answering(String site) {
+    return nodesAt(site).stream().filter(ReportingNode::answers);
+  }
+
+  private static Comparator<ReportingNode> byHash(String scope) {
+    long key = Rendezvous.key(scope);
+    return Comparator.comparingLong(node -> Rendezvous.rank(node.id(), key));
+  }
+}
