@@ -5,7 +5,6 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Chunker;
 import io.rhizome.store.swarm.Neighbour.State;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -27,6 +26,9 @@ import java.util.random.RandomGenerator;
  * <p>Not thread-safe.
  */
 final class ChunkChoice {
+  /** The chunks that a site fetches from outside at once. More would delay each of them. */
+  static final int SITE_CHUNKS = 6;
+
   private static final long SECOND = 1_000_000_000L;
 
   /** The time for which the site's nodes may delay the start by not answering. */
@@ -134,23 +136,29 @@ final class ChunkChoice {
     return false;
   }
 
-  /** Counts those of the missing chunks that other nodes of this site are fetching from outside. */
+  /**
+   * Counts those of the missing chunks that other nodes of this site are fetching from outside. One
+   * node counts for at most half of {@link #SITE_CHUNKS}, so its claims cannot stop the site.
+   */
   int enteringChunks(long nowNanos, BitSet missing) {
-    BitSet entering = new BitSet();
-    BitSet inSite = new BitSet();
-    for (Neighbour other : peers.all()) {
-      if (other.inSite && isAdvancing(nowNanos, other)) {
-        entering.or(other.fetching);
-        inSite.or(other.have);
-      }
+    List<Neighbour> mates = advancingInSite(nowNanos);
+    BitSet uncounted = (BitSet) missing.clone();
+    mates.forEach(mate -> uncounted.andNot(mate.have));
+    int entering = 0;
+    for (Neighbour mate : mates) {
+      int before = uncounted.cardinality();
+      uncounted.andNot(mate.fetching);
+      entering += Math.min(SITE_CHUNKS / 2, before - uncounted.cardinality());
     }
-    entering.and(missing);
-    entering.andNot(inSite);
-    return entering.cardinality();
+    return entering;
+  }
+
+  private List<Neighbour> advancingInSite(long nowNanos) {
+    return peers.all().stream().filter(peer -> peer.inSite && isAdvancing(nowNanos, peer)).toList();
   }
 
   private boolean isAdvancing(long nowNanos, Neighbour peer) {
-    return peer.state == State.FETCHING && nowNanos - peer.advancedAt < stallNanos;
+    return peer.state == State.FETCHING && peer.isReliable() && nowNanos - peer.advancedAt < stallNanos;
   }
 
   private void noteOffered(long nowNanos, BitSet available) {
@@ -184,12 +192,7 @@ final class ChunkChoice {
   }
 
   private void assignOwners(long nowNanos) {
-    List<NodeId> fetching = new ArrayList<>();
-    for (Neighbour other : peers.all()) {
-      if (other.inSite && isAdvancing(nowNanos, other)) {
-        fetching.add(other.id());
-      }
-    }
+    List<NodeId> fetching = advancingInSite(nowNanos).stream().map(Neighbour::id).toList();
     if (fetching.equals(owners)) {
       return;
     }

@@ -83,6 +83,11 @@ final class DelayWindow {
     return rate() == 0 ? 0 : (long) (bytes / rate() * NANOS_PER_SECOND);
   }
 
+  /** The rate of the smallest window in bytes per second; 0 before the first round trip. */
+  double leastRate() {
+    return latency == 0 ? 0 : MIN_BYTES * NANOS_PER_SECOND / latency;
+  }
+
   /** The size of a request that is short beside the target. Busy nodes get fewer, larger ones. */
   long rangeBytes() {
     long byRate = (long) (rate() * (RANGE_NANOS + earlierExcused) / NANOS_PER_SECOND);

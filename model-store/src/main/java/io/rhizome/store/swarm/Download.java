@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link Neighbourhood} decides whom to talk to, {@link ChunkChoice} what to request, and a
  * {@link DelayWindow} for each path how much. Near the end, a faster path takes over the rest of a
  * slower one's chunk, so no byte is requested twice. Inference has priority: while requests are
- * queued on this node or on a peer, about one chunk is in flight from there.
+ * queued on this node or on a peer, about one chunk is in flight from there. {@link OverduePeers}
+ * limits how long a peer's claims can hold the download up.
  *
  * <p>The download fails at once if every peer has refused or sent wrong bytes. If peers are only
  * out of reach, it fails after {@link DownloadConfig#patienceNanos} without progress.
@@ -46,9 +47,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Download {
   private static final long TICK_NANOS = 100_000_000L;
-
-  /** The chunks that a site fetches from outside at once. More would delay each of them. */
-  private static final int SITE_CHUNKS = 6;
 
   private static final int MAX_PEER_ASKS = 64;
 
@@ -61,6 +59,7 @@ public final class Download {
   private final RateCap cap;
   private final Neighbourhood peers;
   private final ChunkChoice choice;
+  private final OverduePeers overdue;
   private final BitSet present;
   private final BitSet missing = new BitSet();
   private final SortedMap<Integer, ChunkAssembly> begun = new TreeMap<>();
@@ -108,6 +107,7 @@ public final class Download {
     this.cap = cap;
     this.peers = new Neighbourhood(site, index.chunks().size(), config);
     this.choice = new ChunkChoice(self, index, peers, config.stallNanos(), random, nowNanos);
+    this.overdue = new OverduePeers(index, peers, config.stallNanos(), nowNanos);
     this.present = (BitSet) onDisk.chunks().clone();
     this.presentBytes = present.stream().mapToLong(this::length).sum();
     missing.set(0, index.chunks().size());
@@ -236,7 +236,9 @@ public final class Download {
       Neighbour sender = peers.get(assembly.lastSender());
       if (sender != null) {
         sender.refusals = 0;
+        sender.timesOverdue = 0;
       }
+      overdue.restartWait(nowNanos);
       begun.remove(chunk);
       present.set(chunk);
       missing.clear(chunk);
@@ -289,7 +291,7 @@ public final class Download {
     }
     cancelStalled(nowNanos);
     long idleNanos = nowNanos - lastProgress();
-    peers.engage(idleNanos >= config.stallNanos());
+    peers.engage(idleNanos >= config.stallNanos(), overdue.hasWaitedLong(nowNanos));
     if (idleNanos >= config.patienceNanos() || isHopeless()) {
       cancelAll();
       end(new DownloadStep.Failed(lastFailure));
@@ -315,7 +317,8 @@ public final class Download {
   /** The last progress of this node or its site, whose chunks this node may be waiting for. */
   private long lastProgress() {
     for (Neighbour peer : peers.all()) {
-      if (peer.inSite && peer.progress > 0 && peer.advancedAt - progressAt > 0) {
+      boolean awaited = peer.inSite && peer.isReliable() && peer.fetching.intersects(missing);
+      if (awaited && peer.progress > 0 && peer.advancedAt - progressAt > 0) {
         progressAt = peer.advancedAt;
       }
     }
@@ -406,6 +409,7 @@ public final class Download {
       wakeNanos = Math.min(wakeNanos, nowNanos + wait);
       // Waiting for this node's own cap is no lack of progress.
       progressAt = asks.isEmpty() ? nowNanos : progressAt;
+      overdue.restartWait(nowNanos);
     }
     return wait == 0;
   }
@@ -434,7 +438,7 @@ public final class Download {
         wanted.clear(turn.assembly().chunk);
       }
     }
-    if (!peer.inSite && outsidePaths + choice.enteringChunks(nowNanos, missing) >= SITE_CHUNKS) {
+    if (!peer.inSite && outsidePaths + choice.enteringChunks(nowNanos, missing) >= ChunkChoice.SITE_CHUNKS) {
       return false;
     }
     BitSet allowed = choice.allowed(nowNanos, peer, wanted);
@@ -497,6 +501,11 @@ public final class Download {
   }
 
   private void cancelStalled(long nowNanos) {
+    for (Neighbour peer : overdue.mark(nowNanos, missing)) {
+      if (isReplaceable(peer)) {
+        penalise(nowNanos, peer);
+      }
+    }
     for (Neighbour peer : peers.all()) {
       if (peer.openAsks > 0 && hasStalled(nowNanos, peer)) {
         lastFailure = peer.id().shortName() + ": stalled";

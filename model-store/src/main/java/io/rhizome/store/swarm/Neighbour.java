@@ -66,6 +66,11 @@ final class Neighbour {
   int openAsks;
   int failures;
   int refusals;
+
+  /** The number of times that it was {@linkplain OverduePeers overdue} since its last chunk. */
+  int timesOverdue;
+
+  long overdueAt;
   long restUntil;
   boolean requestsWait;
 
@@ -84,6 +89,7 @@ final class Neighbour {
     this.clockOffset = new RecentMinimum(CLOCK_PERIOD_NANOS, nowNanos);
     this.advancedAt = nowNanos;
     this.restUntil = nowNanos;
+    this.overdueAt = nowNanos;
     this.toldAt = nowNanos;
   }
 
@@ -117,7 +123,7 @@ final class Neighbour {
 
   /** True if a chunk that it has need not be fetched from a worse place. */
   boolean isReliable() {
-    return serves() && failures < UNRELIABLE_FAILURES;
+    return serves() && failures < UNRELIABLE_FAILURES && timesOverdue == 0;
   }
 
   /** True if it takes one of the limited places among the peers that this node talks to. */

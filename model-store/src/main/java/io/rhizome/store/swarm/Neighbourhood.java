@@ -198,8 +198,9 @@ final class Neighbourhood {
    * Chooses further peers to talk to, if there are too few.
    *
    * @param starving true if the present ones have given nothing for long
+   * @param siteIsSlow true if no chunk has arrived for long, so a holder in the site is not enough
    */
-  void engage(boolean starving) {
+  void engage(boolean starving, boolean siteIsSlow) {
     boolean siteSuffices = false;
     double priceLimit = Double.POSITIVE_INFINITY;
     int holders = 0;
@@ -211,7 +212,7 @@ final class Neighbourhood {
       }
       boolean source = peer.isEngaged() && (peer.peer.holder() || peer.state == State.COMPLETE);
       if (peer.inSite) {
-        siteSuffices |= source;
+        siteSuffices |= source && !siteIsSlow;
       } else if (peer.state == State.KNOWN) {
         candidates.add(peer);
       } else if (source) {

@@ -15,6 +15,7 @@ import io.rhizome.store.swarm.DownloadConfig;
 import io.rhizome.store.swarm.DownloadStep;
 import io.rhizome.store.swarm.DownloadStep.Ask;
 import io.rhizome.store.swarm.DownloadStep.Tell;
+import io.rhizome.store.swarm.Holdings;
 import io.rhizome.store.swarm.Offer;
 import io.rhizome.store.swarm.RateCap;
 import io.rhizome.store.swarm.SwarmPeer;
@@ -81,11 +82,15 @@ final class SimulatedSwarm {
     }
   }
 
-  /** How a node answers requests for ranges. */
+  /** How a node answers its peers. */
   enum Conduct {
     HONEST,
     SENDS_WRONG_BYTES,
     SILENT,
+    /** Claims to fetch all chunks and to make progress. */
+    CLAIMS_TO_FETCH,
+    /** Sends a few bytes of each answer every second, and never the last. */
+    TRICKLES,
     RELEASE_0_2
   }
 
@@ -328,6 +333,11 @@ final class SimulatedSwarm {
       Download own = download;
       if (conduct == Conduct.RELEASE_0_2) {
         return Offer.of(Offer.Kind.WHOLE_CHUNKS);
+      } else if (conduct == Conduct.CLAIMS_TO_FETCH) {
+        BitSet all = new BitSet();
+        all.set(0, index.chunks().size());
+        return audience.answerFetching(
+            time.nowNanos(), asker, new Holdings(have, all, time.nowNanos()));
       } else if (complete) {
         return audience.answerComplete(time.nowNanos(), asker, tell.insists());
       } else if (own == null) {
@@ -347,12 +357,23 @@ final class SimulatedSwarm {
       if (conduct == Conduct.SILENT) {
         return;
       }
+      if (conduct == Conduct.TRICKLES) {
+        asker.trickle(of, ask);
+        return;
+      }
       if (ask.offset() == 0) {
         audience.onSending(describe(asker), ask.chunk());
       }
       servedBytes += ask.length();
       long answeredAt = conduct == Conduct.RELEASE_0_2 ? 0 : time.nowNanos();
       send(this, asker, ask.length(), () -> asker.receive(this, of, ask, answeredAt));
+    }
+
+    private void trickle(Download of, Ask ask) {
+      if (of.equals(download) && open.contains(ask.number())) {
+        of.onProgress(time.nowNanos(), ask);
+        events.at(time.nowNanos() + SECOND, () -> trickle(of, ask));
+      }
     }
 
     private void receive(Node sender, Download of, Ask ask, long answeredAt) {

@@ -14,6 +14,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Small swarms in virtual time. Unless stated, 33 MB cross uplinks of 20 Mbit/s. */
@@ -145,6 +146,41 @@ class DownloadSimulationTest {
 
     assertThat(fetchers).allMatch(node -> node.complete);
     assertThat(fetchers).allMatch(node -> node.receivedBytes < 1.25 * swarm.index.bytes());
+  }
+
+  @ParameterizedTest(name = "seed {0}")
+  @MethodSource("seeds")
+  void aSiteStopsWaitingForANodeThatOnlyClaimsToFetch(long seed) {
+    SimulatedSwarm swarm = new SimulatedSwarm(seed, CHUNKS);
+    swarm.holder(a);
+    swarm.node(b).conduct = Conduct.CLAIMS_TO_FETCH;
+    List<Node> fetchers = fetch(swarm, b, b);
+
+    assertThat(swarm.finish()).isLessThan(80);
+    assertThat(fetchers).allMatch(node -> node.complete);
+    assertThat(swarm.copies(b.in)).isLessThan(1.15);
+  }
+
+  @Test
+  void failsIfOnlyANodeThatClaimsToFetchIsLeft() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
+    swarm.node(b).conduct = Conduct.CLAIMS_TO_FETCH;
+    Node node = swarm.node(b).fetch();
+
+    assertThat(swarm.finish()).isLessThan(420);
+    assertThat(node.failure).isNotEmpty();
+  }
+
+  @ParameterizedTest(name = "{0} in site {1}")
+  @CsvSource({"SILENT, b, 60", "TRICKLES, b, 90", "TRICKLES, c, 70"})
+  void takesChunksElsewhereIfAHolderNeverDelivers(Conduct conduct, String site, int seconds) {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
+    swarm.holder(a);
+    swarm.holder(site.equals("b") ? b : c).conduct = conduct;
+    Node node = swarm.node(b).fetch();
+
+    assertThat(swarm.finish()).isLessThan(seconds);
+    assertThat(node.complete).isTrue();
   }
 
   @Test
