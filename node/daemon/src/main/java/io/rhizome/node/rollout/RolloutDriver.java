@@ -88,7 +88,7 @@ public final class RolloutDriver implements AutoCloseable {
   public RolloutDriver(Path file, Dependencies ports) {
     this.file = new RolloutFile(file);
     this.ports = ports;
-    this.fetches = new RolloutFetches(ports.models(), ports.peers());
+    this.fetches = new RolloutFetches(ports.models()::runningFetch, ports.peers());
   }
 
   /** Follows the documents of a store. */

@@ -6,7 +6,7 @@ import io.rhizome.mesh.v1.GetRolloutFetchRequest;
 import io.rhizome.mesh.v1.RolloutFetch;
 import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
 import io.rhizome.node.mesh.PeerCalls;
-import io.rhizome.node.models.Models;
+import io.rhizome.node.models.RunningLoad;
 import io.rhizome.scheduler.rollout.RolloutView;
 import io.rhizome.scheduler.rollout.RolloutView.Host;
 import io.rhizome.v1.ListRolloutsResponse;
@@ -16,8 +16,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 
 /**
  * Adds the downloads of new versions to the status of rollouts. Nodes are asked only when someone
@@ -27,21 +29,22 @@ final class RolloutFetches {
   private static final int MAX_ASKED = 64;
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-  private final Models models;
+  private final BiFunction<String, Long, Optional<RunningLoad>> running;
   private final PeerCalls peers;
 
   private record Asked(
       RolloutInfo.Builder rollout, Host host, CompletableFuture<RolloutFetch> call) {}
 
-  RolloutFetches(Models models, PeerCalls peers) {
-    this.models = models;
+  /** Reads this node's downloads from {@code running}, by model and version. */
+  RolloutFetches(BiFunction<String, Long, Optional<RunningLoad>> running, PeerCalls peers) {
+    this.running = running;
     this.peers = peers;
   }
 
   /** This node's download of a version; empty if there is none. */
   RolloutFetch own(GetRolloutFetchRequest request) {
-    return models
-        .runningFetch(request.getModel(), request.getVersion())
+    return running
+        .apply(request.getModel(), request.getVersion())
         .map(
             fetch ->
                 RolloutFetch.newBuilder()

@@ -170,6 +170,17 @@ class ModelFetcherTest {
   }
 
   @Test
+  void reportsTheDownloadOfAVersionWhileItRuns() throws Exception {
+    CompletableFuture<ReadyModel> stuck = loadUntilByte(3, digits, "weights", "labels");
+
+    LoadProgress progress = models.runningFetch("digits", 1).orElseThrow().progress();
+
+    assertThat(progress.bytesDone()).isPositive().isLessThan(progress.bytesTotal());
+    assertThat(models.runningFetch("digits", 2)).isEmpty();
+    assertThat(stuck).isNotDone();
+  }
+
+  @Test
   void anUnloadStopsTheDownloadAndKeepsItsProgress() throws Exception {
     CompletableFuture<ReadyModel> stuck = loadUntilByte(3, digits, "weights", "labels");
 
