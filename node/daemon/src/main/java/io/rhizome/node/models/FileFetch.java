@@ -15,20 +15,19 @@ import io.rhizome.store.swarm.DownloadStep.Ask;
 import io.rhizome.store.swarm.DownloadStep.Call;
 import io.rhizome.store.swarm.DownloadStep.Tell;
 import io.rhizome.store.swarm.Holdings;
+import io.rhizome.store.swarm.LocatedChunks;
 import io.rhizome.store.swarm.Offer;
 import io.rhizome.store.swarm.SwarmPeer;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
+import java.util.Optional;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -71,7 +70,7 @@ final class FileFetch {
   private final Map<Long, Ask> moving = new ConcurrentHashMap<>();
 
   /** The chunks that nodes of this site have in other files. */
-  private final Map<NodeId, SortedMap<Integer, StoredChunk>> elsewhere = new HashMap<>();
+  private final Map<NodeId, LocatedChunks> elsewhere = new HashMap<>();
 
   /** The results of chunks that were verified when they arrived in one piece. */
   private final Map<Integer, Boolean> verdicts = new HashMap<>();
@@ -163,7 +162,9 @@ final class FileFetch {
         long now = System.nanoTime();
         download.requestsWait(around.requestsWait().getAsBoolean());
         if (now - peersAt >= 0) {
-          execute(download.onPeers(now, around.contacts().get()));
+          List<SwarmPeer> contacts = around.contacts().get();
+          elsewhere.keySet().retainAll(contacts.stream().map(SwarmPeer::id).toList());
+          execute(download.onPeers(now, contacts));
           reused.forgetRights();
           peersAt = now + PEERS_NANOS;
         } else if (now - download.nextDeadlineNanos() >= 0) {
@@ -278,23 +279,22 @@ final class FileFetch {
   }
 
   private List<DownloadStep> onOffer(long nowNanos, Tell tell, Offer offer) {
-    SortedMap<Integer, StoredChunk> stored = elsewhere.get(tell.peer());
+    LocatedChunks stored = elsewhere.get(tell.peer());
     if (stored == null && offer.kind() == Offer.Kind.IDLE && isInSite(tell.peer())) {
       follow(
           tell,
           around.peers().locate(tell.peer(), index),
-          found ->
-              now -> {
-                elsewhere.put(tell.peer(), new TreeMap<>(found));
-                return onOffer(now, tell, offer);
-              });
+          found -> {
+            LocatedChunks located = new LocatedChunks(found);
+            return now -> {
+              elsewhere.put(tell.peer(), located);
+              return onOffer(now, tell, offer);
+            };
+          });
       return List.of();
     }
-    BitSet positions = new BitSet();
-    if (stored != null) {
-      stored.keySet().forEach(positions::set);
-    }
-    return download.onOffer(nowNanos, tell, offer.withStored(positions));
+    return download.onOffer(
+        nowNanos, tell, stored == null ? offer : offer.withStored(stored.positions()));
   }
 
   private boolean isInSite(NodeId node) {
@@ -303,7 +303,7 @@ final class FileFetch {
 
   private void ask(Ask ask) {
     Chunk chunk = index.chunks().get(ask.chunk());
-    StoredChunk stored = storedAt(ask.peer()).get(ask.chunk());
+    StoredChunk stored = locatedAt(ask.peer()).flatMap(at -> at.find(ask.chunk())).orElse(null);
     if (stored != null) {
       reused.add(ask.chunk());
     }
@@ -324,8 +324,8 @@ final class FileFetch {
         fetched -> receive(ask, chunk, fetched, bytesAt.get()));
   }
 
-  private Map<Integer, StoredChunk> storedAt(NodeId peer) {
-    return elsewhere.getOrDefault(peer, Collections.emptySortedMap());
+  private Optional<LocatedChunks> locatedAt(NodeId peer) {
+    return Optional.ofNullable(elsewhere.get(peer));
   }
 
   /** Runs on a receiving thread. Unverified bytes are written only if their call is still open. */
@@ -367,8 +367,8 @@ final class FileFetch {
     boolean refused = cause instanceof ModelException;
     if (call instanceof Ask ask) {
       warn(ask.chunk(), ask.peer(), why);
-      if (refused && storedAt(ask.peer()).containsKey(ask.chunk())) {
-        storedAt(ask.peer()).remove(ask.chunk());
+      if (refused) {
+        locatedAt(ask.peer()).ifPresent(chunks -> chunks.remove(ask.chunk()));
       }
     }
     return download.onFailure(nowNanos, call, why, refused);
