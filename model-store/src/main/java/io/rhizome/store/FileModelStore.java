@@ -173,12 +173,7 @@ public final class FileModelStore {
     }
     ByteBuffer bytes = ByteBuffer.allocate(offset == 0 ? chunk.length() : length);
     try (FileChannel channel = openForReading(digest)) {
-      long at = chunk.offset() + offset;
-      int read = 0;
-      while (bytes.hasRemaining() && read >= 0) {
-        read = channel.read(bytes, at);
-        at += read;
-      }
+      FilePieces.read(channel, bytes, chunk.offset() + offset);
     }
     if (bytes.hasRemaining()
         || (offset == 0 && !Digest.sha256(bytes.flip()).equals(chunk.digest()))) {

@@ -31,6 +31,32 @@ public final class FilePieces {
     bytes.limit(end);
   }
 
+  /** Writes the buffer's remaining bytes at an offset. May be called concurrently. */
+  static void write(FileChannel file, ByteBuffer bytes, long offset) throws IOException {
+    for (long at = offset; bytes.hasRemaining(); ) {
+      int written = file.write(nextPiece(bytes), at);
+      bytes.position(bytes.position() + written);
+      at += written;
+    }
+  }
+
+  /** Fills the buffer from an offset. Returns false if the file ends first. */
+  static boolean read(FileChannel file, ByteBuffer into, long offset) throws IOException {
+    for (long at = offset; into.hasRemaining(); ) {
+      int read = file.read(nextPiece(into), at);
+      if (read < 0) {
+        return false;
+      }
+      into.position(into.position() + read);
+      at += read;
+    }
+    return true;
+  }
+
+  private static ByteBuffer nextPiece(ByteBuffer bytes) {
+    return bytes.slice(bytes.position(), Math.min(bytes.remaining(), PIECE_BYTES));
+  }
+
   /** Returns a stream from the file's position. Closing the stream closes the file. */
   public static InputStream input(FileChannel file) {
     return new FilterInputStream(Channels.newInputStream(file)) {

@@ -28,7 +28,7 @@ public final class PartialFile implements AutoCloseable {
   /** Ranges begin at multiples of this size within their chunk. */
   public static final int BLOCK_BYTES = 4 << 10;
 
-  private static final int READ_BYTES = 1 << 18;
+  private static final int READ_BYTES = 64 << 10;
   private static final int MAX_BEGUN = 64;
   private static final ByteBuffer ZEROS = ByteBuffer.allocate(BLOCK_BYTES).asReadOnlyBuffer();
 
@@ -129,11 +129,8 @@ public final class PartialFile implements AutoCloseable {
   /** Writes unverified bytes at an offset within a chunk. */
   public void writeRange(Chunk chunk, int offset, ByteBuffer bytes) throws IOException {
     Objects.checkFromIndexSize(offset, bytes.remaining(), chunk.length());
-    long at = chunk.offset() + offset;
     try {
-      while (bytes.hasRemaining()) {
-        at += channel.write(bytes, at);
-      }
+      FilePieces.write(channel, bytes, chunk.offset() + offset);
     } catch (IOException e) {
       throw DurableFiles.cannot("write", data, e);
     }
@@ -220,13 +217,8 @@ public final class PartialFile implements AutoCloseable {
   }
 
   private void readFully(ByteBuffer buffer, long from) throws IOException {
-    long at = from;
-    while (buffer.hasRemaining()) {
-      int read = channel.read(buffer, at);
-      if (read < 0) {
-        throw new IOException(data + " became shorter while it was read");
-      }
-      at += read;
+    if (!FilePieces.read(channel, buffer, from)) {
+      throw new IOException(data + " became shorter while it was read");
     }
   }
 }

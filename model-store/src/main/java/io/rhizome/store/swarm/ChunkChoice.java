@@ -158,7 +158,9 @@ final class ChunkChoice {
   }
 
   private boolean isAdvancing(long nowNanos, Neighbour peer) {
-    return peer.state == State.FETCHING && peer.isReliable() && nowNanos - peer.advancedAt < stallNanos;
+    return peer.state == State.FETCHING
+        && peer.isReliable()
+        && nowNanos - peer.advancedAt < stallNanos;
   }
 
   private void noteOffered(long nowNanos, BitSet available) {

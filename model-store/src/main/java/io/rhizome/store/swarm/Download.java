@@ -438,7 +438,8 @@ public final class Download {
         wanted.clear(turn.assembly().chunk);
       }
     }
-    if (!peer.inSite && outsidePaths + choice.enteringChunks(nowNanos, missing) >= ChunkChoice.SITE_CHUNKS) {
+    if (!peer.inSite
+        && outsidePaths + choice.enteringChunks(nowNanos, missing) >= ChunkChoice.SITE_CHUNKS) {
       return false;
     }
     BitSet allowed = choice.allowed(nowNanos, peer, wanted);

@@ -13,7 +13,8 @@ import java.util.concurrent.Executor;
  * Not thread-safe.
  */
 final class FileCheckpoints {
-  private static final long STEP_BYTES = 8L << 20;
+  /** Each step costs a commit of the file system's journal. The last one delays the file. */
+  private static final long STEP_BYTES = 16L << 20;
 
   private final PartialFile partial;
   private final Executor threads;
