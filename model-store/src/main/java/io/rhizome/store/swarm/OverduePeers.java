@@ -13,8 +13,8 @@ import java.util.List;
  * <p>Only a verified chunk is proof. If none arrives, a peer that this node waits for is overdue
  * after the stall time plus twice the time that an honest node needs for a chunk at worst. With a
  * chunk of 1 MB, that is 35 s at 20 Mbit/s and about five minutes at 64 kbit/s. The download stops
- * counting on such a peer until it delivers a chunk. The time doubles whenever a peer is overdue,
- * so a slow one still finishes. Not thread-safe.
+ * counting on such a peer until it delivers a chunk. A peer of release 0.2 has to begin its chunk
+ * anew, so its time doubles whenever it is overdue. Not thread-safe.
  */
 final class OverduePeers {
   private static final double NANOS_PER_SECOND = 1e9;
@@ -73,7 +73,9 @@ final class OverduePeers {
             .min()
             .orElse(Double.POSITIVE_INFINITY);
     double nanos = stallNanos + 2 * shortestBytes / worstRate(peer) * NANOS_PER_SECOND;
-    return nanos * (1 << Math.min(MAX_DOUBLINGS, peer.timesOverdue));
+    return peer.sendsWholeChunks()
+        ? nanos * (1 << Math.min(MAX_DOUBLINGS, peer.timesOverdue))
+        : nanos;
   }
 
   /** The rate at which a chunk enters this site at worst, over the best link that may be used. */

@@ -172,7 +172,7 @@ class DownloadSimulationTest {
   }
 
   @ParameterizedTest(name = "{0} in site {1}")
-  @CsvSource({"SILENT, b, 60", "TRICKLES, b, 90", "TRICKLES, c, 70"})
+  @CsvSource({"SILENT, b, 60", "TRICKLES, b, 120", "TRICKLES, c, 70"})
   void takesChunksElsewhereIfAHolderNeverDelivers(Conduct conduct, String site, int seconds) {
     SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
     swarm.holder(a);
