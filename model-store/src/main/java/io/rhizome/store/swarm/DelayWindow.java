@@ -19,6 +19,10 @@ final class DelayWindow {
   private static final long TARGET_NANOS = 30_000_000L;
   private static final int TARGET_BYTES = 3 * 1_500;
   private static final long RANGE_NANOS = 25_000_000L;
+
+  /** Requests may be this far ahead of their pace, so a fast link needs no timer. */
+  private static final long BURST_NANOS = 15_000_000L;
+
   private static final int MIN_BYTES = 2 * PartialFile.BLOCK_BYTES;
   private static final int FIRST_BYTES = 4 * PartialFile.BLOCK_BYTES;
   private static final int ROUND_SAMPLES = 4;
@@ -27,7 +31,7 @@ final class DelayWindow {
   private static final long BASE_PERIOD_NANOS = 300_000_000_000L;
 
   private static final long PEAK_PERIOD_NANOS = 10_000_000_000L;
-  private static final long LEAST_RANGE_NANOS = 40_000_000L;
+  private static final long LEAST_RANGE_NANOS = 20_000_000L;
   private static final long LEAST_RANGE_MAX_BYTES = 256 << 10;
 
   private final long maxBytes;
@@ -36,6 +40,7 @@ final class DelayWindow {
   private final RecentMinimum peak;
 
   private long window = FIRST_BYTES;
+  private long pacedUntil;
   private long inFlight;
   private long delivered;
   private boolean slowStart = true;
@@ -56,6 +61,7 @@ final class DelayWindow {
     this.maxBytes = maxBytes;
     this.base = new RecentMinimum(BASE_PERIOD_NANOS, nowNanos);
     this.roundAt = nowNanos;
+    this.pacedUntil = nowNanos;
     this.peak = new RecentMinimum(PEAK_PERIOD_NANOS, nowNanos);
   }
 
@@ -104,7 +110,19 @@ final class DelayWindow {
         LEAST_RANGE_MAX_BYTES, (long) (peakRate * LEAST_RANGE_NANOS / NANOS_PER_SECOND));
   }
 
+  /**
+   * The time until the next request may go out. Requests are spread over the round trip, because a
+   * whole window at once would wait in the queue of the slowest link.
+   */
+  long pauseNanos(long nowNanos) {
+    return Math.max(0, pacedUntil - nowNanos - BURST_NANOS);
+  }
+
   Flight send(long nowNanos, int bytes) {
+    // In slow start, the window doubles within a round trip.
+    long windowNanos = latency == 0 ? 0 : base.get() / (slowStart ? 2 : 1);
+    long share = windowNanos * Math.min(bytes, window) / window;
+    pacedUntil = nowNanos + Math.max(0, pacedUntil - nowNanos) + share;
     inFlight += bytes;
     return new Flight(bytes, nowNanos, delivered);
   }

@@ -404,9 +404,12 @@ public final class Download {
         || (peer.requestsWait && window.inFlight() >= Chunker.TARGET_BYTES)) {
       return false;
     }
-    long wait = cap.waitNanos(nowNanos);
+    long capped = cap.waitNanos(nowNanos);
+    long wait = Math.max(capped, window.pauseNanos(nowNanos));
     if (wait > 0) {
       wakeNanos = Math.min(wakeNanos, nowNanos + wait);
+    }
+    if (capped > 0) {
       // Waiting for this node's own cap is no lack of progress.
       progressAt = asks.isEmpty() ? nowNanos : progressAt;
       overdue.restartWait(nowNanos);
