@@ -17,6 +17,9 @@ import java.util.TreeMap;
  * connection set-up and retransmissions, and use the slowest voter. The election time-out is a
  * multiple of that, at least the configured value, and changes with hysteresis. Example: round
  * trips of 600 ms give 4.8 s, of which two consecutive losses use 3 s.
+ *
+ * <p>Calls that overlap count once. All calls that waited for the end of an outage return together,
+ * and would otherwise pass for a slow link just when an election is needed.
  */
 final class AdaptiveTimeouts {
   private static final int ROUND_TRIPS_OF_ELECTION = 8;
@@ -29,6 +32,7 @@ final class AdaptiveTimeouts {
 
   private final Duration least;
   private final SortedMap<NodeId, Deque<Long>> lastNanos = new TreeMap<>();
+  private final SortedMap<NodeId, Long> sampledNanos = new TreeMap<>();
   private Duration election;
 
   /** Starts with the minimum election time-out. */
@@ -37,10 +41,14 @@ final class AdaptiveTimeouts {
     this.election = least;
   }
 
-  /** Records a round-trip sample. */
-  synchronized void onRoundTrip(NodeId voter, long nanos) {
+  /** Records a round trip, unless it began before the voter's last sample ended. */
+  synchronized void onRoundTrip(NodeId voter, long sentNanos, long nowNanos) {
+    if (sentNanos - sampledNanos.getOrDefault(voter, sentNanos) < 0) {
+      return;
+    }
+    sampledNanos.put(voter, nowNanos);
     Deque<Long> last = lastNanos.computeIfAbsent(voter, first -> new ArrayDeque<>());
-    last.addLast(nanos);
+    last.addLast(nowNanos - sentNanos);
     if (last.size() > MAX_SAMPLES) {
       last.removeFirst();
     }
@@ -55,6 +63,7 @@ final class AdaptiveTimeouts {
   /** Drops the samples of former voters. */
   synchronized void onVoters(Collection<NodeId> voters) {
     lastNanos.keySet().retainAll(voters);
+    sampledNanos.keySet().retainAll(voters);
   }
 
   /** Returns the election time-out. */
@@ -74,8 +83,9 @@ final class AdaptiveTimeouts {
     return Math.max(leastNanos, Math.round(ROUND_TRIPS_OF_ANSWER * slowest()));
   }
 
+  /** Ignores a voter with a single sample, which may be that of an outage. */
   private long slowest() {
-    return lastNanos.values().stream().mapToLong(AdaptiveTimeouts::median).max().orElse(0);
+    return lastNanos.values().stream().filter(samples -> samples.size() > 1).mapToLong(AdaptiveTimeouts::median).max().orElse(0);
   }
 
   private static long median(Deque<Long> nanos) {

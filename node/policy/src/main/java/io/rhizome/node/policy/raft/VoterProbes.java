@@ -61,7 +61,7 @@ final class VoterProbes {
         .call(node, SUBJECT, new byte[0], limitNanos)
         .thenApply(
             answer -> {
-              timeouts.onRoundTrip(node, nanoTime.getAsLong() - sent);
+              timeouts.onRoundTrip(node, sent, nanoTime.getAsLong());
               return answer;
             });
   }

@@ -13,10 +13,13 @@ class AdaptiveTimeoutsTest {
   private static final Duration LEAST = Duration.ofSeconds(1);
 
   private final AdaptiveTimeouts pace = new AdaptiveTimeouts(LEAST);
+  private long nowNanos;
 
   private void measure(int voter, long millis, int times) {
     for (int i = 0; i < times; i++) {
-      pace.onRoundTrip(node(voter), TimeUnit.MILLISECONDS.toNanos(millis));
+      long sentNanos = nowNanos;
+      nowNanos += TimeUnit.MILLISECONDS.toNanos(millis);
+      pace.onRoundTrip(node(voter), sentNanos, nowNanos);
     }
   }
 
@@ -32,6 +35,18 @@ class AdaptiveTimeoutsTest {
   void oneSlowAnswerOnAShortLinkChangesNothing() {
     measure(1, 2, 20);
     measure(1, 350, 1);
+    assertThat(pace.election()).isEqualTo(LEAST);
+  }
+
+  @Test
+  void callsThatWaitedForTheEndOfAnOutageCountOnce() {
+    measure(1, 100, 10);
+
+    long returnNanos = nowNanos + TimeUnit.SECONDS.toNanos(8);
+    for (int second = 0; second < 7; second++) {
+      pace.onRoundTrip(node(1), nowNanos + TimeUnit.SECONDS.toNanos(second), returnNanos);
+    }
+
     assertThat(pace.election()).isEqualTo(LEAST);
   }
 

@@ -46,6 +46,7 @@ class RaftWalkTest {
         "start on a full disk",
         "compaction",
         "minority",
+        "outages in turn",
         "promotion",
         "second voter",
         "third voter",

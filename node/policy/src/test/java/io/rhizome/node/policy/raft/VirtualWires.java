@@ -3,6 +3,8 @@ package io.rhizome.node.policy.raft;
 
 import io.rhizome.gossip.NodeId;
 import java.net.ConnectException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -19,6 +21,8 @@ final class VirtualWires {
   private final VirtualWorld world;
   private final SortedMap<NodeId, Server> servers = new TreeMap<>();
   private final TreeSet<NodeId> cut = new TreeSet<>();
+  private final TreeSet<NodeId> stalled = new TreeSet<>();
+  private final List<Runnable> held = new ArrayList<>();
   private Weather weather = Weather.CALM;
   private BiPredicate<NodeId, String> lostAnswer = (from, subject) -> false;
   private int installs;
@@ -50,6 +54,11 @@ final class VirtualWires {
     cut.add(node);
   }
 
+  /** Holds a node's messages back until {@link #heal}, as TCP does during a short outage. */
+  void stall(NodeId node) {
+    stalled.add(node);
+  }
+
   /** Drops the first response whose sender and subject match. */
   void loseAnswer(BiPredicate<NodeId, String> first) {
     lostAnswer = first;
@@ -65,6 +74,9 @@ final class VirtualWires {
 
   void heal() {
     cut.clear();
+    stalled.clear();
+    held.forEach(Runnable::run);
+    held.clear();
   }
 
   /** Returns the number of delivered snapshot chunks. */
@@ -172,6 +184,10 @@ final class VirtualWires {
   private void send(
       NodeId from, NodeId to, VirtualWorld.@Nullable Incarnation owner, Runnable arrive) {
     if (cut.contains(from) || cut.contains(to) || chance(weather.lost())) {
+      return;
+    }
+    if (stalled.contains(from) || stalled.contains(to)) {
+      held.add(() -> send(from, to, owner, arrive));
       return;
     }
     long delay = QUICK_NANOS / 5 + world.random().nextLong(QUICK_NANOS);

@@ -37,6 +37,7 @@ public final class WalkScenarios extends WalkedMesh {
             case "all disks full" -> scenarios.allDisksFull();
             case "compaction" -> scenarios.compaction();
             case "minority" -> scenarios.minority();
+            case "outages in turn" -> scenarios.outagesInTurn();
             case "promotion" -> scenarios.promotion();
             case "second voter" -> scenarios.secondVoter();
             case "third voter" -> scenarios.thirdVoter();
@@ -292,6 +293,26 @@ public final class WalkScenarios extends WalkedMesh {
       pass(30 * SECONDS, "all are back", this::isWhole);
       write(leader(), 9);
       pass(30 * SECONDS, "all follow", this::allEqual);
+    }
+  }
+
+  /**
+   * Each voter's link fails as soon as that of another has returned. The calls that waited for the
+   * return must not pass for a slow link, which would delay the next election.
+   */
+  private void outagesInTurn() {
+    for (int i = 0; i < 3 * VOTERS; i++) {
+      wires.stall(node(1 + i % VOTERS));
+      long before = sequence.version();
+      NodeId writer = node(1 + (i + 1) % VOTERS);
+      pass(10 * SECONDS, "a write commits", () -> writes(writer, 9, before));
+      for (WalkingVoter voter : voters.values()) {
+        long millis = voter.voter.electionMillis();
+        check(millis <= 1_000, "an election time-out is %d ms", millis);
+      }
+      pass((i < VOTERS ? 5 : 12) * SECONDS);
+      wires.heal();
+      pass(i % 2 == 0 ? 10 * MILLIS : 300 * MILLIS);
     }
   }
 
