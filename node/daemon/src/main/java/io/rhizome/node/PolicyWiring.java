@@ -158,6 +158,7 @@ final class PolicyWiring {
         voters,
         follower ->
             FeedPace.on(cluster.channels.links().to(follower), access.strictestMaxAgeNanos()),
+        node -> cluster.channels.links().to(node).isMetered(),
         founder);
   }
 }

@@ -132,6 +132,7 @@ public final class FakeNode {
             .addService(
                 new PolicyService(
                     MESH,
+                    voter -> false,
                     policy,
                     new PolicyRecoveryPort(() -> Optional.ofNullable(epoch), this::recover)))
             .addService(

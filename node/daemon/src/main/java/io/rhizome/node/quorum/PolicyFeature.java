@@ -16,6 +16,7 @@ import io.rhizome.node.quorum.peers.RaftService;
 import io.rhizome.node.quorum.peers.VotingEpoch;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Takes part in the replication of policy, and offers policy to operators. */
@@ -26,6 +27,7 @@ public final class PolicyFeature implements Feature {
   private final Epochs epochs;
   private final GrpcVoterTransport voters;
   private final Function<NodeId, FeedPace> pace;
+  private final Predicate<NodeId> metered;
   private final @Nullable BootstrapProposer founder;
 
   public PolicyFeature(
@@ -35,6 +37,7 @@ public final class PolicyFeature implements Feature {
       Epochs epochs,
       GrpcVoterTransport voters,
       Function<NodeId, FeedPace> pace,
+      Predicate<NodeId> metered,
       @Nullable BootstrapProposer founder) {
     this.self = self;
     this.mesh = mesh;
@@ -42,6 +45,7 @@ public final class PolicyFeature implements Feature {
     this.epochs = epochs;
     this.voters = voters;
     this.pace = pace;
+    this.metered = metered;
     this.founder = founder;
   }
 
@@ -64,7 +68,10 @@ public final class PolicyFeature implements Feature {
     return List.of(
         PublicService.of(
             new PolicyService(
-                mesh, quorum.store(), new PolicyRecoveryPort(epochs::current, quorum::recover)),
+                mesh,
+                metered,
+                quorum.store(),
+                new PolicyRecoveryPort(epochs::current, quorum::recover)),
             PolicyService.PERMISSIONS));
   }
 

@@ -37,6 +37,7 @@ import io.rhizome.v1.RecoverResponse;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 /**
  * The mesh's policy for operators and their tools, on the public port. {@code GetPolicy} and {@code
@@ -59,6 +60,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
   private static final int PART_BYTES = 256 << 10;
 
   private final String mesh;
+  private final Predicate<NodeId> metered;
   private final PolicyStore store;
   private final PolicyRecoveryPort recovery;
   private final ResourceRules rules = new ResourceRules();
@@ -67,9 +69,12 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
    * Creates the service.
    *
    * @param mesh the mesh id, which proposals must name
+   * @param metered tests whether the link to a node is priced, capped or thin
    */
-  public PolicyService(String mesh, PolicyStore store, PolicyRecoveryPort recovery) {
+  public PolicyService(
+      String mesh, Predicate<NodeId> metered, PolicyStore store, PolicyRecoveryPort recovery) {
     this.mesh = mesh;
+    this.metered = metered;
     this.store = store;
     this.recovery = recovery;
   }
@@ -162,6 +167,9 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
             .setVersion(status.version())
             .setMesh(mesh);
     status.voters().forEach(voter -> answer.addVoters(voter.toString()));
+    status.voters().stream()
+        .filter(metered)
+        .forEach(voter -> answer.addMeteredVoters(voter.toString()));
     recovery
         .current()
         .get()

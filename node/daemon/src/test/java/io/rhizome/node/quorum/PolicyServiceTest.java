@@ -59,6 +59,7 @@ class PolicyServiceTest {
             .addService(
                 new PolicyService(
                     "mesh",
+                    voter -> false,
                     store,
                     new PolicyRecoveryPort(Optional::empty, PolicyServiceTest::recovered)))
             .build()

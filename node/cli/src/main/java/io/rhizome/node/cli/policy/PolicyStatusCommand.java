@@ -64,7 +64,7 @@ final class PolicyStatusCommand implements Callable<Integer> {
               + " alone when a majority was lost");
     }
     all.quorumProblem().ifPresent(trouble -> out.println("TROUBLE  " + trouble));
-    all.siteRisk().ifPresent(risk -> out.println("WARNING  " + risk));
+    all.warnings().forEach(warning -> out.println("WARNING  " + warning));
     long newest = all.newest();
     Table table = new Table("NODE", "ID", "ROLE", "VERSION", "LAG", "AGE");
     for (NodeInfo info : all.nodes()) {
@@ -89,7 +89,9 @@ final class PolicyStatusCommand implements Callable<Integer> {
   private static Json.Document json(PolicyStatuses all) {
     ObjectNode root = Json.of(all.here());
     all.quorumProblem().ifPresent(trouble -> root.put("trouble", trouble));
-    all.siteRisk().ifPresent(risk -> root.put("warning", risk));
+    if (!all.warnings().isEmpty()) {
+      root.put("warning", String.join("\n", all.warnings()));
+    }
     var nodes = root.putArray("nodes");
     for (NodeInfo info : all.nodes()) {
       ObjectNode one = nodes.addObject().put("node_id", info.getNodeId());

@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The policy status of every node.
@@ -86,6 +87,25 @@ record PolicyStatuses(
         .map(NodeChoice::name)
         .findFirst()
         .orElse(NodeChoice.shortId(nodeId));
+  }
+
+  /** Returns the warnings about the places of the votes. */
+  List<String> warnings() {
+    return Stream.of(siteRisk(), meteredVotes()).flatMap(Optional::stream).toList();
+  }
+
+  /** Returns the cost and a remedy if the link between two voters is priced, capped or thin. */
+  Optional<String> meteredVotes() {
+    for (String voter : here.getVotersList()) {
+      PolicyStatusResponse status = answers.get(voter);
+      if (status != null && status.getMeteredVotersCount() > 0) {
+        return Optional.of(
+            ("voters %s and %s are across a priced, capped or thin link, on which votes use several GB a month;"
+                    + " they move within minutes if one side has a node for each vote, so add nodes there or apply a Mesh with fewer voters")
+                .formatted(name(voter), name(status.getMeteredVoters(0))));
+      }
+    }
+    return Optional.empty();
   }
 
   /** Returns a warning and remedy if the mesh has several sites, and writes depend on one. */

@@ -73,6 +73,7 @@ class ReplaceKeyCommandTest {
             .addService(
                 new PolicyService(
                     founding.mesh(),
+                    any -> false,
                     unreliable(policy),
                     new PolicyRecoveryPort(Optional::empty, order -> new CompletableFuture<>())))
             .build()

@@ -38,6 +38,23 @@ class PolicyStatusesTest {
   }
 
   @Test
+  void namesTheCostOfAMeteredLinkOnlyBetweenVoters() {
+    PolicyStatusResponse free =
+        PolicyStatusResponse.newBuilder().addAllVoters(List.of("a1", "a2", "b1")).build();
+    PolicyStatusResponse metered = free.toBuilder().addMeteredVoters("a1").build();
+    TreeMap<String, PolicyStatusResponse> answers = new TreeMap<>();
+    answers.put("a1", free);
+    answers.put("c1", metered);
+    assertThat(new PolicyStatuses(free, List.of(), answers).warnings()).isEmpty();
+
+    answers.put("b1", metered);
+    assertThat(new PolicyStatuses(free, List.of(), answers).warnings())
+        .singleElement()
+        .asString()
+        .contains("voters b1 and a1", "several GB a month", "add nodes");
+  }
+
+  @Test
   void isSilentIfVotesAreSpreadOrThereIsOneSite() {
     assertThat(risk("a1 a2 b1 c1", "a1 b1 c1")).isEmpty();
     assertThat(risk("a1 a2 b1 b2 c1", "a1 a2 b1 b2 c1")).isEmpty();

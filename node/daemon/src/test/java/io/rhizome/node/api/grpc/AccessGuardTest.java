@@ -88,6 +88,7 @@ class AccessGuardTest {
             .addService(
                 new PolicyService(
                     "mesh",
+                    voter -> false,
                     policy.store(),
                     new PolicyRecoveryPort(
                         Optional::empty,
