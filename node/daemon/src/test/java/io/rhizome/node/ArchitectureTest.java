@@ -89,13 +89,13 @@ class ArchitectureTest {
   static final ArchRule keepsFeaturesOutOfTheMeshTransport =
       classes()
           .that()
-          .resideInAPackage("io.rhizome.node.mesh")
+          .resideInAPackage("io.rhizome.node.mesh..")
           .should()
           .onlyDependOnClassesThat(
               resideOutsideOfPackage("io.rhizome.node..")
                   .or(
                       resideInAnyPackage(
-                          "io.rhizome.node.mesh",
+                          "io.rhizome.node.mesh..",
                           "io.rhizome.node.identity",
                           "io.rhizome.node.memory",
                           "io.rhizome.node.runtime",

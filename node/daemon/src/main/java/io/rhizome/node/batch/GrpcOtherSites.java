@@ -23,7 +23,6 @@ import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.site.OtherSites;
 import io.rhizome.node.mesh.BlockingClientStream;
-import io.rhizome.node.mesh.BlockingFlowControl;
 import io.rhizome.node.mesh.Lane;
 import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerCalls;
@@ -163,8 +162,7 @@ public final class GrpcOtherSites implements OtherSites {
                     taker -> {
                       taker.accept(first);
                       items.forEach(item -> taker.accept(message(item)));
-                    },
-                    BlockingFlowControl.BETWEEN_SITES_SECONDS);
+                    });
               } catch (IOException e) {
                 if (sending.mayBeDone()) {
                   return HandOverResponse.getDefaultInstance();

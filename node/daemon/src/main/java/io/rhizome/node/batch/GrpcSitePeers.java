@@ -3,9 +3,12 @@ package io.rhizome.node.batch;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
@@ -62,8 +65,13 @@ public final class GrpcSitePeers implements SitePeers {
   /** A peer's report is ignored after this time. */
   private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
+  /** The slowest disk to allow for. The link has its own allowance. */
   private static final long BYTES_PER_SECOND = 1 << 20;
+
   private static final long MAX_ANSWER_BYTES = 16 << 20;
+
+  /** The work that either end of a stream may do between two messages: about a minute's. */
+  private static final long MAX_STEP_BYTES = 64 << 20;
 
   /** The maximum number of jobs in one request. */
   private static final int MAX_JOBS = 1_000;
@@ -208,23 +216,29 @@ public final class GrpcSitePeers implements SitePeers {
     return channel;
   }
 
-  private SiteServiceGrpc.SiteServiceBlockingStub stub(String peer, long bytes) throws IOException {
-    return SiteServiceGrpc.newBlockingStub(channel(peer))
-        .withOption(MeshChannels.RELAY_RULE, relays)
-        .withDeadlineAfter(seconds(bytes), TimeUnit.SECONDS);
+  /** Returns the options of a call whose peer may have to read or write this much in silence. */
+  private CallOptions transferOf(long bytes) {
+    return PeerCalls.within(Duration.ofSeconds(CALL_SECONDS + bytes / BYTES_PER_SECOND))
+        .withOption(MeshChannels.RELAY_RULE, relays);
   }
 
-  private static long seconds(long bytes) {
-    return CALL_SECONDS + bytes / BYTES_PER_SECOND;
+  private <Q, R> R call(String peer, MethodDescriptor<Q, R> method, long bytes, Q request)
+      throws IOException {
+    return ClientCalls.blockingUnaryCall(channel(peer), method, transferOf(bytes), request);
+  }
+
+  private <Q, R> Iterator<R> stream(String peer, MethodDescriptor<Q, R> method, Q request)
+      throws IOException {
+    return ClientCalls.blockingServerStreamingCall(
+        channel(peer), method, transferOf(MAX_STEP_BYTES), request);
   }
 
   @Override
   public void keep(String peer, JournalEntry entry, Journal from) throws IOException {
     BlockingClientStream<JobPart, KeepJobResponse> sending = new BlockingClientStream<>();
-    SiteServiceGrpc.newStub(channel(peer))
-        .withOption(MeshChannels.RELAY_RULE, relays)
-        .withDeadlineAfter(seconds(entry.bytes()), TimeUnit.SECONDS)
-        .keepJob(sending);
+    ClientCalls.asyncClientStreamingCall(
+        channel(peer).newCall(SiteServiceGrpc.getKeepJobMethod(), transferOf(entry.bytes())),
+        sending);
     JobPart first =
         JobPart.newBuilder().setEntry(UnsafeByteOperations.unsafeWrap(entry.encode())).build();
     try {
@@ -233,8 +247,7 @@ public final class GrpcSitePeers implements SitePeers {
               taker -> {
                 taker.accept(first);
                 from.read(entry, piece -> taker.accept(message(piece)));
-              },
-              seconds(entry.bytes()) + 1);
+              });
     } catch (IOException e) {
       throw new IOException(peer + ": " + e.getMessage(), e);
     }
@@ -248,7 +261,7 @@ public final class GrpcSitePeers implements SitePeers {
   public boolean fetch(String peer, JobId id, Journal into) throws IOException, JobException {
     FetchJobRequest request = FetchJobRequest.newBuilder().setId(id.text()).build();
     try {
-      Iterator<JobPart> parts = stub(peer, Integer.MAX_VALUE).fetchJob(request);
+      Iterator<JobPart> parts = stream(peer, SiteServiceGrpc.getFetchJobMethod(), request);
       JournalEntry entry = JournalEntry.decode(parts.next().getEntry().toByteArray());
       if (!entry.job().id().equals(id)) {
         throw new IOException(peer + " sent a different job instead of " + id);
@@ -283,13 +296,15 @@ public final class GrpcSitePeers implements SitePeers {
   public void keepAnswer(String peer, JobId id, Digest digest, byte[] answer) throws IOException {
     try {
       var unused =
-          stub(peer, answer.length)
-              .keepAnswer(
-                  KeepAnswerRequest.newBuilder()
-                      .setJob(id.text())
-                      .setDigest(ByteString.copyFrom(digest.bytes()))
-                      .setAnswer(UnsafeByteOperations.unsafeWrap(answer))
-                      .build());
+          call(
+              peer,
+              SiteServiceGrpc.getKeepAnswerMethod(),
+              answer.length,
+              KeepAnswerRequest.newBuilder()
+                  .setJob(id.text())
+                  .setDigest(ByteString.copyFrom(digest.bytes()))
+                  .setAnswer(UnsafeByteOperations.unsafeWrap(answer))
+                  .build());
     } catch (StatusRuntimeException e) {
       throw failure(peer, e);
     }
@@ -305,7 +320,7 @@ public final class GrpcSitePeers implements SitePeers {
               .addAllJobs(ids.subList(i, Math.min(i + MAX_JOBS, ids.size())))
               .build();
       try {
-        Iterator<KeptAnswer> kept = stub(peer, Integer.MAX_VALUE).listAnswers(request);
+        Iterator<KeptAnswer> kept = stream(peer, SiteServiceGrpc.getListAnswersMethod(), request);
         while (kept.hasNext()) {
           KeptAnswer next = kept.next();
           taker.accept(new JobId(next.getJob()), Digest.of(next.getDigest().toByteArray()));
@@ -326,7 +341,10 @@ public final class GrpcSitePeers implements SitePeers {
             .setDigest(ByteString.copyFrom(digest.bytes()))
             .build();
     try {
-      byte[] answer = stub(peer, MAX_ANSWER_BYTES).fetchAnswer(request).getAnswer().toByteArray();
+      byte[] answer =
+          call(peer, SiteServiceGrpc.getFetchAnswerMethod(), MAX_ANSWER_BYTES, request)
+              .getAnswer()
+              .toByteArray();
       return Digest.sha256(answer).equals(digest) ? Optional.of(answer) : Optional.empty();
     } catch (StatusRuntimeException e) {
       var unused = notFound(peer, e);

@@ -231,8 +231,7 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
           long bytes = 0;
           while (!pages.ended() && bytes < PAGE_BYTES) {
             for (ItemResult result : pages.next()) {
-              BlockingFlowControl.await(
-                  call, call::isCancelled, BlockingFlowControl.BETWEEN_SITES_SECONDS);
+              BlockingFlowControl.await(call, call::isCancelled);
               call.onNext(message(result));
               bytes += result.value().length;
             }

@@ -45,17 +45,17 @@ public final class BlockingClientStream<M, R> implements ClientResponseObserver<
   }
 
   /**
-   * Sends the messages and returns the response. Stops sending if the peer responds early.
+   * Sends the messages and returns the response. Stops sending if the peer responds early. The
+   * call's options set its time-out, with {@link PeerCalls#within}.
    *
-   * @param seconds the timeout for each message, and for the response after the last one
    * @throws IOException if the call fails or times out
    */
-  public R run(Messages<M> messages, long seconds) throws IOException {
+  public R run(Messages<M> messages) throws IOException {
     ClientCallStreamObserver<M> to = call.join();
     try {
       messages.forEach(
           message -> {
-            BlockingFlowControl.await(to, done::isDone, seconds);
+            BlockingFlowControl.await(to, done::isDone);
             if (!done.isDone()) {
               to.onNext(message);
             }
@@ -69,7 +69,7 @@ public final class BlockingClientStream<M, R> implements ClientResponseObserver<
       throw e;
     }
     try {
-      return done.get(seconds, TimeUnit.SECONDS);
+      return done.get(BlockingFlowControl.LIMIT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       Status status = Status.fromThrowable(e);
       mayBeDone &= UNCLEAR.contains(status.getCode());

@@ -8,6 +8,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.ssl.SslHandler;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * silent peer. Drives {@link Liveness}. It replaces gRPC's keepalive, whose times are fixed, and
  * which does not count the bytes of an incomplete frame as a sign of life.
  */
-final class ConnectionTimeouts extends ChannelDuplexHandler {
+public final class ConnectionTimeouts extends ChannelDuplexHandler {
   private static final Duration CONNECT_TIME = Duration.ofSeconds(2);
 
   private final Supplier<LinkProfile> link;
@@ -58,6 +59,19 @@ final class ConnectionTimeouts extends ChannelDuplexHandler {
               socket.pipeline().addFirst(new ConnectionTimeouts(link, calls));
               return socket;
             });
+  }
+
+  /**
+   * Gives a gRPC channel to an address the time-outs of a thin link, because nothing is known of
+   * its link. {@link PeerCalls#within} applies to its calls.
+   *
+   * @param roundTrip the round-trip time to allow for as well
+   */
+  public static void installUnmeasured(
+      NettyChannelBuilder builder, EventLoops loops, Duration roundTrip) {
+    LinkProfile assumed = new LinkProfile(false, true, roundTrip.toNanos());
+    builder.channelType(loops.clientChannel()).eventLoopGroup(loops.current());
+    install(builder, new ReflectiveChannelFactory<>(loops.clientChannel()), loops, () -> assumed);
   }
 
   /** Watches a connection that a server has accepted. */

@@ -8,13 +8,15 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.EnrolledMembers;
+import io.rhizome.node.mesh.inbound.InboundHandshakeTime;
+import io.rhizome.node.mesh.inbound.ProgressLimit;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -26,7 +28,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class MeshConnections {
   private static final int MAX_UNADMITTED = 64;
-  private static final long UNADMITTED_SECONDS = 30;
+
+  /**
+   * The silence of a peer that is not admitted yet. Covers two lost packets behind queues of 2 s.
+   */
+  private static final Duration SILENCE = Duration.ofSeconds(30);
 
   private final EnrolledMembers enrolled;
   private final LinkProfiles links;
@@ -91,10 +97,9 @@ final class MeshConnections {
     }
     Connection connection = new Connection(channel, from.getAddress(), null);
     track(from, connection);
-    channel
-        .pipeline()
-        .addFirst(
-            new InboundHandshakeTime(), new TicketReader(ticket -> claim(ticket, connection)));
+    // The ticket reader comes first, because it removes the handlers behind it for a circuit.
+    channel.pipeline().addFirst(new InboundHandshakeTime(SILENCE));
+    channel.pipeline().addFirst(new TicketReader(ticket -> claim(ticket, connection)));
     return true;
   }
 
@@ -137,7 +142,7 @@ final class MeshConnections {
     socket
         .pipeline()
         .addLast(
-            new InboundHandshakeTime(),
+            new InboundHandshakeTime(SILENCE),
             new TicketWriter(() -> CompletableFuture.completedFuture(ticket), () -> {}),
             new ChannelInboundHandlerAdapter() {
               @Override
@@ -187,10 +192,7 @@ final class MeshConnections {
       var unused = channel.close();
       return;
     }
-    var unused =
-        channel
-            .eventLoop()
-            .schedule(() -> closeUnlessAdmitted(connection), UNADMITTED_SECONDS, TimeUnit.SECONDS);
+    channel.pipeline().addFirst(new ProgressLimit(SILENCE, any -> enrolled.isNode(peer)));
   }
 
   private void closeUnlessAdmitted(Connection connection) {

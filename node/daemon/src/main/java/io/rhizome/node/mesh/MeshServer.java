@@ -12,6 +12,7 @@ import io.rhizome.node.identity.EnrolledMembers;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.memory.CallMemory;
 import io.rhizome.node.memory.InFlightBytes;
+import io.rhizome.node.mesh.inbound.ProgressLimit;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
 import java.io.IOException;
@@ -78,7 +79,7 @@ public final class MeshServer implements AutoCloseable {
                     .map(PeerService::blocking)
                     .reduce(BlockingCalls.NONE, BlockingCalls::and))
             .initialFlowControlWindow(FLOW_CONTROL_WINDOW)
-            .handshakeTimeout(InboundHandshakeTime.SECONDS, TimeUnit.SECONDS)
+            .handshakeTimeout(ProgressLimit.MAX_TIME.toSeconds(), TimeUnit.SECONDS)
             .maxInboundMessageSize(maxMessageBytes)
             .keepAliveTime(Long.MAX_VALUE, TimeUnit.NANOSECONDS) // See ConnectionTimeouts.
             .permitKeepAliveTime(MIN_KEEPALIVE_SECONDS, TimeUnit.SECONDS)

@@ -41,7 +41,7 @@ public final class PeerCalls {
   /**
    * Returns the options of a call that fails with {@code DEADLINE_EXCEEDED} once it has made no
    * progress for {@code onLan} plus the {@linkplain LinkProfile#allow allowance of its link}. They
-   * suit streams too. On a channel that is not of {@link MeshChannels}, the time is a deadline.
+   * suit streams too. On a channel without {@link ConnectionTimeouts}, the time is a deadline.
    */
   public static CallOptions within(Duration onLan) {
     return within(onLan, CallOptions.DEFAULT);

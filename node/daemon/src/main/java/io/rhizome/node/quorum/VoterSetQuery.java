@@ -6,6 +6,7 @@ import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySource;
 import io.rhizome.node.policy.PolicySource.Voting;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -19,7 +20,7 @@ import java.util.function.Consumer;
  */
 record VoterSetQuery(CompletableFuture<Void> done, Consumer<Voting> onAnswer)
     implements PolicySource.Listener {
-  private static final long TIMEOUT_SECONDS = 5;
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /** Asks each of these nodes once; does not wait for their answers. */
   static void ask(PolicySource source, Collection<NodeId> nodes, Consumer<Voting> onAnswer) {
@@ -27,7 +28,8 @@ record VoterSetQuery(CompletableFuture<Void> done, Consumer<Voting> onAnswer)
       CompletableFuture<Void> done = new CompletableFuture<>();
       Runnable cancel = source.follow(node, Long.MAX_VALUE, new VoterSetQuery(done, onAnswer));
       var unused =
-          done.completeOnTimeout(null, TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          done.completeOnTimeout(
+                  null, source.allow(node, TIMEOUT).toMillis(), TimeUnit.MILLISECONDS)
               .whenComplete((any, failure) -> cancel.run());
     }
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
@@ -18,6 +19,7 @@ import io.rhizome.node.identity.EnrollmentFixtures;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
+import io.rhizome.node.mesh.inbound.ProgressLimit;
 import io.rhizome.node.runtime.EventLoops;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,6 +28,7 @@ import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -66,15 +69,15 @@ class MeshConnectionsTest {
   }
 
   @Test
-  void givesAHandshakeMoreTimeThanGrpcDoes(@TempDir Path dir) throws Exception {
-    CompletableFuture<SslHandler> tls = new CompletableFuture<>();
+  void replacesTheFixedTimeOfAHandshake(@TempDir Path dir) throws Exception {
+    CompletableFuture<Map<String, ChannelHandler>> handlers = new CompletableFuture<>();
     var observer =
         new ChannelInboundHandlerAdapter() {
           @Override
           public void channelRead(ChannelHandlerContext context, Object accepted) {
             context.fireChannelRead(accepted);
             ChannelPipeline pipeline = ((Channel) accepted).pipeline();
-            context.executor().execute(() -> tls.complete(pipeline.get(SslHandler.class)));
+            context.executor().execute(() -> handlers.complete(pipeline.toMap()));
           }
         };
     Identity self = Identity.loadOrCreate(dir.resolve("node.key"));
@@ -95,7 +98,11 @@ class MeshConnectionsTest {
       try (Socket silent = new Socket()) {
         silent.connect(server.getListenSockets().get(0));
 
-        assertThat(tls.get(1, TimeUnit.MINUTES).getHandshakeTimeoutMillis()).isEqualTo(30_000);
+        assertThat(handlers.get(1, TimeUnit.MINUTES).values())
+            .hasAtLeastOneElementOfType(ProgressLimit.class)
+            .anyMatch(
+                handler ->
+                    handler instanceof SslHandler tls && tls.getHandshakeTimeoutMillis() == 0);
       } finally {
         server.shutdownNow();
       }

@@ -2,6 +2,7 @@
 package io.rhizome.node.policy;
 
 import io.rhizome.gossip.NodeId;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +67,11 @@ public interface PolicySource {
    * @return an action that cancels the stream; a few events may still follow
    */
   Runnable follow(NodeId voter, long after, Listener listener);
+
+  /** Returns the time to allow for an exchange with a voter that may take {@code onLan} there. */
+  default Duration allow(NodeId voter, Duration onLan) {
+    return onLan;
+  }
 
   /**
    * Sends a proposal to a voter. Fails with {@link PolicyException}, or with an IOException if the

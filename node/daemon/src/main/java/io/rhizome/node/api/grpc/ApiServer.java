@@ -19,13 +19,15 @@ import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.memory.CallLimits;
 import io.rhizome.node.memory.CallMemory;
 import io.rhizome.node.memory.InFlightBytes;
-import io.rhizome.node.mesh.ConnectionLimit;
+import io.rhizome.node.mesh.inbound.ConnectionLimit;
+import io.rhizome.node.mesh.inbound.ProgressLimit;
 import io.rhizome.node.runtime.BlockingCalls;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.CommandRelayServiceGrpc;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -35,7 +37,7 @@ import java.util.concurrent.TimeUnit;
 public final class ApiServer implements AutoCloseable {
   private static final int FLOW_CONTROL_WINDOW = 1 << 20;
   private static final int MAX_CONNECTIONS = 2_048;
-  private static final long HANDSHAKE_SECONDS = 10;
+  private static final Duration HANDSHAKE_SILENCE = Duration.ofSeconds(10);
   private static final int CALLS_A_CONNECTION = 1_024;
   private static final int RESETS_A_WINDOW = 10_000;
   private static final int RESET_WINDOW_SECONDS = 10;
@@ -58,7 +60,8 @@ public final class ApiServer implements AutoCloseable {
   private final BlockingCalls blockingCalls;
   private final int maxMessageBytes;
   private final CallMemory memory;
-  private final ConnectionLimit connections = new ConnectionLimit(MAX_CONNECTIONS);
+  private final ConnectionLimit connections =
+      new ConnectionLimit(MAX_CONNECTIONS, HANDSHAKE_SILENCE);
   private final List<Server> servers = new CopyOnWriteArrayList<>();
 
   /**
@@ -167,7 +170,7 @@ public final class ApiServer implements AutoCloseable {
             .decompressorRegistry(DeflateDecompressor.REGISTRY)
             .maxConcurrentCallsPerConnection(CALLS_A_CONNECTION)
             .maxRstFramesPerWindow(RESETS_A_WINDOW, RESET_WINDOW_SECONDS)
-            .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+            .handshakeTimeout(ProgressLimit.MAX_TIME.toSeconds(), TimeUnit.SECONDS)
             .maxConnectionIdle(IDLE_MINUTES, TimeUnit.MINUTES)
             .permitKeepAliveTime(5, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true);

@@ -6,6 +6,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinChallengeRequest;
@@ -19,7 +20,11 @@ import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.identity.enrollment.Enrollments;
 import io.rhizome.node.identity.enrollment.TokenKey;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.mesh.ConnectionTimeouts;
+import io.rhizome.node.mesh.PeerCalls;
+import io.rhizome.node.runtime.EventLoops;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,17 +35,18 @@ import java.util.function.Consumer;
 /**
  * Requests this node's enrollment to a mesh. Blocks; not thread-safe.
  *
- * <p>Nothing is known of the link yet. So each round gives a seed twice as long for its first
- * answer, and after that answer the call lasts as long as the seed shows signs of life.
+ * <p>Nothing is known of the link yet. So the time-outs are those of a thin link, and each round
+ * allows for a longer round trip: 0, 1, 3 and 7 s.
  */
 public final class JoinClient {
   private static final int ROUNDS = 4;
   private static final long PAUSE_MILLIS = 500;
-  private static final long FIRST_ANSWER_SECONDS = 10;
-  private static final long KEEPALIVE_SECONDS = 20;
-  private static final long KEEPALIVE_TIMEOUT_SECONDS = 60;
+  private static final Duration CHALLENGE_TIME = Duration.ofSeconds(5);
 
-  /** Enough for the enrollments of the largest mesh at 64 kbit/s. */
+  /**
+   * The upper bound for a seed that shows signs of life. Enough for the enrollments of the largest
+   * mesh at 64 kbit/s.
+   */
   private static final long JOIN_MINUTES = 15;
 
   private static final int MAX_MESSAGE_BYTES = 32 << 20;
@@ -78,7 +84,7 @@ public final class JoinClient {
         try {
           return new Joined(
               Endpoint.parse(seed.getAddress()),
-              ask(seed, name, labels, FIRST_ANSWER_SECONDS << round));
+              ask(seed, name, labels, Duration.ofSeconds((1L << round) - 1)));
         } catch (StatusRuntimeException e) {
           String why = reason(e);
           if (isFinal(e.getStatus())) {
@@ -118,22 +124,24 @@ public final class JoinClient {
   }
 
   private JoinResponse ask(
-      JoinSeed seed, String name, Map<String, String> labels, long firstAnswerSeconds)
+      JoinSeed seed, String name, Map<String, String> labels, Duration roundTrip)
       throws IOException {
     Endpoint address = Endpoint.parse(seed.getAddress());
-    ManagedChannel channel =
+    NettyChannelBuilder builder =
         NettyChannelBuilder.forAddress(address.host(), address.port())
             .sslContext(tls.client(NodeId.of(seed.getNode().toByteArray())))
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-            .disableRetry()
-            .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
-            .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-            .build();
+            .disableRetry();
+    EventLoops loops = new EventLoops(1);
+    ConnectionTimeouts.installUnmeasured(builder, loops, roundTrip);
+    ManagedChannel channel = builder.build();
     try {
-      var stub = JoinServiceGrpc.newBlockingStub(channel);
       ByteString nonce =
-          stub.withDeadlineAfter(firstAnswerSeconds, TimeUnit.SECONDS)
-              .challenge(JoinChallengeRequest.getDefaultInstance())
+          ClientCalls.blockingUnaryCall(
+                  channel,
+                  JoinServiceGrpc.getChallengeMethod(),
+                  PeerCalls.within(CHALLENGE_TIME),
+                  JoinChallengeRequest.getDefaultInstance())
               .getNonce();
       byte[] statement =
           JoinStatement.newBuilder()
@@ -146,7 +154,8 @@ public final class JoinClient {
               .build()
               .toByteArray();
       TokenKey key = new TokenKey(token.getSecret().toByteArray());
-      return stub.withDeadlineAfter(JOIN_MINUTES, TimeUnit.MINUTES)
+      return JoinServiceGrpc.newBlockingStub(channel)
+          .withDeadlineAfter(JOIN_MINUTES, TimeUnit.MINUTES)
           .join(
               JoinRequest.newBuilder()
                   .setStatement(ByteString.copyFrom(statement))
@@ -155,6 +164,7 @@ public final class JoinClient {
                   .build());
     } finally {
       channel.shutdownNow();
+      loops.close();
     }
   }
 }

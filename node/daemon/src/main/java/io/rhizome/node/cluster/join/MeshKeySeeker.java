@@ -6,8 +6,8 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
-import io.netty.channel.ChannelOption;
 import io.netty.handler.ssl.SslContext;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
@@ -15,11 +15,13 @@ import io.rhizome.mesh.v1.GetMeshKeyRequest;
 import io.rhizome.mesh.v1.GetMeshKeyResponse;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.node.identity.MeshTls;
+import io.rhizome.node.mesh.ConnectionTimeouts;
+import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.node.runtime.EventLoops;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
@@ -34,10 +36,11 @@ import org.slf4j.LoggerFactory;
 public final class MeshKeySeeker {
   private static final Logger log = LoggerFactory.getLogger(MeshKeySeeker.class);
 
-  /** The link to an address is unknown, so both limits suit a thin one. */
-  private static final int CONNECT_MILLIS = 5_000;
+  private static final Duration CALL_TIME = Duration.ofSeconds(15);
 
-  private static final long CALL_SECONDS = 30;
+  /** The link to an address is unknown, so the time-outs suit a satellite's. */
+  private static final Duration ROUND_TRIP = Duration.ofSeconds(1);
+
   private static final int MAX_ADDRESSES = 16;
 
   /** Marks a rejection as a revocation. The status description gives the reason. */
@@ -81,41 +84,38 @@ public final class MeshKeySeeker {
   }
 
   private void ask(Endpoint address) {
-    ManagedChannel channel =
+    NettyChannelBuilder builder =
         NettyChannelBuilder.forAddress(address.host(), address.port())
-            .channelType(loops.clientChannel())
-            .eventLoopGroup(loops.current())
-            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
             .sslContext(tls)
             .directExecutor()
-            .disableRetry()
-            .build();
-    JoinServiceGrpc.newStub(channel)
-        .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
-        .getMeshKey(
-            GetMeshKeyRequest.getDefaultInstance(),
-            new StreamObserver<>() {
-              @Override
-              public void onNext(GetMeshKeyResponse answer) {
-                onKey.accept(answer.getVersion(), Bytes.of(answer.getKey().toByteArray()));
-              }
+            .disableRetry();
+    ConnectionTimeouts.installUnmeasured(builder, loops, ROUND_TRIP);
+    ManagedChannel channel = builder.build();
+    ClientCalls.asyncUnaryCall(
+        channel.newCall(JoinServiceGrpc.getGetMeshKeyMethod(), PeerCalls.within(CALL_TIME)),
+        GetMeshKeyRequest.getDefaultInstance(),
+        new StreamObserver<>() {
+          @Override
+          public void onNext(GetMeshKeyResponse answer) {
+            onKey.accept(answer.getVersion(), Bytes.of(answer.getKey().toByteArray()));
+          }
 
-              @Override
-              public void onError(Throwable error) {
-                log.debug("no mesh key from {}: {}", address, error.getMessage());
-                Metadata trailers = Status.trailersFromThrowable(error);
-                String why = Status.fromThrowable(error).getDescription();
-                if (trailers != null && trailers.containsKey(REVOKED) && why != null) {
-                  revoked.accept(why);
-                }
-                onCompleted();
-              }
+          @Override
+          public void onError(Throwable error) {
+            log.debug("no mesh key from {}: {}", address, error.getMessage());
+            Metadata trailers = Status.trailersFromThrowable(error);
+            String why = Status.fromThrowable(error).getDescription();
+            if (trailers != null && trailers.containsKey(REVOKED) && why != null) {
+              revoked.accept(why);
+            }
+            onCompleted();
+          }
 
-              @Override
-              public void onCompleted() {
-                asked.remove(address);
-                channel.shutdownNow();
-              }
-            });
+          @Override
+          public void onCompleted() {
+            asked.remove(address);
+            channel.shutdownNow();
+          }
+        });
   }
 }

@@ -13,6 +13,7 @@ import io.rhizome.mesh.v1.FollowPolicyRequest;
 import io.rhizome.mesh.v1.FollowPolicyResponse;
 import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
 import io.rhizome.mesh.v1.Voters;
+import io.rhizome.node.mesh.LinkProfile;
 import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.node.policy.Epochs;
@@ -38,6 +39,7 @@ public final class GrpcPolicySource implements PolicySource {
   private static final Duration PROPOSE_TIMEOUT = Duration.ofSeconds(10);
 
   private final Function<NodeId, @Nullable ManagedChannel> channels;
+  private final Function<NodeId, LinkProfile> links;
   private final PeerCalls calls;
   private final Epochs epochs;
   private final Executor threads;
@@ -49,13 +51,17 @@ public final class GrpcPolicySource implements PolicySource {
    * @param threads processes responses, which may block
    */
   public GrpcPolicySource(MeshChannels channels, Epochs epochs, Executor threads) {
-    this(channels::to, epochs, threads);
+    this(channels::to, channels.links()::to, epochs, threads);
   }
 
   /** Creates a source whose {@code channels} function returns null for an unreachable node. */
   GrpcPolicySource(
-      Function<NodeId, @Nullable ManagedChannel> channels, Epochs epochs, Executor threads) {
+      Function<NodeId, @Nullable ManagedChannel> channels,
+      Function<NodeId, LinkProfile> links,
+      Epochs epochs,
+      Executor threads) {
     this.channels = channels;
+    this.links = links;
     this.calls = new PeerCalls(channels);
     this.epochs = epochs;
     this.threads = threads;
@@ -84,6 +90,11 @@ public final class GrpcPolicySource implements PolicySource {
                 request,
                 receiver));
     return receiver::cancel;
+  }
+
+  @Override
+  public Duration allow(NodeId voter, Duration onLan) {
+    return links.apply(voter).allow(onLan);
   }
 
   @Override

@@ -104,7 +104,11 @@ class PolicyFeedServiceTest {
 
   private FollowerPolicyStore follower() throws IOException {
     GrpcPolicySource source =
-        new GrpcPolicySource(id -> id.equals(VOTER) ? channel : null, NONE, Runnable::run);
+        new GrpcPolicySource(
+            id -> id.equals(VOTER) ? channel : null,
+            id -> LinkProfile.UNKNOWN,
+            NONE,
+            Runnable::run);
     FollowerPolicyStore follower =
         new FollowerPolicyStore(source, new NoFile(), thread, System::nanoTime, random);
     follower.onVoters(List.of(VOTER));
@@ -232,7 +236,8 @@ class PolicyFeedServiceTest {
             .start();
     ManagedChannel toOther = InProcessChannelBuilder.forName("no-vote").directExecutor().build();
     try {
-      GrpcPolicySource source = new GrpcPolicySource(id -> toOther, NONE, Runnable::run);
+      GrpcPolicySource source =
+          new GrpcPolicySource(id -> toOther, id -> LinkProfile.UNKNOWN, NONE, Runnable::run);
       FollowerPolicyStore second =
           new FollowerPolicyStore(source, new NoFile(), thread, System::nanoTime, random);
       second.onVoters(List.of(VOTER));
@@ -263,7 +268,7 @@ class PolicyFeedServiceTest {
       write(1);
       FollowerPolicyStore follower =
           new FollowerPolicyStore(
-              new GrpcPolicySource(id -> toOld, newer, Runnable::run),
+              new GrpcPolicySource(id -> toOld, id -> LinkProfile.UNKNOWN, newer, Runnable::run),
               new NoFile(),
               thread,
               System::nanoTime,
@@ -298,7 +303,7 @@ class PolicyFeedServiceTest {
       Epochs learning = epochs();
       FollowerPolicyStore follower =
           new FollowerPolicyStore(
-              new GrpcPolicySource(id -> toIt, learning, Runnable::run),
+              new GrpcPolicySource(id -> toIt, id -> LinkProfile.UNKNOWN, learning, Runnable::run),
               new NoFile(),
               thread,
               System::nanoTime,

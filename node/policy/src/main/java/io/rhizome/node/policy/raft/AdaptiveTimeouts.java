@@ -85,7 +85,11 @@ final class AdaptiveTimeouts {
 
   /** Ignores a voter with a single sample, which may be that of an outage. */
   private long slowest() {
-    return lastNanos.values().stream().filter(samples -> samples.size() > 1).mapToLong(AdaptiveTimeouts::median).max().orElse(0);
+    return lastNanos.values().stream()
+        .filter(samples -> samples.size() > 1)
+        .mapToLong(AdaptiveTimeouts::median)
+        .max()
+        .orElse(0);
   }
 
   private static long median(Deque<Long> nanos) {

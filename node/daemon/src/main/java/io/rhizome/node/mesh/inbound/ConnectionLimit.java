@@ -1,18 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.mesh;
+package io.rhizome.node.mesh.inbound;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Limits the open connections of a port and closes excess ones immediately. Thread-safe. */
+/**
+ * Limits the open connections of a gRPC port, and the time of their handshakes. Closes excess
+ * connections immediately. Thread-safe.
+ */
 public final class ConnectionLimit {
   private final int maxConnections;
+  private final Duration handshakeSilence;
   private final AtomicInteger open = new AtomicInteger();
 
-  public ConnectionLimit(int maxConnections) {
+  public ConnectionLimit(int maxConnections, Duration handshakeSilence) {
+    this.handshakeSilence = handshakeSilence;
     this.maxConnections = maxConnections;
   }
 
@@ -30,6 +36,7 @@ public final class ConnectionLimit {
                   channel.unsafe().closeForcibly();
                 } else {
                   channel.closeFuture().addListener(closed -> open.decrementAndGet());
+                  channel.pipeline().addFirst(new InboundHandshakeTime(handshakeSilence));
                   context.fireChannelRead(accepted);
                 }
               }
