@@ -129,6 +129,7 @@ public final class Node implements AutoCloseable {
     for (Feature feature : features) {
       feature.start();
     }
+    requests.startStatsd(cluster);
     ready = true;
     publishReadiness();
   }
@@ -224,6 +225,7 @@ public final class Node implements AutoCloseable {
   private List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(revocation.problems());
     problems.addAll(cluster.certificates.problems());
+    problems.addAll(requests.problems());
     features.forEach(feature -> problems.addAll(feature.problems()));
     problems.replaceAll(problem -> problem.reportedBy(name(), cluster.traffic.site()));
     return problems;

@@ -2,6 +2,7 @@
 package io.rhizome.node;
 
 import io.rhizome.gossip.Bytes;
+import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.api.ServedModels;
 import io.rhizome.node.config.HeapShares;
@@ -19,7 +20,10 @@ import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.models.ModelsConfig;
 import io.rhizome.node.models.transfer.GrpcModelSource;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.queue.DiskQueue;
 import io.rhizome.node.routing.PolicyRouting;
+import io.rhizome.node.runtime.BackgroundTask;
 import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.runtime.ProcessMemory;
 import io.rhizome.node.runtime.Version;
@@ -31,6 +35,7 @@ import io.rhizome.node.serving.names.ModelNames;
 import io.rhizome.node.telemetry.Metrics;
 import io.rhizome.node.telemetry.OtlpTracing;
 import io.rhizome.node.telemetry.SlowRequestLog;
+import io.rhizome.node.telemetry.StatsdExport;
 import io.rhizome.node.telemetry.TraceIds;
 import io.rhizome.scheduler.admission.AdmissionConfig;
 import java.io.IOException;
@@ -71,6 +76,7 @@ final class ServingWiring {
   final ServedModels served;
   final Ingress ingress;
   final Metrics metrics;
+  private final @Nullable OtlpTracing tracing;
 
   ServingWiring(
       ClusterWiring cluster,
@@ -83,7 +89,7 @@ final class ServingWiring {
     inFlight =
         new InFlightBytes(
             HeapShares.forRequests(Runtime.getRuntime().maxMemory()), System::nanoTime);
-    OtlpTracing tracing = startTracing(cluster);
+    tracing = startTracing(cluster);
     forwarder = new GrpcForwarder(cluster.channels, inFlight);
     routing = policy.routing;
     engines = openEngines(cluster, local, routing);
@@ -145,6 +151,21 @@ final class ServingWiring {
                 tracing));
   }
 
+  /** Starts the export to StatsD, if one is configured. All features must exist by now. */
+  void startStatsd(ClusterWiring cluster) {
+    NodeConfig.Telemetry settings = cluster.config.telemetry();
+    Endpoint server = settings.statsd();
+    if (server != null) {
+      StatsdExport export =
+          cluster.shutdown.add(
+              new StatsdExport(
+                  server, settings.statsdFlavor(), cluster.name(), StatsdExport.PERIOD));
+      cluster.loops.every(
+          StatsdExport.PERIOD,
+          new BackgroundTask(cluster.blocking, () -> export.mirror(metrics.scrape()))::start);
+    }
+  }
+
   static ExecutorConfig executorConfig(NodeConfig config) {
     int workers = config.executor().workers();
     int cores = Runtime.getRuntime().availableProcessors();
@@ -201,7 +222,12 @@ final class ServingWiring {
                 System::nanoTime)));
   }
 
-  private static @Nullable OtlpTracing startTracing(ClusterWiring cluster) {
+  /** The problems of the export of traces. */
+  List<Problem> problems() {
+    return tracing == null ? List.of() : tracing.problems();
+  }
+
+  private static @Nullable OtlpTracing startTracing(ClusterWiring cluster) throws IOException {
     String collector = cluster.config.telemetry().otlp();
     return collector.isEmpty()
         ? null
@@ -209,6 +235,10 @@ final class ServingWiring {
             OtlpTracing.to(
                 URI.create(collector),
                 System.getenv(OtlpTracing.HEADERS_VARIABLE),
+                DiskQueue.open(
+                    cluster.config.data().resolve("spans"),
+                    OtlpTracing.QUEUE_BYTES,
+                    DiskQueue.WhenFull.DROP_OLDEST),
                 cluster.id.toString(),
                 cluster.name()));
   }

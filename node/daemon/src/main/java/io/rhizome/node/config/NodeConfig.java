@@ -240,8 +240,15 @@ public record NodeConfig(
    * @param jsonLogs true if {@code log.format} is {@code json}
    * @param slowRequests {@code log.slowRequests}; the threshold for logging a request; zero to
    *     disable
+   * @param statsd {@code telemetry.statsd}; the StatsD server, or null for none
+   * @param statsdFlavor {@code telemetry.statsdFlavor}; that server's dialect
    */
-  public record Telemetry(String otlp, boolean jsonLogs, Duration slowRequests) {}
+  public record Telemetry(
+      String otlp,
+      boolean jsonLogs,
+      Duration slowRequests,
+      @Nullable Endpoint statsd,
+      String statsdFlavor) {}
 
   /**
    * Reads the file, then applies the environment, then flags.
@@ -292,7 +299,9 @@ public record NodeConfig(
         new Telemetry(
             settings.url("telemetry.otlp"),
             settings.choice("log.format", List.of("text", "json")).equals("json"),
-            settings.durationOrOff("log.slowRequests")),
+            settings.durationOrOff("log.slowRequests"),
+            settings.endpoint("telemetry.statsd"),
+            settings.choice("telemetry.statsdFlavor", List.of("datadog", "telegraf", "etsy"))),
         new Policy(settings.duration("policy.replaceVoterAfter", Duration.ofSeconds(60))),
         jobs(settings, mesh.port()));
   }

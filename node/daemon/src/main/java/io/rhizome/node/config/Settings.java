@@ -259,6 +259,20 @@ final class Settings {
     }
   }
 
+  /** Returns a host and port, or null if the key is absent. */
+  @Nullable Endpoint endpoint(String key) {
+    String text = value(key, "", "", "HOST:PORT, such as 127.0.0.1:8125", Settings::checkEndpoint);
+    return text.isEmpty() ? null : Endpoint.parse(text);
+  }
+
+  private static @Nullable String checkEndpoint(String text) {
+    try {
+      return Endpoint.parse(text).toString();
+    } catch (IllegalArgumentException e) {
+      return null; // The caller names the key and the expected form.
+    }
+  }
+
   List<Endpoint> endpoints(String key) {
     List<Endpoint> endpoints = new ArrayList<>();
     Setting setting = find(key);

@@ -23,6 +23,7 @@ public enum ProblemKind {
   POLICY_OLD(Severity.WARNING),
   CLOCK_WRONG(Severity.WARNING),
   JOBS_UNAVAILABLE(Severity.WARNING),
+  TRACES_WAITING(Severity.WARNING),
 
   DRIFT(Severity.WARNING);
 

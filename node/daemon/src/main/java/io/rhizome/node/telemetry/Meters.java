@@ -155,6 +155,10 @@ final class Meters {
       count("rhizome.spans", help, tracing, OtlpTracing::exported, "outcome", "exported");
       count("rhizome.spans", help, tracing, OtlpTracing::failed, "outcome", "failed");
       count("rhizome.spans", help, tracing, OtlpTracing::dropped, "outcome", "dropped");
+      gauge(
+          "rhizome.spans.waiting.bytes",
+          "Spans that wait on disk for the collector",
+          tracing::waitingBytes);
     }
   }
 

@@ -10,7 +10,6 @@ import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.propagation.TextMapGetter;
-import io.opentelemetry.exporter.otlp.http.trace.OtlpHttpSpanExporter;
 import io.opentelemetry.sdk.common.InternalTelemetryVersion;
 import io.opentelemetry.sdk.metrics.SdkMeterProvider;
 import io.opentelemetry.sdk.resources.Resource;
@@ -19,6 +18,9 @@ import io.opentelemetry.sdk.trace.SpanLimits;
 import io.opentelemetry.sdk.trace.SpanProcessor;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.queue.DiskQueue;
+import io.rhizome.node.queue.HttpPoster;
 import io.rhizome.node.serving.TraceContext;
 import io.rhizome.node.serving.Tracing;
 import io.rhizome.node.serving.reply.ServingError;
@@ -29,6 +31,7 @@ import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -36,8 +39,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exports OpenTelemetry traces in batches over OTLP/HTTP. Queues at most {@value #MAX_WAITING}
- * spans and counts those it drops, so an unreachable collector only loses spans. Sampling follows
+ * Exports OpenTelemetry traces in batches over OTLP/HTTP. Up to {@value #MAX_WAITING} spans wait in
+ * memory for the {@link SpanSpool}, which keeps them on disk through an outage. Sampling follows
  * the caller; traces that start here are always sampled.
  *
  * <p>{@link #close} blocks for up to a few seconds to flush the queue.
@@ -46,8 +49,15 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
   /** The standard environment variable for the collector's headers. */
   public static final String HEADERS_VARIABLE = "OTEL_EXPORTER_OTLP_HEADERS";
 
+  /** The bound of the queue on disk, which holds some 300,000 spans. */
+  public static final long QUEUE_BYTES = 128L << 20;
+
   private static final String TRACES = "/v1/traces";
-  private static final Duration SEND_LIMIT = Duration.ofSeconds(5);
+  static final Duration CLOSE_LIMIT = Duration.ofSeconds(4);
+
+  /** Long, because a post that is given up too early would arrive twice. */
+  private static final Duration SEND_LIMIT = Duration.ofSeconds(60);
+
   private static final Duration BATCH_DELAY = Duration.ofSeconds(1);
   private static final int MAX_WAITING = 2_048;
   private static final int MAX_TEXT_LENGTH = 256;
@@ -82,8 +92,10 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
   private final SdkTracerProvider provider;
   private final Tracer tracer;
   private final SpanCounts counts;
+  private final SpanSpool spool;
 
-  OtlpTracing(SpanProcessor processor, SpanCounts counts, String nodeId, String node) {
+  OtlpTracing(
+      SpanProcessor processor, SpanCounts counts, SpanSpool spool, String nodeId, String node) {
     Attributes self =
         Attributes.of(
             AttributeKey.stringKey("service.name"),
@@ -101,6 +113,7 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
             .build();
     tracer = provider.get("io.rhizome");
     this.counts = counts;
+    this.spool = spool;
   }
 
   /**
@@ -110,31 +123,28 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
    *     the path ends in {@code /traces}
    * @param headers OpenTelemetry's {@code name=value,...} format with percent-encoded values; null
    *     for none
+   * @param queue holds the spans until the collector accepts them
    * @throws IllegalArgumentException for a malformed header, without revealing its value
    */
-  public static OtlpTracing to(URI endpoint, @Nullable String headers, String nodeId, String node) {
+  public static OtlpTracing to(
+      URI endpoint, @Nullable String headers, DiskQueue queue, String nodeId, String node) {
     SpanCounts counts = new SpanCounts();
     MeterProvider meters = SdkMeterProvider.builder().registerMetricReader(counts).build();
     Map<String, String> sent = headers(headers);
     String path = endpoint.getPath().replaceFirst("/$", "");
-    OtlpHttpSpanExporter exporter =
-        OtlpHttpSpanExporter.builder()
-            .setEndpoint(
-                (path.endsWith("/traces") ? endpoint : endpoint.resolve(path + TRACES)).toString())
-            .setHeaders(() -> sent)
-            .setTimeout(SEND_LIMIT)
-            .setMeterProvider(meters)
-            .setInternalTelemetryVersion(InternalTelemetryVersion.LATEST)
-            .build();
+    URI url = path.endsWith("/traces") ? endpoint : endpoint.resolve(path + TRACES);
+    HttpPoster http = new HttpPoster(SEND_LIMIT);
+    SpanSpool spool =
+        new SpanSpool(queue, request -> http.post(url, sent, "application/x-protobuf", request));
+    spool.start();
     BatchSpanProcessor processor =
-        BatchSpanProcessor.builder(exporter)
+        BatchSpanProcessor.builder(spool)
             .setScheduleDelay(BATCH_DELAY)
             .setMaxQueueSize(MAX_WAITING)
-            .setExporterTimeout(SEND_LIMIT)
             .setMeterProvider(meters)
             .setInternalTelemetryVersion(InternalTelemetryVersion.LATEST)
             .build();
-    return new OtlpTracing(processor, counts, nodeId, node);
+    return new OtlpTracing(processor, counts, spool, nodeId, node);
   }
 
   private static Map<String, String> headers(@Nullable String text) {
@@ -163,17 +173,27 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
 
   /** Returns the number of spans that the collector accepted. */
   public long exported() {
-    return counts.exported();
+    return spool.exported.sum();
   }
 
-  /** Returns the number of spans whose export failed. */
+  /** Returns the number of spans that the collector refused as invalid. */
   public long failed() {
-    return counts.failed();
+    return spool.refused.sum();
   }
 
-  /** Returns the number of spans dropped because the queue was full. */
+  /** Returns the number of spans dropped because a queue was full. */
   public long dropped() {
-    return counts.dropped();
+    return counts.dropped() + spool.dropped.sum();
+  }
+
+  /** Returns the bytes of the spans that wait on disk. */
+  public long waitingBytes() {
+    return spool.waitingBytes();
+  }
+
+  /** Returns the outage of the collector, if there is one. */
+  public List<Problem> problems() {
+    return spool.problems(System.nanoTime());
   }
 
   @Override
@@ -192,7 +212,7 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
 
   @Override
   public void close() {
-    provider.shutdown().join(SEND_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+    provider.shutdown().join(CLOSE_LIMIT.toSeconds() + 1, TimeUnit.SECONDS);
   }
 
   private final class OpenSpan implements Span {

@@ -6,10 +6,8 @@ import io.opentelemetry.sdk.common.CompletableResultCode;
 import io.opentelemetry.sdk.metrics.InstrumentType;
 import io.opentelemetry.sdk.metrics.data.AggregationTemporality;
 import io.opentelemetry.sdk.metrics.data.LongPointData;
-import io.opentelemetry.sdk.metrics.data.MetricData;
 import io.opentelemetry.sdk.metrics.export.CollectionRegistration;
 import io.opentelemetry.sdk.metrics.export.MetricReader;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the OpenTelemetry SDK's span counters (semantic conventions, "SDK metrics"). Thread-safe.
@@ -17,36 +15,17 @@ import org.jspecify.annotations.Nullable;
 final class SpanCounts implements MetricReader {
   private static final AttributeKey<String> ERROR = AttributeKey.stringKey("error.type");
   private static final String PROCESSED = "otel.sdk.processor.span.processed";
-  private static final String EXPORTED = "otel.sdk.exporter.span.exported";
 
   private volatile CollectionRegistration source = CollectionRegistration.noop();
 
-  /** Returns the number of spans that the collector accepted. */
-  long exported() {
-    return sum(EXPORTED, false);
-  }
-
-  /** Returns the number of spans whose export failed after all retries. */
-  long failed() {
-    return sum(EXPORTED, true);
-  }
-
-  /** Returns the number of spans dropped because the queue was full. */
+  /** Returns the number of spans dropped because the queue in memory was full. */
   long dropped() {
-    return sum(PROCESSED, true);
-  }
-
-  private long sum(String metric, boolean failed) {
-    long sum = 0;
-    for (MetricData data : source.collectAllMetrics()) {
-      if (data.getName().equals(metric)) {
-        for (LongPointData point : data.getLongSumData().getPoints()) {
-          @Nullable String error = point.getAttributes().get(ERROR);
-          sum += (error != null) == failed ? point.getValue() : 0;
-        }
-      }
-    }
-    return sum;
+    return source.collectAllMetrics().stream()
+        .filter(data -> data.getName().equals(PROCESSED))
+        .flatMap(data -> data.getLongSumData().getPoints().stream())
+        .filter(point -> point.getAttributes().get(ERROR) != null)
+        .mapToLong(LongPointData::getValue)
+        .sum();
   }
 
   @Override

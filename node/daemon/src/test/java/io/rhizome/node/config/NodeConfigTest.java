@@ -50,7 +50,7 @@ class NodeConfigTest {
                     Duration.ofSeconds(30), 16_777_216, Duration.ofMinutes(10)),
                 new NodeConfig.Transfer(0),
                 new NodeConfig.Power(0, 0),
-                new NodeConfig.Telemetry("", false, Duration.ZERO),
+                new NodeConfig.Telemetry("", false, Duration.ZERO, null, "datadog"),
                 new NodeConfig.Policy(Duration.ofSeconds(60)),
                 new NodeConfig.Jobs(true, 7701, 7702, 4L << 30, false, Duration.ofMinutes(5))));
   }
@@ -166,7 +166,8 @@ class NodeConfigTest {
                     Duration.ofMillis(1500), 524_288, Duration.ofMinutes(2)),
                 new NodeConfig.Transfer(5L << 30),
                 new NodeConfig.Power(20, 90),
-                new NodeConfig.Telemetry("http://collector:4318", true, Duration.ofMillis(500)),
+                new NodeConfig.Telemetry(
+                    "http://collector:4318", true, Duration.ofMillis(500), null, "datadog"),
                 new NodeConfig.Policy(Duration.ofMinutes(5)),
                 new NodeConfig.Jobs(false, 7801, 7802, 1L << 30, true, Duration.ofMinutes(1))));
     assertThat(config.mesh().advertised("10.0.0.7")).isEqualTo(new Endpoint("one.example", 7710));
@@ -258,6 +259,7 @@ class NodeConfigTest {
     refused(
         "telemetry: {otlp: collector}\n",
         ":1: 'telemetry.otlp' must be a URL such as http://collector:4318, not 'collector'");
+    refused("telemetry: {statsd: collector}\n", ":1: 'telemetry.statsd' must be HOST:PORT");
     refused("telemetry: {otlp: ftp://c}\n", ":1: 'telemetry.otlp' must be a URL such as");
     refused("log: {format: xml}\n", ":1: 'log.format' must be one of text, json, not 'xml'");
     refused("api: {allowModelControl: 1}\n", ":1: 'api.allowModelControl' must be true or false");

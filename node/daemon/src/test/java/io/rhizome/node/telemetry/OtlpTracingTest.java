@@ -13,6 +13,7 @@ import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.queue.DiskQueue;
 import io.rhizome.node.serving.TraceContext;
 import io.rhizome.node.serving.Tracing.Span;
 import io.rhizome.node.serving.reply.ErrorCode;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -31,6 +33,7 @@ import java.util.concurrent.Executors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class OtlpTracingTest {
   private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
@@ -41,8 +44,19 @@ class OtlpTracingTest {
 
   private final InMemorySpanExporter spans = InMemorySpanExporter.create();
   private final CountDownLatch collectorMayAnswer = new CountDownLatch(1);
-  private final OtlpTracing entry = node("entry");
-  private final OtlpTracing holder = node("holder");
+  private final Path directory;
+  private final OtlpTracing entry;
+  private final OtlpTracing holder;
+
+  OtlpTracingTest(@TempDir Path directory) throws IOException {
+    this.directory = directory;
+    entry = node("entry");
+    holder = node("holder");
+  }
+
+  private DiskQueue queue() throws IOException {
+    return DiskQueue.open(directory, OtlpTracing.QUEUE_BYTES, DiskQueue.WhenFull.DROP_OLDEST);
+  }
 
   @AfterEach
   void stop() {
@@ -51,8 +65,13 @@ class OtlpTracingTest {
     holder.close();
   }
 
-  private OtlpTracing node(String name) {
-    return new OtlpTracing(SimpleSpanProcessor.create(spans), new SpanCounts(), "id", name);
+  private OtlpTracing node(String name) throws IOException {
+    return new OtlpTracing(
+        SimpleSpanProcessor.create(spans),
+        new SpanCounts(),
+        new SpanSpool(queue(), request -> 200),
+        "id",
+        name);
   }
 
   @Test
@@ -145,7 +164,11 @@ class OtlpTracingTest {
       for (String path : List.of("", "/", "/tenant/", "/api/v2/traces")) {
         OtlpTracing tracing =
             OtlpTracing.to(
-                collector.url().resolve(path), "Authorization=Basic%20a+b=,", "id", "entry");
+                collector.url().resolve(path),
+                "Authorization=Basic%20a+b=,",
+                queue(),
+                "id",
+                "entry");
         try (tracing) {
           tracing.arrived(REQUEST, null).end();
           Awaitility.await()
@@ -167,7 +190,8 @@ class OtlpTracingTest {
   void rejectsMalformedCollectorHeadersWithoutEchoingThem() {
     for (String headers : List.of("Authorization=100%secret", "Authorization: secret")) {
       assertThatThrownBy(
-              () -> OtlpTracing.to(URI.create("http://127.0.0.1:9"), headers, "id", "entry"))
+              () ->
+                  OtlpTracing.to(URI.create("http://127.0.0.1:9"), headers, queue(), "id", "entry"))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageStartingWith("OTEL_EXPORTER_OTLP_HEADERS: ")
           .hasNoCause()
@@ -177,21 +201,21 @@ class OtlpTracingTest {
   }
 
   @Test
-  void dropsSpansWithoutBlockingIfTheCollectorHangs() throws IOException {
+  void keepsSpansWithoutBlockingIfTheCollectorHangs() throws IOException {
     int sent = 5_000;
     try (Collector collector = new Collector(new ConcurrentLinkedQueue<>(), collectorMayAnswer);
-        OtlpTracing tracing = OtlpTracing.to(collector.url(), null, "id", "entry")) {
+        OtlpTracing tracing = OtlpTracing.to(collector.url(), null, queue(), "id", "entry")) {
       for (int i = 0; i < sent; i++) {
         tracing.arrived(REQUEST, null).end();
       }
       assertThat(tracing.exported()).isZero();
-      // The queue holds 2,048 spans, one batch 512.
-      assertThat(tracing.dropped()).isBetween(sent - 2_048L - 512, (long) sent - 2_048);
+      // A burst may outrun the disk, but not before the queue in memory holds 2,048 spans.
+      assertThat(tracing.dropped()).isLessThanOrEqualTo(sent - 2_048);
 
       collectorMayAnswer.countDown();
       Awaitility.await()
-          .atMost(Duration.ofSeconds(20))
-          .until(() -> tracing.exported() + tracing.failed() + tracing.dropped() == sent);
+          .atMost(Duration.ofSeconds(60))
+          .until(() -> tracing.exported() + tracing.dropped() == sent);
     }
   }
 

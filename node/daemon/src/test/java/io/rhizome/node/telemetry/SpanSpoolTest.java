@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.telemetry;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.opentelemetry.api.trace.SpanKind;
+import io.opentelemetry.sdk.testing.trace.TestSpanData;
+import io.opentelemetry.sdk.trace.data.SpanData;
+import io.opentelemetry.sdk.trace.data.StatusData;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.queue.DiskQueue;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SpanSpoolTest {
+  private static final Pattern NAME = Pattern.compile("span-([0-9]+);");
+
+  @TempDir Path directory;
+  private final List<Integer> received = new CopyOnWriteArrayList<>();
+  private volatile int status = 200;
+
+  private SpanSpool start(long maxBytes) throws IOException {
+    SpanSpool spool =
+        new SpanSpool(
+            DiskQueue.open(directory.resolve("spans"), maxBytes, DiskQueue.WhenFull.DROP_OLDEST),
+            this::collect);
+    spool.start();
+    return spool;
+  }
+
+  private int collect(byte[] request) {
+    int answer = status;
+    if (answer == 200) {
+      NAME.matcher(new String(request, ISO_8859_1))
+          .results()
+          .forEach(name -> received.add(Integer.parseInt(name.group(1))));
+    }
+    return answer;
+  }
+
+  private static List<SpanData> spans(int from, int to) {
+    return IntStream.range(from, to)
+        .<SpanData>mapToObj(
+            i ->
+                TestSpanData.builder()
+                    .setName("span-" + i + ";")
+                    .setKind(SpanKind.SERVER)
+                    .setStartEpochNanos(1)
+                    .setEndEpochNanos(2)
+                    .setHasEnded(true)
+                    .setStatus(StatusData.ok())
+                    .build())
+        .toList();
+  }
+
+  private static void await(Callable<Boolean> condition) {
+    Awaitility.await().atMost(Duration.ofSeconds(60)).until(condition);
+  }
+
+  @Test
+  void sendsEverySpanOnceAndInOrderAfterAnOutageAndARestart() throws IOException {
+    status = 503;
+    SpanSpool before = start(1 << 24);
+    before.export(spans(0, 4_608));
+    await(() -> !before.problems(System.nanoTime() + Duration.ofMinutes(2).toNanos()).isEmpty());
+    assertThat(before.problems(System.nanoTime() + Duration.ofMinutes(2).toNanos()))
+        .map(Problem::summary)
+        .singleElement()
+        .asString()
+        .contains("503");
+    before.shutdown();
+
+    status = 200;
+    SpanSpool after = start(1 << 24);
+    after.export(spans(4_608, 5_000));
+    await(() -> after.exported.sum() == 5_000);
+    after.shutdown();
+    assertThat(received).isEqualTo(IntStream.range(0, 5_000).boxed().toList());
+  }
+
+  @Test
+  void dropsAndCountsTheOldestSpansWhenTheQueueIsFull() throws IOException {
+    status = 503;
+    SpanSpool spool = start(10_000);
+    for (int i = 0; i < 500; i += 10) {
+      spool.export(spans(i, i + 10));
+    }
+    int dropped = spool.dropped.intValue();
+    assertThat(dropped).isPositive();
+    spool.shutdown();
+
+    status = 200;
+    SpanSpool after = start(10_000);
+    await(() -> after.waitingBytes() == 0);
+    after.shutdown();
+    assertThat(received).isEqualTo(IntStream.range(dropped, 500).boxed().toList());
+  }
+
+  @Test
+  void givesUpOnSpansThatTheCollectorCallsInvalid() throws IOException {
+    status = 400;
+    SpanSpool spool = start(10_000);
+    spool.export(spans(0, 3));
+    await(() -> spool.refused.sum() == 3);
+    assertThat(spool.waitingBytes()).isZero();
+    spool.shutdown();
+  }
+
+  @Test
+  void sendsSpansThatTheDiskDoesNotTake() throws IOException {
+    SpanSpool spool = start(10_000);
+    Files.createFile(directory.resolve("spans"));
+    spool.export(spans(0, 3));
+    assertThat(received).containsExactly(0, 1, 2);
+    spool.shutdown();
+  }
+}
