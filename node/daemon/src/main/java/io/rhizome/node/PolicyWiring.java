@@ -159,6 +159,7 @@ final class PolicyWiring {
         follower ->
             FeedPace.on(cluster.channels.links().to(follower), access.strictestMaxAgeNanos()),
         node -> cluster.channels.links().to(node).isMetered(),
-        founder);
+        founder,
+        cluster.members);
   }
 }

@@ -9,9 +9,11 @@ import io.rhizome.node.api.json.PolicyJson;
 import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.resources.fleet.FleetNode;
 import io.rhizome.v1.PolicyServiceGrpc;
 import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.ProposeRequest;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -21,12 +23,18 @@ public final class PolicyEndpoints {
   private final RestRoutes routes;
   private final String mesh;
   private final Supplier<PolicyImage> current;
+  private final Supplier<List<FleetNode>> nodes;
   private final PolicyServiceGrpc.PolicyServiceStub policy;
 
-  public PolicyEndpoints(RestRoutes routes, String mesh, Supplier<PolicyImage> current) {
+  public PolicyEndpoints(
+      RestRoutes routes,
+      String mesh,
+      Supplier<PolicyImage> current,
+      Supplier<List<FleetNode>> nodes) {
     this.routes = routes;
     this.mesh = mesh;
     this.current = current;
+    this.nodes = nodes;
     this.policy = PolicyServiceGrpc.newStub(routes.channels().local());
   }
 
@@ -39,7 +47,8 @@ public final class PolicyEndpoints {
     routes.adminGet(
         "policy/history", read((image, query) -> PolicyJson.history(image.records(), query)));
     routes.adminPost(
-        "policy/plan", read((image, body) -> PolicyJson.plan(mesh, image.snapshot(), body)));
+        "policy/plan",
+        read((image, body) -> PolicyJson.plan(mesh, image.snapshot(), body, nodes.get())));
     // An operator's signature authorizes each change.
     routes.adminPost("policy/proposals", routes.admin().open((ctx, body) -> propose(body)));
   }

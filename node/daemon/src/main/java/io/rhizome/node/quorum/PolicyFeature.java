@@ -6,6 +6,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.api.grpc.PublicService;
 import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.feature.Feature;
+import io.rhizome.node.members.KnownMembers;
 import io.rhizome.node.mesh.PeerService;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.quorum.peers.EpochExchangeService;
@@ -14,6 +15,7 @@ import io.rhizome.node.quorum.peers.GrpcVoterTransport;
 import io.rhizome.node.quorum.peers.PolicyFeedService;
 import io.rhizome.node.quorum.peers.RaftService;
 import io.rhizome.node.quorum.peers.VotingEpoch;
+import io.rhizome.node.resources.fleet.FleetNode;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -29,6 +31,7 @@ public final class PolicyFeature implements Feature {
   private final Function<NodeId, FeedPace> pace;
   private final Predicate<NodeId> metered;
   private final @Nullable BootstrapProposer founder;
+  private final KnownMembers members;
 
   public PolicyFeature(
       NodeId self,
@@ -38,7 +41,8 @@ public final class PolicyFeature implements Feature {
       GrpcVoterTransport voters,
       Function<NodeId, FeedPace> pace,
       Predicate<NodeId> metered,
-      @Nullable BootstrapProposer founder) {
+      @Nullable BootstrapProposer founder,
+      KnownMembers members) {
     this.self = self;
     this.mesh = mesh;
     this.quorum = quorum;
@@ -47,6 +51,7 @@ public final class PolicyFeature implements Feature {
     this.pace = pace;
     this.metered = metered;
     this.founder = founder;
+    this.members = members;
   }
 
   @Override
@@ -77,7 +82,7 @@ public final class PolicyFeature implements Feature {
 
   @Override
   public void addRoutes(RestRoutes routes) {
-    new PolicyEndpoints(routes, mesh, quorum.store()::image).add();
+    new PolicyEndpoints(routes, mesh, quorum.store()::image, () -> FleetNode.all(members)).add();
   }
 
   @Override

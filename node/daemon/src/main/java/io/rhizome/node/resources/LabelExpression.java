@@ -4,6 +4,8 @@ package io.rhizome.node.resources;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -32,6 +34,15 @@ public final class LabelExpression {
   /** Returns whether a node with these labels is selected. */
   public boolean matches(Map<String, String> labels) {
     return terms.stream().allMatch(term -> term.holds(labels));
+  }
+
+  /** The values that the terms name, by their labels. */
+  public SortedMap<String, List<String>> namedValues() {
+    SortedMap<String, List<String>> named = new TreeMap<>();
+    terms.forEach(
+        term ->
+            named.computeIfAbsent(term.label(), any -> new ArrayList<>()).addAll(term.values()));
+    return named;
   }
 
   /** Parses an expression; the {@link IllegalArgumentException} gives the error's position. */

@@ -10,6 +10,7 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.resources.Places;
 import io.rhizome.node.serving.view.RouteLimits;
 import io.rhizome.node.serving.view.Routing;
 import io.rhizome.scheduler.LinkState;
@@ -168,15 +169,7 @@ public final class PolicyRouting implements Routing {
     for (JsonNode link : spec.path("links")) {
       prices.put(link.path("to").asText(), link.path("pricePerGb").asDouble(0));
     }
-    Place place =
-        new Place(
-            spec.path("region").asText(""),
-            name,
-            spec.path("tier").asText(""),
-            spec.path("residencyZone").asText(""),
-            spec.path("securityLevel").asInt(0));
-    double weight = spec.path("energyWeight").asDouble(Place.NO_ENERGY_WEIGHT);
-    return new Site(place.withEnergyWeight(weight), prices);
+    return new Site(Places.ofSite(name, spec), prices);
   }
 
   @Override
@@ -267,13 +260,6 @@ public final class PolicyRouting implements Routing {
   private Place place(Member member) {
     Map<String, String> labels = member.state().labels();
     Site site = rules.sites().get(labels.getOrDefault("site", ""));
-    return site != null
-        ? site.place()
-        : new Place(
-            labels.getOrDefault("region", ""),
-            labels.getOrDefault("site", ""),
-            labels.getOrDefault("tier", ""),
-            "",
-            0);
+    return site != null ? site.place() : Places.ofLabels(labels);
   }
 }

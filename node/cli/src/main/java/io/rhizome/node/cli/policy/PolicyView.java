@@ -21,12 +21,14 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.resources.fleet.FleetNode;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.GetPolicyRequest;
 import io.rhizome.v1.ListNodesRequest;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.ProposeRequest;
+import io.rhizome.v1.RolloutInfo;
 import java.io.ByteArrayOutputStream;
 import java.security.SecureRandom;
 import java.util.List;
@@ -105,6 +107,16 @@ public final class PolicyView implements AutoCloseable {
     } catch (StatusException | StatusRuntimeException e) {
       return List.of();
     }
+  }
+
+  /** Returns {@link #nodes} in the form that documents are checked against. */
+  public List<FleetNode> fleet() {
+    return nodes().stream().map(FleetNode::of).toList();
+  }
+
+  /** Returns the state of all rollouts, as the node knows it. */
+  public List<RolloutInfo> rollouts() {
+    return client.rollouts().getRolloutsList();
   }
 
   /** See {@link NodeClient#address(NodeInfo)}. */

@@ -20,6 +20,8 @@ import io.rhizome.node.resources.Kind;
 import io.rhizome.node.resources.PlannedChange;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.node.resources.ResourceYaml;
+import io.rhizome.node.resources.fleet.ApplyWarnings;
+import io.rhizome.node.resources.fleet.FleetNode;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
@@ -103,15 +105,22 @@ public final class PolicyJson {
   }
 
   /** Validates the YAML documents of a request and lists the changes that would apply them. */
-  public static ObjectNode plan(String mesh, PolicySnapshot policy, JsonNode request) {
+  public static ObjectNode plan(
+      String mesh, PolicySnapshot policy, JsonNode request, List<FleetNode> nodes) {
     List<ResourceDocument> documents =
         ResourceYaml.parse("yaml", new RequestFields(request, "yaml").requiredText("yaml"));
     ResourceDocument.requireDistinct(documents);
+    return plan(mesh, policy, documents, nodes);
+  }
+
+  /** Lists the changes that would apply documents, and their warnings. */
+  public static ObjectNode plan(
+      String mesh, PolicySnapshot policy, List<ResourceDocument> documents, List<FleetNode> nodes) {
     ObjectNode root = NODES.objectNode().put("mesh", mesh).put("basis", policy.version());
     ArrayNode changes = root.putArray("changes");
-
+    ApplyWarnings.of(documents, policy, nodes)
+        .forEach(warning -> root.withArrayProperty("warnings").add(warning));
     for (ResourceDocument document : documents) {
-      document.warnings().forEach(warning -> root.withArrayProperty("warnings").add(warning));
       PlannedChange planned = PlannedChange.of(document, policy);
       changes.add(
           change(planned.change(), planned.old().map(Resource::body).orElse(null))

@@ -209,7 +209,7 @@ final class RestFixture implements AutoCloseable {
               List.of(
                   routes -> new JobEndpoints(routes, tenantJobs, blocking).add(),
                   routes -> new AdminEndpoints(routes, proofs).add(),
-                  routes -> new PolicyEndpoints(routes, "mesh", policy.store()::image).add()),
+                  routes -> new PolicyEndpoints(routes, "mesh", policy.store()::image, List::of).add()),
               () -> ready,
               () -> METRICS,
               loops,

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.policy;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.resources.PlannedChange;
+import io.rhizome.node.resources.ResourceDocument;
+import io.rhizome.node.resources.fleet.ApplyWarnings;
+import io.rhizome.node.text.Printable;
+import java.io.PrintWriter;
+import java.util.List;
+import picocli.CommandLine;
+
+/**
+ * Commits documents atomically, and prints their effects and warnings.
+ *
+ * @param dryRun true to commit nothing
+ */
+public record DocumentCommit(CommandLine command, boolean json, boolean dryRun) {
+  /** Commits those documents that differ from the view's policy. */
+  public void run(List<ResourceDocument> documents, PolicyView view) {
+    List<PlannedChange> planned =
+        documents.stream().map(document -> PlannedChange.of(document, view.snapshot())).toList();
+    List<Change> changes =
+        planned.stream()
+            .filter(change -> change.effect() != PlannedChange.Effect.UNCHANGED)
+            .map(PlannedChange::change)
+            .toList();
+    List<String> warnings = ApplyWarnings.of(documents, view.snapshot(), view.fleet());
+    long version = view.snapshot().version();
+    if (!dryRun && !changes.isEmpty()) {
+      version = view.propose(changes);
+    }
+    print(planned, version, warnings);
+    warnings.forEach(warning -> command.getErr().println("warning: " + Printable.escape(warning)));
+  }
+
+  private void print(List<PlannedChange> planned, long version, List<String> warnings) {
+    PrintWriter out = command.getOut();
+    if (json) {
+      ObjectNode root = Json.MAPPER.createObjectNode();
+      root.put("version", version).put("dry_run", dryRun);
+      var resources = root.putArray("resources");
+      for (PlannedChange change : planned) {
+        resources
+            .addObject()
+            .put("resource", change.document().key().toString())
+            .put("effect", change.effect().text());
+      }
+      warnings.forEach(warning -> root.withArrayProperty("warnings").add(warning));
+      out.println(Json.document(root));
+      return;
+    }
+    for (PlannedChange change : planned) {
+      out.println(
+          change.document().key() + " " + change.effect().text() + (dryRun ? " (dry run)" : ""));
+    }
+    out.println("policy version " + version);
+  }
+}
