@@ -21,6 +21,7 @@ public final class RolloutCopies {
   private final RolloutPlan plan;
   private @Nullable Operation running;
   private boolean fetchedAhead;
+  private boolean servedWinner;
   private long retryNanos;
   private long endedNanos;
   private @Nullable Drain drain;
@@ -91,12 +92,10 @@ public final class RolloutCopies {
     long winner = completed ? plan.to() : plan.from();
     long loser = completed ? plan.from() : plan.to();
     Host self = view.self();
+    servedWinner |= self.serves(winner);
     if (!self.serves(loser) || view.retained().contains(loser)) {
       drain = null;
-      boolean missedRollouts =
-          !self.stored().contains(winner)
-              && self.served().stream().anyMatch(version -> version < winner);
-      return missedRollouts ? load(winner, view) : Optional.empty();
+      return missedRollouts(winner, view) ? load(winner, view) : Optional.empty();
     }
     if (!view.isServed(winner)) {
       drain = null;
@@ -112,6 +111,18 @@ public final class RolloutCopies {
     return nowNanos - drain.sinceNanos() < DRAIN_NANOS
         ? Optional.empty()
         : Optional.of(new Operation(Operation.Kind.UNLOAD, loser));
+  }
+
+  /**
+   * True if this node still serves a version from before the winner. Stored files of the winner may
+   * have been fetched ahead. They are loaded only once, because placement or an operator may unload
+   * them on purpose.
+   */
+  private boolean missedRollouts(long winner, RolloutView view) {
+    boolean stored = view.self().stored().contains(winner);
+    return view.self().served().stream()
+        .filter(version -> version < winner)
+        .anyMatch(version -> !stored || !(servedWinner || view.retained().contains(version)));
   }
 
   private static Optional<Operation> load(long version, RolloutView view) {
