@@ -250,6 +250,7 @@ final class WorstBodyIT {
         "GET /admin/v1/jobs",
         "GET /admin/v1/policy",
         "GET /admin/v1/policy/status",
+        "GET /admin/v1/rollouts",
         "GET /admin/v1/policy/history");
     rows.addAll(adminRoutes());
     rows.addAll(tensorRoutes());
@@ -280,6 +281,8 @@ final class WorstBodyIT {
         "{\"id\":\"%s\",\"mesh\":\"a\",\"basis\":1,\"changes\":[{\"kind\":\"Tenant\",\"name\":\"a\",\"body\":\"{}\"}],\"operator\":\"%s\",\"signature\":\"%s\"}"
             .formatted(
                 "01".repeat(16), HexFormat.of().formatHex(operator.id().bytes()), "01".repeat(64));
+    String rollout =
+        "{\"model\":\"%s\",\"action\":\"start\",\"spec\":{\"duration\":\"1s\"}}".formatted(TENSORS);
     String plan = "{\"yaml\":\"kind: Tenant\\nname: a\\nspec: {}\"}";
     List<Body> named = WorstBodies.json("{\"name\":\"" + SPARE + "\"}", "/name", "/version");
     List<Body> parameters = WorstBodies.json("{\"ready\":true}", "/parameters");
@@ -307,6 +310,13 @@ final class WorstBodyIT {
             SMALL,
             plan,
             concat(WorstBodies.json(plan, "/yaml"), WorstBodies.yaml())),
+        new Route(
+            "POST /admin/v1/rollouts/plan",
+            "/admin/v1/rollouts/plan",
+            Needs.VIEWER,
+            SMALL,
+            rollout,
+            WorstBodies.json(rollout, "/model", "/action", "/spec", "/spec/duration")),
         client("POST /v2/repository/index", SPARE, PROPOSAL, "{}", parameters),
         client("POST /v2/repository/models/{model}/unload", SPARE, PROPOSAL, "", parameters),
         client("POST /v2/repository/models/{model}/load", SPARE, PROPOSAL, "", parameters));

@@ -83,7 +83,7 @@ class ArchitectureTest {
           .haveNameNotMatching(".*[.]ForwardService.*")
           .should()
           .callMethodWhere(
-              target(owner(type(Serving.class))).and(target(nameMatching("serve|stream"))));
+              target(owner(type(Serving.class))).and(target(nameMatching("serve.*|stream"))));
 
   @ArchTest
   static final ArchRule keepsFeaturesOutOfTheMeshTransport =

@@ -16,15 +16,34 @@ import java.util.Optional;
  * @param minRequests the answers of each version that a trial needs to pass
  * @param maxErrorIncrease the allowed difference of the error rates, 0 to 1
  * @param maxLatencyRatio the allowed ratio of the medians, and of the 95th percentiles
+ * @param maxDisagreement the allowed share of compared answers that differ, 0 to 1
  */
 public record CanaryAnalysis(
-    long durationNanos, int minRequests, double maxErrorIncrease, double maxLatencyRatio) {
+    long durationNanos,
+    int minRequests,
+    double maxErrorIncrease,
+    double maxLatencyRatio,
+    double maxDisagreement) {
+  /** The default of {@code maxDisagreement}. */
+  public static final double MAX_DISAGREEMENT = 0.05;
+
+  /**
+   * With fewer comparisons, a version that differs in a fifth of its answers may pass by chance.
+   */
+  private static final int MIN_COMPARISONS = 50;
+
   private static final double STANDARD_ERRORS = 3;
   private static final int MAX_PROLONGATION = 10;
   private static final List<Integer> PERCENTILES = List.of(50, 95);
 
   /** The allowance for scheduling noise, which dominates the latency of very fast models. */
   private static final double NOISE_MILLIS = 2;
+
+  /** Creates an analysis with the default limit of disagreement. */
+  public CanaryAnalysis(
+      long durationNanos, int minRequests, double maxErrorIncrease, double maxLatencyRatio) {
+    this(durationNanos, minRequests, maxErrorIncrease, maxLatencyRatio, MAX_DISAGREEMENT);
+  }
 
   enum Result {
     TOO_FEW_REQUESTS,
@@ -40,11 +59,18 @@ public record CanaryAnalysis(
     if (certain.isPresent()) {
       return new Finding(Result.FAILED, certain.get());
     }
-    long answers = Math.min(sample.baseline().answered(), sample.canary().answered());
+    VersionSample baseline = sample.baseline();
+    Agreement agreement = sample.agreement();
+    // The failures of a broken old version are all the evidence that it will give.
+    long answers =
+        Math.min(
+            baseline.isBroken() ? baseline.requests() : baseline.answered(),
+            sample.canary().answered());
     boolean longEnough = sample.nanos() >= durationNanos;
     Optional<String> likely = violation(sample, 0);
-    // Percentiles of a few requests are noise, but their errors are a reason not to skip the wave.
-    if (likely.isPresent() && (answers >= minRequests || sample.canary().failed() > 0)) {
+    // Percentiles of a few requests are noise, but errors and differences forbid a skip.
+    if (likely.isPresent()
+        && (answers >= minRequests || sample.canary().failed() > 0 || disagrees(agreement, 0))) {
       return longEnough && answers >= (long) MAX_PROLONGATION * minRequests
           ? new Finding(Result.FAILED, likely.get())
           : new Finding(Result.UNDECIDED, "more requests must confirm that " + likely.get());
@@ -54,12 +80,30 @@ public record CanaryAnalysis(
           Result.TOO_FEW_REQUESTS,
           String.format(
               Locale.ROOT,
-              "each version must answer %d requests; the new one has answered %d, the old one %d",
+              "each version must answer %d requests; the new one has answered %d, the old one %d%s",
               minRequests,
               sample.canary().answered(),
-              sample.baseline().answered()));
+              baseline.answered(),
+              baseline.failed() + sample.canary().failed() > 0 ? "; " + errors(sample) : ""));
     }
-    String figures = errors(sample) + "; " + latency(sample, 95);
+    int minComparisons = Math.max(minRequests, MIN_COMPARISONS);
+    if (agreement.comparable() > 0
+        && agreement.compared() < minComparisons
+        && !baseline.isBroken()) {
+      return new Finding(
+          Result.TOO_FEW_REQUESTS,
+          String.format(
+              Locale.ROOT,
+              "the answers to %d requests must be compared; %d have been",
+              minComparisons,
+              agreement.compared()));
+    }
+    String figures =
+        errors(sample)
+            + (baseline.isBroken() ? "" : "; " + latency(sample, 95))
+            + (agreement.compared() == 0
+                ? "; no answers were compared"
+                : "; " + differences(agreement));
     return longEnough
         ? new Finding(Result.PASSED, figures)
         : new Finding(
@@ -88,9 +132,18 @@ public record CanaryAnalysis(
               errors(sample),
               100 * maxErrorIncrease));
     }
+    if (disagrees(sample.agreement(), z)) {
+      return Optional.of(
+          String.format(
+              Locale.ROOT,
+              "%s (limit: %.1f%%)",
+              differences(sample.agreement()),
+              100 * maxDisagreement));
+    }
     for (int percentile : PERCENTILES) {
       double quantile = percentile / 100.0;
       if (baseline.answered() > 0
+          && !baseline.isBroken()
           && canary.quantileMillis(quantile, -z)
               > maxLatencyRatio * baseline.quantileMillis(quantile, z) + NOISE_MILLIS) {
         return Optional.of(
@@ -99,6 +152,18 @@ public record CanaryAnalysis(
       }
     }
     return Optional.empty();
+  }
+
+  private boolean disagrees(Agreement agreement, double z) {
+    return agreement.different() > 0 && agreement.disagreement(-z) > maxDisagreement;
+  }
+
+  private static String differences(Agreement agreement) {
+    return String.format(
+        Locale.ROOT,
+        "the answers differ in %.1f%% of %d compared requests",
+        100 * agreement.disagreement(0),
+        agreement.compared());
   }
 
   private static String errors(TrialSample sample) {

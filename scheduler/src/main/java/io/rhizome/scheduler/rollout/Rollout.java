@@ -33,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * COMPLETED  a peer has reverted                    REVERTED
  * </pre>
  *
+ * <p>A wave that the plan has not approved waits when its turn comes. Earlier waves can still fail.
+ *
  * <p>Time alone never reverts a rollout, and moves it on only at a node that sees half of the mesh.
  * A site that was cut off therefore brings back only decisions that it has evidence for.
  */
@@ -98,14 +100,18 @@ public final class Rollout {
 
   /** Runs a round, given the outcomes of the requests that entered here since the last one. */
   public Effects onRound(
-      long nowNanos, RolloutView view, VersionSample baseline, VersionSample canary) {
+      long nowNanos,
+      RolloutView view,
+      VersionSample baseline,
+      VersionSample canary,
+      Agreement agreement) {
     // A suspended process has observed nothing in the meantime.
     long elapsedNanos = Math.min(nowNanos - lastRoundNanos, 2 * ROUND_NANOS);
     lastRoundNanos = nowNanos;
     if (split.isTrial()
         && stateOf(view.self().site()) == WaveState.TRIAL
         && own.requests() + baseline.requests() + canary.requests() > 0) {
-      own = own.plus(new TrialSample(own.nanos() + elapsedNanos, baseline, canary));
+      own = own.plus(new TrialSample(own.nanos() + elapsedNanos, baseline, canary, agreement));
       addSample(sampleKey, own);
     }
     if (progress.phase() == Phase.RUNNING) {
@@ -113,7 +119,7 @@ public final class Rollout {
       progress =
           progress.addHostSites(
               view.hostSites(plan).stream()
-                  .filter(site -> isListed(site) && plan.waveOf(site) <= progress.wave())
+                  .filter(site -> isListed(site) && plan.hasBegun(site, progress))
                   .toList());
     }
     updateSplit(elapsedNanos, view);
@@ -125,6 +131,7 @@ public final class Rollout {
     RolloutProgress other = summary.progress();
     if (other.wave() > plan.lastWave()
         || !other.hostSites().stream().allMatch(this::isListed)
+        || other.outcomes().keySet().stream().anyMatch(wave -> wave < 0 || wave > plan.lastWave())
         || summary.samples().size() > MAX_SAMPLES) {
       throw new IllegalArgumentException(
           "the summary has an unknown wave or site, or too many samples");
@@ -143,7 +150,7 @@ public final class Rollout {
   /** Reverts a running rollout, because this node's engine rejects the new version. */
   public void onUnloadable(String reason) {
     if (progress.phase() == Phase.RUNNING) {
-      moveTo(progress.end(Phase.REVERTED, describeWave("failed", reason)));
+      fail(reason);
     }
   }
 
@@ -173,9 +180,11 @@ public final class Rollout {
             .judge(samples.values().stream().reduce(TrialSample.EMPTY, TrialSample::plus));
     waitingFor = finding.reason();
     if (finding.result() == Result.FAILED) {
-      moveTo(progress.end(Phase.REVERTED, describeWave("failed", finding.reason())));
+      fail(finding.reason());
+    } else if (plan.awaitsApproval(progress)) {
+      waitingFor = "wave " + (progress.wave() + 1) + " needs an operator's approval";
     } else if (finding.result() == Result.PASSED) {
-      endWave(progress.wave() + 1, describeWave("passed", finding.reason()));
+      endWave(progress.wave() + 1, "passed", finding.reason());
     } else if (finding.result() == Result.TOO_FEW_REQUESTS) {
       skipIfIdle(elapsedNanos, view);
     } else {
@@ -200,7 +209,7 @@ public final class Rollout {
     long limitNanos =
         last && sites.isEmpty() ? plan.analysis().durationNanos() : plan.skipAfterNanos();
     if (idleNanos >= limitNanos && (!last || progress.passed() > 0)) {
-      endWave(progress.passed(), describeWave("was skipped", waitingFor));
+      endWave(progress.passed(), RolloutProgress.SKIPPED, waitingFor);
     }
   }
 
@@ -253,15 +262,24 @@ public final class Rollout {
                     + " lost its copies during its wave; restore them, or take it out of spec.waves");
   }
 
-  private void endWave(int passed, String reason) {
+  private void endWave(int passed, String event, String why) {
+    String reason = recordOutcome(progress.wave(), event, why);
     moveTo(
         progress.wave() == plan.lastWave()
             ? progress.end(Phase.COMPLETED, reason)
             : progress.beginNextWave(passed, reason));
   }
 
-  private String describeWave(String event, String reason) {
-    return "wave " + (progress.wave() + 1) + " " + event + ": " + reason;
+  private void fail(String why) {
+    int lastBegun = progress.wave() - (plan.awaitsApproval(progress) ? 1 : 0);
+    String reason = recordOutcome(lastBegun, "failed", why);
+    moveTo(progress.end(Phase.REVERTED, reason));
+  }
+
+  private String recordOutcome(int wave, String event, String why) {
+    String outcome = RolloutProgress.describe(wave, event, why);
+    progress = progress.addOutcomes(Collections.singletonMap(wave, outcome));
+    return outcome;
   }
 
   private void moveTo(RolloutProgress next) {
@@ -331,7 +349,7 @@ public final class Rollout {
   }
 
   private WaveState stateOf(String site) {
-    return progress.stateOf(plan.waveOf(site));
+    return plan.stateOf(plan.waveOf(site), progress);
   }
 
   private boolean isListed(String site) {

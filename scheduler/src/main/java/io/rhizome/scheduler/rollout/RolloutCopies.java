@@ -75,7 +75,7 @@ public final class RolloutCopies {
     // count, because the new version may have crashed its nodes.
     boolean needed =
         view.sites().stream()
-            .filter(site -> plan.waveOf(site) <= progress.wave())
+            .filter(site -> plan.hasBegun(site, progress))
             .anyMatch(site -> site.equals(self.site()) || !progress.hostSites().contains(site));
     if (!self.serves(plan.from())) {
       return Optional.empty();

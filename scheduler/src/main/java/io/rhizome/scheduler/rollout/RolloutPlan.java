@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.rollout;
 
+import io.rhizome.scheduler.rollout.RolloutProgress.Phase;
+import io.rhizome.scheduler.rollout.RolloutProgress.WaveState;
 import java.util.List;
 
 /**
@@ -11,6 +13,7 @@ import java.util.List;
  * @param waves the sites of each listed wave; all other sites form one more wave
  * @param percent the share of requests that the new version gets at a site on trial
  * @param skipAfterNanos the time after which a wave with too few requests joins the next one
+ * @param approvedWaves the number of waves that may begin; a later one waits for an operator
  */
 public record RolloutPlan(
     long from,
@@ -18,7 +21,34 @@ public record RolloutPlan(
     List<List<String>> waves,
     int percent,
     long skipAfterNanos,
-    CanaryAnalysis analysis) {
+    CanaryAnalysis analysis,
+    int approvedWaves) {
+  /** Creates a plan whose waves need no approval. */
+  public RolloutPlan(
+      long from,
+      long to,
+      List<List<String>> waves,
+      int percent,
+      long skipAfterNanos,
+      CanaryAnalysis analysis) {
+    this(from, to, waves, percent, skipAfterNanos, analysis, Integer.MAX_VALUE);
+  }
+
+  /** True if the wave whose turn it is must not begin yet. */
+  public boolean awaitsApproval(RolloutProgress progress) {
+    return progress.phase() == Phase.RUNNING && progress.wave() >= approvedWaves;
+  }
+
+  /** The state of the wave with that index. */
+  public WaveState stateOf(int wave, RolloutProgress progress) {
+    WaveState state = progress.stateOf(wave);
+    return state == WaveState.TRIAL && wave >= approvedWaves ? WaveState.WAITING : state;
+  }
+
+  boolean hasBegun(String site, RolloutProgress progress) {
+    return stateOf(waveOf(site), progress) != WaveState.WAITING;
+  }
+
   /** The index of the wave of all unlisted sites. */
   public int lastWave() {
     return waves.size();

@@ -9,13 +9,20 @@ import java.util.Comparator;
  * @param nanos the time for which the requests were split
  * @param baseline the old version
  * @param canary the new version
+ * @param agreement the requests that ran on both versions
  */
-public record TrialSample(long nanos, VersionSample baseline, VersionSample canary) {
+public record TrialSample(
+    long nanos, VersionSample baseline, VersionSample canary, Agreement agreement) {
   static final TrialSample EMPTY = new TrialSample(0, VersionSample.EMPTY, VersionSample.EMPTY);
 
   /** Orders the samples of one node by age. */
   static final Comparator<TrialSample> BY_SIZE =
       Comparator.comparingLong(TrialSample::requests).thenComparingLong(TrialSample::nanos);
+
+  /** Creates a sample without comparisons. */
+  public TrialSample(long nanos, VersionSample baseline, VersionSample canary) {
+    this(nanos, baseline, canary, Agreement.EMPTY);
+  }
 
   long requests() {
     return baseline.requests() + canary.requests();
@@ -24,6 +31,9 @@ public record TrialSample(long nanos, VersionSample baseline, VersionSample cana
   /** Pools the samples of two nodes, which ran at the same time. */
   TrialSample plus(TrialSample other) {
     return new TrialSample(
-        Math.max(nanos, other.nanos), baseline.plus(other.baseline), canary.plus(other.canary));
+        Math.max(nanos, other.nanos),
+        baseline.plus(other.baseline),
+        canary.plus(other.canary),
+        agreement.plus(other.agreement));
   }
 }

@@ -52,11 +52,19 @@ public record VersionSample(long failed, SortedMap<Integer, Long> latencies) {
     return failed + answered();
   }
 
-  /** The error rate, moved by {@code z} standard errors: a bound of Wilson's score interval. */
+  /** The error rate, moved by {@code z} standard errors. */
   double errorRate(double z) {
-    double n = (double) requests();
-    return (failed + z * z / 2 + z * Math.sqrt(failed * (n - failed) / n + z * z / 4))
-        / (n + z * z);
+    return wilsonBound((double) failed, (double) requests(), z);
+  }
+
+  /** A bound of Wilson's score interval for a share of {@code n} requests. */
+  static double wilsonBound(double hits, double n, double z) {
+    return (hits + z * z / 2 + z * Math.sqrt(hits * (n - hits) / n + z * z / 4)) / (n + z * z);
+  }
+
+  /** True if most requests failed. */
+  boolean isBroken() {
+    return failed > answered();
   }
 
   /**

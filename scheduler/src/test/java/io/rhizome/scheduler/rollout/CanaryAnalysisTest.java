@@ -45,6 +45,25 @@ final class CanaryAnalysisTest {
     assertThat(failed).isBetween(least, most);
   }
 
+  /** Both versions have answered 200 requests alike, for long enough. */
+  @ParameterizedTest
+  @CsvSource({
+    "0, 0, 0, PASSED",
+    "400, 99, 0, TOO_FEW_REQUESTS",
+    "400, 100, 5, PASSED",
+    "400, 100, 6, UNDECIDED",
+    "400, 10, 1, UNDECIDED",
+    "400, 100, 12, FAILED"
+  })
+  void needsEnoughComparisonsIfAnyArePossible(
+      long comparable, long compared, double different, Result result) {
+    VersionSample answers = RolloutMesh.sample(new Random(1), 200, 0, 20);
+    TrialSample sample =
+        new TrialSample(
+            Long.MAX_VALUE, answers, answers, new Agreement(comparable, compared, different));
+    assertThat(RolloutMesh.ANALYSIS.judge(sample).result()).isEqualTo(result);
+  }
+
   @Test
   void requestsThatBothVersionsRejectProveNothing() {
     VersionSample rejected = new VersionSample(10_000, new TreeMap<>());

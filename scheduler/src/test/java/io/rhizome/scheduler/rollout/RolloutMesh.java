@@ -35,6 +35,7 @@ final class RolloutMesh {
   final Random random;
   private final SortedMap<Long, List<Runnable>> events = new TreeMap<>();
   private long round;
+  private RolloutPlan plan = PLAN;
 
   RolloutMesh(long seed, int nodesPerSite) {
     random = new Random(seed);
@@ -46,6 +47,13 @@ final class RolloutMesh {
 
   List<Machine> at(String sites) {
     return machines.stream().filter(machine -> sites.contains(machine.site)).toList();
+  }
+
+  /** Changes the plan as an approval does: every node goes on from its progress. */
+  void approve(int waves) {
+    plan =
+        new RolloutPlan(1, 2, PLAN.waves(), PLAN.percent(), PLAN.skipAfterNanos(), ANALYSIS, waves);
+    machines.forEach(Machine::restart);
   }
 
   void run(int rounds) {
@@ -99,14 +107,20 @@ final class RolloutMesh {
     final Set<Long> served = new TreeSet<>(Set.of(1L));
     final Set<Long> stored = new TreeSet<>(served);
     RolloutProgress disk = RolloutProgress.START;
-    Rollout rollout = new Rollout(PLAN, disk, nowNanos(), random);
+    Rollout rollout = new Rollout(plan, disk, nowNanos(), random);
     boolean alive = true;
     boolean lastRelease;
     boolean full;
     int partition;
     int requestsPerRound = 10;
+    double baselineErrorRate;
     double canaryErrorRate;
     double canaryMillis = 20;
+
+    /** The share of requests that run on both versions, and the share of those that differ. */
+    double comparedShare;
+
+    double disagreement;
     int canaryRequests;
     int operations;
 
@@ -116,7 +130,7 @@ final class RolloutMesh {
 
     void restart() {
       alive = true;
-      rollout = new Rollout(PLAN, disk, nowNanos(), random);
+      rollout = new Rollout(plan, disk, nowNanos(), random);
     }
 
     void add(long version) {
@@ -154,8 +168,9 @@ final class RolloutMesh {
           rollout.onRound(
               nowNanos(),
               new RolloutView(hosts.get(machines.indexOf(this)), living, hosts.size(), Set.of()),
-              sample(random, picked.size() - canaries, 0, 20),
-              sample(random, canaries, canaryErrorRate, canaryMillis));
+              sample(random, picked.size() - canaries, baselineErrorRate, 20),
+              sample(random, canaries, canaryErrorRate, canaryMillis),
+              compare());
       save();
       machines.stream()
           .filter(peer -> effects.peers().contains(peer.id))
@@ -168,6 +183,17 @@ final class RolloutMesh {
                 caller.onOperationEnded(
                     nowNanos(), alive && caller == rollout && execute(operation)));
       }
+    }
+
+    private Agreement compare() {
+      Agreement agreement = Agreement.EMPTY;
+      for (int i = 0; comparedShare > 0 && i < requestsPerRound; i++) {
+        int compared = random.nextDouble() < comparedShare ? 1 : 0;
+        agreement =
+            agreement.plus(
+                new Agreement(1, compared, random.nextDouble() < disagreement ? compared : 0));
+      }
+      return agreement;
     }
 
     private boolean execute(Operation operation) {

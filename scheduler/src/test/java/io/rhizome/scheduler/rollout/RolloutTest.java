@@ -124,6 +124,63 @@ final class RolloutTest {
     mesh.settle("a", COMPLETED, 2);
   }
 
+  @RepeatedTest(20)
+  void revertsInTheFirstWaveIfAFifthOfTheLabelsDiffer() {
+    mesh.machines.forEach(
+        node -> {
+          node.comparedShare = 0.2;
+          node.disagreement = 0.2;
+        });
+    mesh.settle("abc", REVERTED, 1);
+    assertThat(first.disk.reason()).startsWith("wave 1 failed: the answers differ in");
+    assertThat(mesh.at("bc")).allMatch(node -> node.canaryRequests == 0);
+  }
+
+  @RepeatedTest(20)
+  void completesAVersionWithTheSameAnswers() {
+    mesh.machines.forEach(node -> node.comparedShare = 0.2);
+    mesh.settle("abc", COMPLETED, 2);
+    assertThat(first.disk.outcomes().values())
+        .hasSize(3)
+        .allMatch(outcome -> outcome.contains("passed") && outcome.contains("differ in 0.0%"));
+  }
+
+  @RepeatedTest(SEEDS)
+  void replacesAVersionThatFailsEveryRequest() {
+    mesh.machines.forEach(node -> node.baselineErrorRate = 1);
+    mesh.settle("abc", COMPLETED, 2);
+    assertThat(first.disk.passed()).isEqualTo(2);
+    assertThat(first.disk.reason()).startsWith("wave 3 passed");
+  }
+
+  @RepeatedTest(SEEDS)
+  void eachWaveWaitsForItsApproval() {
+    mesh.approve(1);
+    mesh.run(300);
+    assertThat(first.rollout.waitingFor()).isEqualTo("wave 2 needs an operator's approval");
+    assertThat(first.rollout.split().percent()).isEqualTo(100);
+    assertThat(mesh.at("bc")).allMatch(node -> node.canaryRequests == 0 && node.operations == 0);
+    mesh.approve(2);
+    mesh.run(300);
+    assertThat(mesh.at("b")).allMatch(node -> node.rollout.split().percent() == 100);
+    assertThat(mesh.at("c")).allMatch(node -> node.canaryRequests == 0);
+    mesh.approve(3);
+    mesh.settle("abc", COMPLETED, 2);
+  }
+
+  @RepeatedTest(SEEDS)
+  void aSkippedWaveCanStillFailWhileTheNextAwaitsApproval() {
+    mesh.approve(1);
+    mesh.at("a").forEach(node -> node.requestsPerRound = 0);
+    mesh.run(300);
+    assertThat(first.disk.wasSkipped(0)).isTrue();
+    assertThat(mesh.at("bc")).allMatch(node -> node.canaryRequests == 0);
+    first.requestsPerRound = 20;
+    first.canaryErrorRate = 1;
+    mesh.settle("abc", REVERTED, 1);
+    assertThat(first.disk.outcomes().get(0)).startsWith("wave 1 failed");
+  }
+
   @RepeatedTest(1)
   void revertsAVersionThatDoesNotLoad() {
     first.rollout.onUnloadable("unknown operator");

@@ -178,7 +178,11 @@ public final class Ingress {
 
   private void serve(EnteringRequest request, byte[] message, Reply reply) {
     InboundRequest inbound = request.inbound(message);
-    request.call.set(parts.serving().serve(inbound, new PermittedReply(reply, request.handOver())));
+    Reply client = new PermittedReply(reply, request.handOver());
+    request.call.set(
+        parts
+            .serving()
+            .serve(inbound, ShadowRun.around(client, parts, inbound.others().trial(), inbound)));
   }
 
   /** Converts a request for tensors to the protocol of an engine. */
@@ -263,6 +267,7 @@ public final class Ingress {
           TaskRun.Parsed run = TaskRun.read(parts, route, inbound, target, model);
           request.call.set(
               run.start(
+                  trial,
                   new AccountedStream(parts, inbound, true, request.handOver(), trial, reply)));
         });
   }

@@ -16,6 +16,7 @@ import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.serving.InboundRequest;
 import io.rhizome.node.serving.InboundStream;
 import io.rhizome.node.serving.names.ModelNames.Target;
+import io.rhizome.node.serving.names.TrialRequest;
 import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.node.serving.reply.Reply;
 import io.rhizome.node.serving.reply.ServingError;
@@ -94,11 +95,12 @@ final class TaskRun implements Reply, StreamHandle {
 
   /** A request that is ready to run. */
   record Parsed(Ingress.Dependencies parts, TaskRequest task, InboundRequest inbound) {
-    StreamHandle start(StreamReply reply) {
+    StreamHandle start(TrialRequest trial, StreamReply reply) {
       TaskRun run = new TaskRun(parts, task, reply);
       try {
         RefusedException.reserveOrThrow(run.hold, task.keptBytes());
-        run.running.set(parts.serving().serve(inbound, run));
+        run.running.set(
+            parts.serving().serve(inbound, ShadowRun.around(run, parts, trial, inbound)));
       } catch (RefusedException e) {
         run.fail(e.error());
       }

@@ -4,10 +4,12 @@ package io.rhizome.node.rollout;
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.Models;
+import io.rhizome.node.serving.names.AnswerComparer;
 import io.rhizome.node.serving.names.VersionSteering;
 import io.rhizome.node.text.Printable;
 import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
+import io.rhizome.scheduler.rollout.Agreement;
 import io.rhizome.scheduler.rollout.Rollout;
 import io.rhizome.scheduler.rollout.RolloutCopies.Operation;
 import io.rhizome.scheduler.rollout.RolloutPlan;
@@ -44,6 +46,12 @@ final class LiveRollout implements VersionSteering {
 
   final RolloutDocument.Id id;
   final RolloutPlan plan;
+
+  /** The last state of the revision before this one; empty if there is none. */
+  final RolloutState predecessor;
+
+  private final String spec;
+  private final @Nullable ComparisonMeter comparisons;
   private final Rollout rollout;
   private final VersionMeter baseline = new VersionMeter();
   private final VersionMeter canary = new VersionMeter();
@@ -53,10 +61,14 @@ final class LiveRollout implements VersionSteering {
 
   private record Published(RolloutProgress progress, VersionSplit split, RolloutState state) {}
 
-  LiveRollout(RolloutDocument document) {
+  LiveRollout(RolloutDocument document, RolloutState predecessor, RolloutProgress initial) {
     id = document.id();
     plan = document.plan();
-    rollout = new Rollout(plan, document.initial(), System.nanoTime(), new Random());
+    this.predecessor = predecessor;
+    spec = document.spec();
+    AnswerComparison comparison = document.comparison();
+    comparisons = comparison == null ? null : new ComparisonMeter(plan, comparison);
+    rollout = new Rollout(plan, initial, System.nanoTime(), new Random());
     published =
         new Published(rollout.progress(), rollout.split(), RolloutState.getDefaultInstance());
   }
@@ -73,6 +85,11 @@ final class LiveRollout implements VersionSteering {
     } else if (version == plan.to()) {
       canary.record(answered, nanos);
     }
+  }
+
+  @Override
+  public @Nullable AnswerComparer comparer() {
+    return comparisons;
   }
 
   RolloutVersions versions() {
@@ -100,10 +117,20 @@ final class LiveRollout implements VersionSteering {
         log.debug("Rollout/{} ignores a malformed state: {}", id.model(), e.getMessage());
       }
     }
-    return rollout.onRound(System.nanoTime(), view, baseline.drain(), canary.drain());
+    return rollout.onRound(
+        System.nanoTime(),
+        view,
+        baseline.drain(),
+        canary.drain(),
+        comparisons == null ? Agreement.EMPTY : comparisons.drain());
   }
 
-  RolloutState state() {
+  /** The state for this node's disk. */
+  RolloutState storedState() {
+    return state().toBuilder().setSpec(spec).build();
+  }
+
+  private RolloutState state() {
     return RolloutMessages.encode(id, rollout.summary());
   }
 
@@ -180,14 +207,17 @@ final class LiveRollout implements VersionSteering {
             .setToVersion(plan.to())
             .setPhase(progress.phase().name())
             .setReason(progress.reason())
-            .setWaitingFor(rollout.waitingFor());
+            .setWaitingFor(rollout.waitingFor())
+            .setUnapprovedWave(plan.awaitsApproval(progress) ? progress.wave() + 1 : 0);
     Map<Integer, List<Host>> byWave =
         view.nodes().stream().collect(Collectors.groupingBy(node -> plan.waveOf(node.site())));
     for (int wave = 0; wave <= plan.lastWave(); wave++) {
       List<Host> nodes = byWave.getOrDefault(wave, List.of());
       info.addWavesBuilder()
           .addAllSites(wave < plan.lastWave() ? plan.waves().get(wave) : List.of())
-          .setState(progress.stateOf(wave).name())
+          .setState(plan.stateOf(wave, progress).name())
+          .setOutcome(progress.outcomes().getOrDefault(wave, ""))
+          .setSkipped(progress.wasSkipped(wave))
           .setNodes(nodes.size())
           .setOldCopies((int) nodes.stream().filter(node -> node.serves(plan.from())).count())
           .setNewCopies((int) nodes.stream().filter(node -> node.serves(plan.to())).count());

@@ -11,19 +11,21 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.resources.ResourceRules;
 import io.rhizome.scheduler.rollout.CanaryAnalysis;
 import io.rhizome.scheduler.rollout.RolloutPlan;
-import io.rhizome.scheduler.rollout.RolloutProgress;
-import io.rhizome.scheduler.rollout.RolloutProgress.Phase;
 import io.rhizome.text.Durations;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A parsed {@code Rollout} resource.
  *
- * @param initial the state to begin in, which has a verdict if the operator gave one
+ * @param spec the document's spec, as canonical JSON
+ * @param comparison null if answers are not compared
  */
-record RolloutDocument(Id id, RolloutPlan plan, RolloutProgress initial) {
+record RolloutDocument(
+    Id id, String spec, RolloutPlan plan, @Nullable AnswerComparison comparison) {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
   /**
@@ -54,7 +56,9 @@ record RolloutDocument(Id id, RolloutPlan plan, RolloutProgress initial) {
             nanos(spec.path("duration").asText("5m")),
             spec.path("minRequests").asInt(100),
             spec.path("maxErrorIncrease").asDouble(1) / 100,
-            spec.path("maxLatencyRatio").asDouble(1.5));
+            spec.path("maxLatencyRatio").asDouble(1.5),
+            spec.at("/compare/maxDisagreement").asDouble(100 * CanaryAnalysis.MAX_DISAGREEMENT)
+                / 100);
     RolloutPlan plan =
         new RolloutPlan(
             spec.path("from").asLong(),
@@ -62,16 +66,22 @@ record RolloutDocument(Id id, RolloutPlan plan, RolloutProgress initial) {
             waves,
             spec.path("percent").asInt(20),
             nanos(spec.path("skipAfter").asText("30m")),
-            analysis);
-    String verdict = spec.path("verdict").asText();
+            analysis,
+            spec.path("approval").asText().equals("manual")
+                ? spec.path("approvedWave").asInt(1)
+                : Integer.MAX_VALUE);
     return new RolloutDocument(
         Id.of(resource),
+        resource.body(),
         plan,
-        verdict.isEmpty()
-            ? RolloutProgress.START
-            : RolloutProgress.START.end(
-                verdict.equals("complete") ? Phase.COMPLETED : Phase.REVERTED,
-                "an operator set spec.verdict"));
+        spec.has("compare") ? comparison(spec.path("compare")) : null);
+  }
+
+  private static AnswerComparison comparison(JsonNode compare) {
+    return new AnswerComparison(
+        AnswerComparison.By.valueOf(compare.path("by").asText("auto").toUpperCase(Locale.ROOT)),
+        compare.path("percent").asInt(20),
+        compare.path("minCosine").asDouble(0.98));
   }
 
   private static long nanos(String duration) {

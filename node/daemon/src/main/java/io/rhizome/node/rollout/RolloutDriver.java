@@ -5,10 +5,12 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.RolloutState;
+import io.rhizome.node.events.EventSink;
 import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.node.mesh.RareUpdates;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
@@ -23,6 +25,7 @@ import io.rhizome.scheduler.rollout.RolloutCopies.Operation;
 import io.rhizome.scheduler.rollout.RolloutProgress;
 import io.rhizome.scheduler.rollout.RolloutView;
 import io.rhizome.v1.ListRolloutsResponse;
+import io.rhizome.v1.RolloutInfo;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -58,6 +61,7 @@ public final class RolloutDriver implements AutoCloseable {
   private final Dependencies ports;
   private final RolloutFile file;
   final RolloutFetches fetches;
+  final RolloutReports reports;
   private final RoundDriver thread = new RoundDriver("rollouts", new RolloutRounds());
   private final AtomicReference<@Nullable PolicySnapshot> changedPolicy = new AtomicReference<>();
   private final List<String> ignored = new ArrayList<>();
@@ -71,16 +75,19 @@ public final class RolloutDriver implements AutoCloseable {
    * The components that rollouts depend on.
    *
    * @param enrolled the number of nodes in the mesh, living or not
+   * @param history the retained changes of policy
    * @param obstacles gives the reason why this node must not load a model
    */
   public record Dependencies(
       Supplier<MembershipView> membership,
       IntSupplier enrolled,
+      Supplier<List<PolicyRecord>> history,
       Models models,
       Function<String, Optional<Obstacle>> obstacles,
       ModelNames names,
       PeerCalls peers,
-      RareUpdates updates) {}
+      RareUpdates updates,
+      EventSink events) {}
 
   private record Decided(LiveRollout rollout, RolloutView view, Rollout.Effects effects) {}
 
@@ -89,6 +96,7 @@ public final class RolloutDriver implements AutoCloseable {
     this.file = new RolloutFile(file);
     this.ports = ports;
     this.fetches = new RolloutFetches(ports.models()::runningFetch, ports.peers());
+    this.reports = new RolloutReports(ports.events());
   }
 
   /** Follows the documents of a store. */
@@ -167,7 +175,13 @@ public final class RolloutDriver implements AutoCloseable {
   private LiveRollout resume(Resource resource) throws PolicyException, JsonProcessingException {
     LiveRollout rollout = rollouts.get(resource.key().name());
     if (rollout == null || !rollout.id.equals(RolloutDocument.Id.of(resource))) {
-      rollout = new LiveRollout(RolloutDocument.parse(resource));
+      RolloutDocument document = RolloutDocument.parse(resource);
+      RolloutState earlier = file.before(document.id()).orElse(RolloutState.getDefaultInstance());
+      rollout =
+          new LiveRollout(
+              document,
+              earlier,
+              RolloutRevisions.initial(resource, earlier, ports.history().get()));
       file.get(rollout.id).ifPresent(rollout::receive);
     }
     return rollout;
@@ -191,8 +205,9 @@ public final class RolloutDriver implements AutoCloseable {
                   });
           RolloutView view = views.of(model, retained);
           decisions.add(new Decided(rollout, view, rollout.runRound(view)));
-          file.put(rollout.state());
-          report.addRollouts(rollout.describe(view));
+          RolloutInfo info = rollout.describe(view);
+          save(rollout, info);
+          report.addRollouts(info);
           rollout.failure().ifPresent(report::addWarnings);
         });
     try {
@@ -208,7 +223,14 @@ public final class RolloutDriver implements AutoCloseable {
         decisions.stream()
             .collect(Collectors.toMap(each -> each.rollout().id.model(), Decided::view));
     status = report.build();
+    reports.update(status.getRolloutsList());
     decisions.forEach(this::execute);
+  }
+
+  private void save(LiveRollout rollout, RolloutInfo info) {
+    RolloutState state = rollout.storedState();
+    reports.recordSteps(file.get(rollout.id).orElse(rollout.predecessor), state, info);
+    file.put(state);
   }
 
   private void execute(Decided decided) {

@@ -1,19 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.rollout;
 
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.api.grpc.PublicService;
+import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.PeerService;
 import io.rhizome.node.mesh.RareUpdates;
 import io.rhizome.node.placement.PlacementFeature;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.resources.fleet.FleetNode;
 import java.util.List;
 
 /** Moves a model from one version to the next, as the Rollout documents of policy ask. */
 public final class RolloutFeature implements Feature {
+  private final FeatureContext node;
   private final RolloutDriver driver;
 
   public RolloutFeature(FeatureContext node, PlacementFeature placement) {
+    this.node = node;
     driver =
         node.shutdown()
             .add(
@@ -22,11 +28,13 @@ public final class RolloutFeature implements Feature {
                     new RolloutDriver.Dependencies(
                         node.membership(),
                         () -> node.enrolled().current().nodes().size(),
+                        () -> node.policy().image().records(),
                         node.models(),
                         placement::obstacleToLoad,
                         node.names(),
                         node.peers(),
-                        new RareUpdates(node.links(), System::nanoTime))));
+                        new RareUpdates(node.links(), System::nanoTime),
+                        node.events())));
     placement.followVersions(driver::versions);
     driver.watch(node.policy());
   }
@@ -40,6 +48,27 @@ public final class RolloutFeature implements Feature {
   public List<PublicService> publicServices() {
     return List.of(
         PublicService.of(new RolloutService(driver::status), RolloutService.PERMISSIONS));
+  }
+
+  @Override
+  public void addRoutes(RestRoutes routes) {
+    new RolloutEndpoints(
+            routes,
+            () -> node.enrolled().current().mesh().orElse(""),
+            driver::status,
+            node.policy()::snapshot,
+            () -> FleetNode.all(node.members()))
+        .add();
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    driver.reports.bindTo(registry);
+  }
+
+  @Override
+  public List<Problem> problems() {
+    return driver.reports.problems();
   }
 
   @Override

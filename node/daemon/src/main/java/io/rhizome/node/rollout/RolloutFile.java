@@ -7,6 +7,7 @@ import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +40,13 @@ final class RolloutFile {
 
   Optional<RolloutState> get(RolloutDocument.Id id) {
     return Optional.ofNullable(states.get(id));
+  }
+
+  /** The state of the latest revision before that one. */
+  Optional<RolloutState> before(RolloutDocument.Id id) {
+    return states.values().stream()
+        .filter(state -> state.getModel().equals(id.model()) && state.getRevision() < id.revision())
+        .max(Comparator.comparingLong(RolloutState::getRevision));
   }
 
   void put(RolloutState state) {

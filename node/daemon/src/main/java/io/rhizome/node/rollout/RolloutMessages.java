@@ -4,6 +4,7 @@ package io.rhizome.node.rollout;
 import io.rhizome.mesh.v1.RolloutCounts;
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.mesh.v1.RolloutTrial;
+import io.rhizome.scheduler.rollout.Agreement;
 import io.rhizome.scheduler.rollout.Rollout;
 import io.rhizome.scheduler.rollout.RolloutProgress;
 import io.rhizome.scheduler.rollout.TrialSample;
@@ -27,7 +28,8 @@ final class RolloutMessages {
             .setPassed(progress.passed())
             .setWave(progress.wave())
             .setReason(progress.reason())
-            .addAllHostSites(progress.hostSites());
+            .addAllHostSites(progress.hostSites())
+            .putAllOutcomes(progress.outcomes());
     summary
         .samples()
         .forEach(
@@ -38,6 +40,9 @@ final class RolloutMessages {
                         .setNanos(sample.nanos())
                         .setBaseline(encode(sample.baseline()))
                         .setCanary(encode(sample.canary()))
+                        .setComparable(sample.agreement().comparable())
+                        .setCompared(sample.agreement().compared())
+                        .setDifferent(sample.agreement().different())
                         .build()));
     return state.build();
   }
@@ -59,14 +64,19 @@ final class RolloutMessages {
                 samples.put(
                     key,
                     new TrialSample(
-                        trial.getNanos(), decode(trial.getBaseline()), decode(trial.getCanary()))));
+                        trial.getNanos(),
+                        decode(trial.getBaseline()),
+                        decode(trial.getCanary()),
+                        new Agreement(
+                            trial.getComparable(), trial.getCompared(), trial.getDifferent()))));
     return new Rollout.Summary(
         new RolloutProgress(
             RolloutProgress.Phase.valueOf(state.getPhase()),
             state.getPassed(),
             state.getWave(),
             state.getReason(),
-            new TreeSet<>(state.getHostSitesList())),
+            new TreeSet<>(state.getHostSitesList()),
+            new TreeMap<>(state.getOutcomesMap())),
         samples);
   }
 

@@ -101,6 +101,7 @@ public final class Serving {
   private final Supplier<MembershipView> membership;
   private final Supplier<RandomGenerator> random;
   private final ServingContext context;
+  private final ServingContext unobserved;
   private volatile boolean paused;
 
   /**
@@ -202,6 +203,7 @@ public final class Serving {
             counters,
             clock,
             tracing);
+    this.unobserved = context.unobserved();
   }
 
   /** Returns what is known of the models that no usable node serves. */
@@ -229,6 +231,18 @@ public final class Serving {
    * @return a handle that cancels the request
    */
   public Cancellable serve(InboundRequest inbound, Reply reply) {
+    return serve(inbound, reply, context);
+  }
+
+  /**
+   * Serves a request that no client waits for. This node counts neither its outcome nor its demand,
+   * so that shedding it raises no alert.
+   */
+  public void serveUncounted(InboundRequest inbound, Reply reply) {
+    var unused = serve(inbound, reply, unobserved);
+  }
+
+  private Cancellable serve(InboundRequest inbound, Reply reply, ServingContext node) {
     InFlightBytes.Hold hold = inFlightBytes.hold();
     ServingError refusal =
         admit(
@@ -237,7 +251,7 @@ public final class Serving {
             hold,
             InferenceCodec.memoryBytes(inbound.message()));
     if (refusal != null) {
-      counters.addFailed(refusal.code());
+      node.counters().addFailed(refusal.code());
       reply.fail(refusal);
       return () -> {};
     }
@@ -253,8 +267,7 @@ public final class Serving {
     Dispatch dispatch = dispatch(limited.request(), limited.deadlineNanos(), limits);
     activeRequests.incrementAndGet();
     MessageExecution execution =
-        new MessageExecution(
-            context, limited, () -> release(hold), dispatch, this::dispatch, reply);
+        new MessageExecution(node, limited, () -> release(hold), dispatch, this::dispatch, reply);
     execution.start();
     return execution;
   }
@@ -377,6 +390,11 @@ public final class Serving {
   private long applyLimits(long deadlineNanos, RouteLimits limits) {
     long nowNanos = clock.getAsLong();
     return nowNanos + Math.min(deadlineNanos - nowNanos, limits.timeoutNanos());
+  }
+
+  /** Returns whether the routes let a request that enters here run twice. */
+  public boolean mayRepeat(Request request) {
+    return applyLimits(request, limits(request)).repeatable();
   }
 
   /** Pauses or resumes the routing of new requests to this node's models. */

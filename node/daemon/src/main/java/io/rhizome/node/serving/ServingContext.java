@@ -34,4 +34,24 @@ record ServingContext(
     long streamIdleNanos,
     RequestCounters counters,
     LongSupplier clock,
-    @Nullable Tracing tracing) {}
+    @Nullable Tracing tracing) {
+  /** Returns a copy whose requests appear in no statistics and begin no traces. */
+  ServingContext unobserved() {
+    return new ServingContext(
+        self,
+        view,
+        missing,
+        domains,
+        payloads,
+        admission,
+        models,
+        coldLoads,
+        executor,
+        engines,
+        forwarder,
+        streamIdleNanos,
+        new RequestCounters(() -> 0, () -> 0),
+        clock,
+        null);
+  }
+}

@@ -9,7 +9,6 @@ import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.resources.ResourceYaml;
 import io.rhizome.scheduler.rollout.CanaryAnalysis;
 import io.rhizome.scheduler.rollout.RolloutPlan;
-import io.rhizome.scheduler.rollout.RolloutProgress;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -39,11 +38,11 @@ final class RolloutDocumentTest {
                 new CanaryAnalysis(TimeUnit.MINUTES.toNanos(5), 100, 0.01, 1.5)));
   }
 
-  @ParameterizedTest
-  @CsvSource({"complete, COMPLETED", "revert, REVERTED"})
-  void beginsWithTheVerdictOfAnOperator(String verdict, RolloutProgress.Phase phase)
-      throws Exception {
-    assertThat(parse("from: 1, to: 2, verdict: " + verdict).initial().phase()).isEqualTo(phase);
+  @Test
+  void comparesAnswersOnlyIfAsked() throws Exception {
+    assertThat(parse("from: 1, to: 2").comparison()).isNull();
+    assertThat(parse("from: 1, to: 2, compare: {}").comparison())
+        .isEqualTo(new AnswerComparison(AnswerComparison.By.AUTO, 20, 0.98));
   }
 
   @ParameterizedTest

@@ -19,6 +19,11 @@ public final class TrialRequest {
     this.version = version;
   }
 
+  /** The comparer of this request's answer, until {@link #end}; null if there is none. */
+  public @Nullable AnswerComparer comparer() {
+    return rollout == null ? null : rollout.comparer();
+  }
+
   /**
    * Reports an outcome. A cancelled request counts as failed, because that is how a hung version
    * appears.

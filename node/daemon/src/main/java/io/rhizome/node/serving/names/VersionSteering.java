@@ -2,6 +2,7 @@
 package io.rhizome.node.serving.names;
 
 import io.rhizome.scheduler.rollout.VersionSplit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The versions that a rollout assigns to requests, and their outcomes. Thread-safe; does not block.
@@ -12,4 +13,9 @@ public interface VersionSteering {
 
   /** Counts the outcome on the version that was picked, before any fallback. */
   void record(long version, boolean answered, long nanos);
+
+  /** The comparer of answers; null if the rollout compares none. */
+  default @Nullable AnswerComparer comparer() {
+    return null;
+  }
 }

@@ -41,6 +41,7 @@ import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.models.ReadyModels;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.quorum.PolicyEndpoints;
+import io.rhizome.node.rollout.RolloutEndpoints;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.node.serving.AdmissionDriver;
@@ -57,6 +58,7 @@ import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.TensorSpec;
+import io.rhizome.v1.ListRolloutsResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -126,6 +128,9 @@ final class RestFixture implements AutoCloseable {
   /** The way in for gRPC and jobs. */
   final Ingress ingress;
 
+  /** The resolver of names, which rollouts steer. */
+  final ModelNames names = ModelNames.watching(policy.store(), model -> Holders.NONE);
+
   private final EventLoops loops = new EventLoops(2);
   private final ExecutorService blocking = Executors.newFixedThreadPool(2);
   private final AdminChannels channels = new AdminChannels(SELF, (peer, lane) -> null);
@@ -171,7 +176,7 @@ final class RestFixture implements AutoCloseable {
             none,
             new ManifestResolver(
                 none, none, (signer, id, signature) -> true, none::membership, serving.missing()),
-            ModelNames.watching(policy.store(), model -> Holders.NONE),
+            names,
             none::membership,
             serving.counters(),
             "1.2.3");
@@ -209,7 +214,18 @@ final class RestFixture implements AutoCloseable {
               List.of(
                   routes -> new JobEndpoints(routes, tenantJobs, blocking).add(),
                   routes -> new AdminEndpoints(routes, proofs).add(),
-                  routes -> new PolicyEndpoints(routes, "mesh", policy.store()::image, List::of).add()),
+                  routes ->
+                      new PolicyEndpoints(routes, "mesh", policy.store()::image, List::of).add(),
+                  routes ->
+                      new RolloutEndpoints(
+                              routes,
+                              () -> "mesh",
+                              () ->
+                                  CompletableFuture.completedFuture(
+                                      ListRolloutsResponse.getDefaultInstance()),
+                              policy.store()::snapshot,
+                              List::of)
+                          .add()),
               () -> ready,
               () -> METRICS,
               loops,
@@ -231,6 +247,11 @@ final class RestFixture implements AutoCloseable {
   /** The tokens that clients used. */
   TokenCounters tokens() {
     return serving.counters().tokens();
+  }
+
+  /** The requests that ended without an answer. */
+  long failedRequests() {
+    return serving.counters().failed();
   }
 
   List<String> operations() {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.placement;
+package io.rhizome.node.cli.rollout;
 
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
@@ -41,7 +41,7 @@ final class RolloutStatusCommand implements Callable<Integer> {
     if (json) {
       out.println(Json.document(Json.of(status)));
     } else if (status.getRolloutsCount() + status.getWarningsCount() == 0) {
-      out.println("policy has no Rollout; `rhizome schema Rollout` shows its fields");
+      out.println("policy has no Rollout; `rhizome rollout start MODEL` writes one");
     } else {
       status.getRolloutsList().forEach(rollout -> print(rollout, out));
       status
@@ -71,18 +71,31 @@ final class RolloutStatusCommand implements Callable<Integer> {
       RolloutWaveInfo wave = rollout.getWaves(i);
       table.row(
           String.valueOf(i + 1),
-          wave.getState().toLowerCase(Locale.ROOT),
+          wave.getSkipped() && wave.getState().equals("PROMOTED")
+              ? "skipped"
+              : wave.getState().toLowerCase(Locale.ROOT),
           String.valueOf(wave.getNodes()),
           String.valueOf(wave.getOldCopies()),
           String.valueOf(wave.getNewCopies()),
           wave.getSitesCount() == 0 ? "(all unlisted)" : String.join(", ", wave.getSitesList()));
     }
     table.printWrapped(out);
+    rollout.getWavesList().stream()
+        .map(RolloutWaveInfo::getOutcome)
+        .filter(outcome -> !outcome.isEmpty() && !outcome.equals(rollout.getReason()))
+        .forEach(outcome -> out.println(Printable.escape(outcome)));
     for (RolloutFetchInfo fetch : rollout.getFetchesList()) {
       String progress =
           TransferPace.describe(
               fetch.getBytesDone(), fetch.getBytesTotal(), fetch.getBytesPerSecond());
       out.println(Printable.escape(fetch.getNode() + " is fetching: " + progress));
+    }
+    String model = Printable.escape(rollout.getModel());
+    if (rollout.getUnapprovedWave() > 0) {
+      out.println("to go on: rhizome rollout approve " + model);
+    }
+    if (rollout.getPhase().equals("RUNNING")) {
+      out.println("to end it now: rhizome rollout complete|revert " + model);
     }
     out.println();
   }
