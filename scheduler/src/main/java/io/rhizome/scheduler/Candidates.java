@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  * on disk. Requests from all entry nodes thus wait for the same load. If that node fails, the next
  * one is used. A rejection by a warm holder triggers no load, unless that holder is also suspected,
  * ejected or unreachable. A forwarded request is loaded on the node that the sender chose, or
- * rejected.
+ * rejected. Without such a policy, only the spares in {@link Holders} load a model in this way.
  *
  * <p>Not thread-safe. Use one instance per decision.
  */
@@ -125,13 +125,31 @@ public final class Candidates {
       return;
     }
     NodeId target = request.path().target();
+    if (target == null && !request.isEntering() && standsIn()) {
+      return;
+    }
     if (target != null) {
       if (!restrictToServing(target) && rules.loadOnDemand()) {
         needsLoad = restrictTo(target, cold);
       }
-    } else if (!findServing() && rules.loadOnDemand() && !isWarm(wanted.values())) {
-      needsLoad = request.isEntering() ? findCold() : restrictTo(view.self(), cold);
+    } else if (!findServing() && !loadable().isEmpty() && !isWarm(wanted.values())) {
+      needsLoad = request.isEntering() ? findCold() : restrictTo(view.self(), loadable());
     }
+  }
+
+  /** The cold holders that may load a version that they do not serve. */
+  private SortedMap<Long, List<NodeId>> loadable() {
+    return rules.loadOnDemand() ? cold : held.wantedSpares(request.version());
+  }
+
+  /** Makes this node the only candidate if it is a spare and sees no healthy warm holder. */
+  private boolean standsIn() {
+    SortedMap<Long, List<NodeId>> spares = held.wantedSpares(request.version());
+    needsLoad =
+        !spares.isEmpty()
+            && viewsOf(serving.values()).stream().allMatch(Candidates::isUnhealthy)
+            && restrictTo(view.self(), spares);
+    return needsLoad;
   }
 
   private boolean findServing() {
@@ -181,15 +199,17 @@ public final class Candidates {
   }
 
   private boolean isLost(NodeView node) {
-    boolean unhealthy =
-        node.standing() != Standing.WELL || node.reachability() instanceof Reachability.None;
-    return unhealthy && request.path().tried().contains(node.id());
+    return (held.hasStandbys() || isUnhealthy(node)) && request.path().tried().contains(node.id());
+  }
+
+  private static boolean isUnhealthy(NodeView node) {
+    return node.standing() != Standing.WELL || node.reachability() instanceof Reachability.None;
   }
 
   private boolean findCold() {
     for (Fallback next : Fallback.values()) {
       eligibility.setFallback(next);
-      for (Map.Entry<Long, List<NodeId>> holders : cold.entrySet()) {
+      for (Map.Entry<Long, List<NodeId>> holders : loadable().entrySet()) {
         if (findFirst(holders.getKey(), holders.getValue().stream())) {
           return true;
         }
@@ -424,10 +444,12 @@ public final class Candidates {
     return eligibility.objection(node);
   }
 
-  /** True if a cold holder evicted the model, or policy allows loading on demand. */
+  /**
+   * True if a cold holder evicted the model or is a spare, or if policy allows loading on demand.
+   */
   private boolean mayLoad(NodeView node) {
-    return rules.loadOnDemand()
-        || serving.values().stream().anyMatch(nodes -> nodes.contains(node.id()));
+    return Stream.concat(loadable().values().stream(), serving.values().stream())
+        .anyMatch(nodes -> nodes.contains(node.id()));
   }
 
   /** Returns the reason why a cold holder does not load the model, or null if it does. */

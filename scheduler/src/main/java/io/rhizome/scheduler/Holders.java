@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -30,6 +31,11 @@ public final class Holders {
   private final SortedMap<Long, List<NodeId>> byVersion;
   private final SortedMap<Long, List<NodeId>> serving;
   private final SortedMap<Long, List<NodeId>> cold;
+  private final SortedMap<Long, List<NodeId>> spares;
+  private final boolean hasStandbys;
+
+  /** The serving nodes that count in the version order. */
+  private final SortedMap<Long, List<NodeId>> counted;
 
   /** Creates an index of warm holders only. */
   public Holders(SortedMap<Long, List<NodeId>> byVersion) {
@@ -57,11 +63,38 @@ public final class Holders {
       SortedMap<Long, List<NodeId>> byVersion,
       SortedMap<Long, List<NodeId>> evicted,
       SortedMap<Long, List<NodeId>> cold) {
+    this(byVersion, evicted, cold, Collections.emptySortedMap(), false);
+  }
+
+  /**
+   * Creates an index of a model that placement maintains.
+   *
+   * @param spares the cold holders that load the version if its warm holders are lost
+   * @param hasStandbys true if evicted holders are standbys. They take over as soon as the warm
+   *     holders have failed a request, and count in the version order only in place of those.
+   */
+  public Holders(
+      SortedMap<Long, List<NodeId>> byVersion,
+      SortedMap<Long, List<NodeId>> evicted,
+      SortedMap<Long, List<NodeId>> cold,
+      SortedMap<Long, List<NodeId>> spares,
+      boolean hasStandbys) {
+    this.hasStandbys = hasStandbys;
     SortedMap<Long, List<NodeId>> all = evicted.isEmpty() ? byVersion : merged(byVersion, evicted);
-    Comparator<Long> order = all.isEmpty() ? order(cold, cold.keySet()) : order(all, all.keySet());
+    counted = hasStandbys ? withoutStandbys(byVersion, evicted) : all;
+    Comparator<Long> order =
+        all.isEmpty() ? order(cold, cold.keySet()) : order(counted, all.keySet());
+    this.spares = ordered(spares, order);
     this.byVersion = ordered(byVersion, order);
     this.serving = evicted.isEmpty() ? this.byVersion : ordered(all, order);
     this.cold = ordered(cold, order);
+  }
+
+  private static SortedMap<Long, List<NodeId>> withoutStandbys(
+      SortedMap<Long, List<NodeId>> warm, SortedMap<Long, List<NodeId>> evicted) {
+    SortedMap<Long, List<NodeId>> counted = new TreeMap<>(warm);
+    evicted.forEach((version, nodes) -> counted.putIfAbsent(version, nodes.subList(0, 1)));
+    return counted;
   }
 
   private static SortedMap<Long, List<NodeId>> merged(
@@ -121,7 +154,7 @@ public final class Holders {
    */
   public List<Long> available(Set<Long> versions) {
     SortedMap<Long, List<NodeId>> nodes =
-        versions.stream().anyMatch(serving.keySet()::contains) ? serving : cold;
+        versions.stream().anyMatch(serving.keySet()::contains) ? counted : cold;
     List<Long> held = versions.stream().filter(nodes.keySet()::contains).toList();
     return (held.isEmpty() ? versions : held).stream().sorted(order(nodes, versions)).toList();
   }
@@ -135,6 +168,14 @@ public final class Holders {
       SortedMap<Long, List<NodeId>> holders, long version, NodeId node) {
     List<NodeId> nodes = holders.isEmpty() ? null : holders.get(version);
     return nodes != null && nodes.contains(node);
+  }
+
+  /** The versions that some node holds, warm or cold, oldest first. */
+  public NavigableSet<Long> versions() {
+    NavigableSet<Long> versions = new TreeSet<>();
+    versions.addAll(byVersion.keySet());
+    versions.addAll(cold.keySet());
+    return versions;
   }
 
   /** All holders of that version, warm and cold; 0 for any version. */
@@ -153,6 +194,15 @@ public final class Holders {
   /** The warm and evicted holders of a version, or of all versions for 0. */
   SortedMap<Long, List<NodeId>> wantedServing(long version) {
     return wanted(serving, version);
+  }
+
+  /** The spare holders of a version, or of all versions for 0. */
+  SortedMap<Long, List<NodeId>> wantedSpares(long version) {
+    return wanted(spares, version);
+  }
+
+  boolean hasStandbys() {
+    return hasStandbys;
   }
 
   /** The cold holders of a version, or of all versions for 0. */

@@ -101,6 +101,7 @@ public final class IntentRunner {
     }
     return !now.draining()
         && now.copies() <= intent.assumedCopies() * (1 + TOLERANCE)
+        && replica.filter(Replica::isDeclined).isEmpty()
         && replica.map(Replica::failure).orElse("").isEmpty();
   }
 

@@ -54,6 +54,14 @@ final class MeshLedger {
         .computeIfAbsent(key.version(), version -> new VersionLedger(key));
   }
 
+  /** Makes the move that adds a copy, reserves its resources, and ranks its node anew. */
+  Move reserve(NodeFit fit, NodeLedger node, Move.Action action, Move.Reason reason) {
+    ranking.remove(node);
+    Move move = fit.reserve(node, action, reason);
+    ranking.add(node);
+    return move;
+  }
+
   Selection select(Predicate<Map<String, String>> selector) {
     return selections.computeIfAbsent(selector, this::evaluate);
   }

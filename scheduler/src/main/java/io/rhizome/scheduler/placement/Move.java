@@ -33,6 +33,8 @@ public record Move(
   public enum Reason {
     BELOW_MINIMUM("there are fewer copies than the minimum"),
     SPREAD("copies share a site, zone, rack or power supply"),
+    STANDBY("the files must outlive a node or a site"),
+    REPLACEMENT("it replaces a copy of an older version"),
     DEMAND("requests wait or travel far"),
     BALANCE("its node caches far more models than this one"),
     DRAINING("the node is drained or paused"),

@@ -58,8 +58,11 @@ final class NodeFit {
     if (version.has(node, Replica.State::takesMemory)) {
       return Obstacle.HAS_COPY;
     }
-    if (!node.node.reporting()) {
+    if (!node.node.reporting() || (rule.protects() && !node.resources().keepsStandbys())) {
       return Obstacle.NOT_REPORTING;
+    }
+    if (rule.protects() && version.isDeclined(node)) {
+      return Obstacle.DECLINED;
     }
     if (version.crashes.size() >= CrashGuard.MAX_CRASHES) {
       return Obstacle.CRASHES;
@@ -103,6 +106,11 @@ final class NodeFit {
   boolean canReload(NodeLedger node) {
     NodeResources has = node.node.report().resources();
     return !node.node.reporting() || has.freeGpuBytes() > 0 || fitsInMemory(has);
+  }
+
+  /** True if the node can load the copy without evicting another model. */
+  boolean fitsAtOnce(NodeLedger node) {
+    return runsOnGpu(node) || profile.memoryBytes() <= node.resources().freeMemoryBytes();
   }
 
   private boolean fitsInMemory(NodeResources has) {
@@ -166,7 +174,7 @@ final class NodeFit {
     return move;
   }
 
-  private boolean hasFiles(NodeLedger node) {
+  boolean hasFiles(NodeLedger node) {
     return version.has(node, Replica.State::hasFiles);
   }
 

@@ -12,6 +12,7 @@ public enum Obstacle {
   DRAINING("drained or paused"),
   HAS_COPY("has a copy already"),
   NOT_REPORTING("unreachable or of an older release"),
+  DECLINED("an operator unloaded or removed it there"),
   FAILED("the last load failed"),
   CRASHES(
       "several nodes died while loading this version; replace it, or try `rhizome model load` on a node without a copy"),

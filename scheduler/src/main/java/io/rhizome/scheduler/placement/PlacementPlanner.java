@@ -40,8 +40,11 @@ public final class PlacementPlanner {
   private final List<Move> deferred = new ArrayList<>();
   private final List<PlacementPlan.Target> targets = new ArrayList<>();
 
-  /** The versions of a model that are placed, and those that are retired. */
-  private record ModelSearch(List<ReplicaSearch> placed, List<VersionLedger> retired) {}
+  /** The versions of a model that are placed, that are retired, and that only need their files. */
+  private record ModelSearch(
+      List<ReplicaSearch> placed, List<VersionLedger> retired, List<StandbySearch> keptAsFiles) {
+    static final ModelSearch NONE = new ModelSearch(List.of(), List.of(), List.of());
+  }
 
   private PlacementPlanner(MeshLedger mesh) {
     this.mesh = mesh;
@@ -67,15 +70,21 @@ public final class PlacementPlanner {
     VersionLedger unversioned = versions.remove(0L);
     versions.values().removeIf(version -> version.replicas.isEmpty());
     if (versions.isEmpty()) {
-      return new ModelSearch(List.of(), List.of());
+      return ModelSearch.NONE;
     }
-    SortedSet<Long> wanted = new TreeSet<>();
-    for (List<Long> group : rule.versions().groups()) {
-      wanted.add(current(versions, group.isEmpty() ? versions.keySet() : new TreeSet<>(group)));
+    ServedVersions served = rule.protects() ? new ServedVersions(versions) : null;
+    SortedMap<Long, List<NodeLedger>> replacing =
+        served == null
+            ? currentOfEachGroup(versions, rule)
+            : served.wanted(rule.versions().groups());
+    SortedSet<Long> wanted = new TreeSet<>(replacing.keySet());
+    if (wanted.isEmpty()) {
+      return ModelSearch.NONE;
     }
     if (unversioned != null) {
-      unversioned.demand.forEach(
-          mesh.version(new VersionKey(model, current(versions, wanted)))::addDemand);
+      long current =
+          served == null ? current(versions, wanted) : served.current(wanted).orElseThrow();
+      unversioned.demand.forEach(mesh.version(new VersionKey(model, current))::addDemand);
     }
     PlacementRule.RolloutVersions rollout = rule.versions().rollout();
     if (rollout != null && !wanted.contains(rollout.other())) {
@@ -90,11 +99,28 @@ public final class PlacementPlanner {
       ReplicaSearch search =
           new ReplicaSearch(mesh, mesh.version(new VersionKey(model, version)), rule);
       search.reachMinimum(moves);
+      search.replace(replacing.getOrDefault(version, List.of()), moves);
       placed.add(search);
     }
     List<VersionLedger> unused = new ArrayList<>(versions.values());
     unused.removeIf(version -> wanted.contains(version.key.version()) || !version.demand.isEmpty());
-    return new ModelSearch(placed, unused);
+    List<VersionLedger> kept = served == null ? List.of() : served.keptAsFiles(wanted);
+    return new ModelSearch(
+        placed,
+        unused,
+        kept.stream()
+            .map(version -> new StandbySearch(mesh, version, rule, new NodeFit(version, rule)))
+            .toList());
+  }
+
+  private static SortedMap<Long, List<NodeLedger>> currentOfEachGroup(
+      SortedMap<Long, VersionLedger> versions, PlacementRule rule) {
+    SortedMap<Long, List<NodeLedger>> current = new TreeMap<>();
+    for (List<Long> group : rule.versions().groups()) {
+      current.put(
+          current(versions, group.isEmpty() ? versions.keySet() : new TreeSet<>(group)), List.of());
+    }
+    return current;
   }
 
   private void finish(ModelSearch model) {
@@ -103,6 +129,7 @@ public final class PlacementPlanner {
       search.addUnloads(moves, deferred);
       targets.add(search.target());
     }
+    model.keptAsFiles().forEach(search -> search.fetch().ifPresent(moves::add));
     for (VersionLedger version : model.retired()) {
       for (NodeLedger node : version.replicas.keySet()) {
         if (version.isMovable(node)) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.placement;
 
+import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.RouteRules;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,13 +18,32 @@ import org.jspecify.annotations.Nullable;
  * @param quotas bounds that hold together
  * @param routes the residency zones, tiers and security level that its requests are bound to
  * @param device gives the device for a node's labels
+ * @param protects true if the rule only protects what operators serve: {@link ServedVersions}
+ *     chooses the versions, and {@link StandbySearch} keeps their files on two nodes
  */
 public record PlacementRule(
     Predicate<Map<String, String>> nodes,
     List<Quota> quotas,
     RouteRules routes,
     Function<Map<String, String>, DeviceKind> device,
-    Versions versions) {
+    Versions versions,
+    boolean protects) {
+
+  /** A rule that decides by itself which versions are served. */
+  public PlacementRule(
+      Predicate<Map<String, String>> nodes,
+      List<Quota> quotas,
+      RouteRules routes,
+      Function<Map<String, String>, DeviceKind> device,
+      Versions versions) {
+    this(nodes, quotas, routes, device, versions, false);
+  }
+
+  /** Returns this rule as one that only protects. */
+  public PlacementRule protecting() {
+    return new PlacementRule(nodes, quotas, routes, device, versions, true);
+  }
+
   /** The kind of device that a copy has to run on. */
   public enum DeviceKind {
     ANY,
@@ -56,13 +76,19 @@ public record PlacementRule(
     List<List<Long>> groups = new ArrayList<>(versions.groups());
     groups.removeIf(group -> group.isEmpty() || group.contains(rollout.stable()));
     groups.add(List.of(rollout.stable()));
-    return new PlacementRule(nodes, quotas, routes, device, new Versions(groups, rollout));
+    return new PlacementRule(
+        nodes, quotas, routes, device, new Versions(groups, rollout), protects);
   }
 
   /** A rule with one quota and no other limits. */
   public static PlacementRule of(Quota quota) {
     return new PlacementRule(
         quota.nodes(), List.of(quota), RouteRules.NONE, labels -> DeviceKind.ANY, Versions.CURRENT);
+  }
+
+  /** The reason why a copy on a node does not count; null if it does. */
+  public @Nullable Obstacle obstacleToCount(Map<String, String> labels, Place place) {
+    return nodes.test(labels) ? Obstacle.toHold(routes, place, false) : Obstacle.NOT_SELECTED;
   }
 
   /** The largest minimum of the quotas. With 0, nodes may evict every copy from memory. */

@@ -6,7 +6,7 @@ import io.rhizome.gossip.Residency;
 /**
  * A copy of a model version on one node.
  *
- * @param pinned true if placement must not unload it
+ * @param pinned true if placement must not unload it or, if it is not served, must not serve it
  * @param serviceSeconds the mean run time of a request; 0 if unknown
  * @param busyCores the cores that its requests keep busy
  * @param failure the error of the last load while the node backs off, else empty
@@ -46,13 +46,19 @@ public record Replica(
       return this == READY || this == EVICTED;
     }
 
-    boolean hasFiles() {
+    /** True if the files are on the node. */
+    public boolean hasFiles() {
       return isServed() || this == STORED;
     }
 
     boolean takesMemory() {
       return this == READY || this == LOADING;
     }
+  }
+
+  /** True if an operator took the version off this node, and placement must not bring it back. */
+  public boolean isDeclined() {
+    return pinned && !state.isServed();
   }
 
   /** A copy without measured traffic. */

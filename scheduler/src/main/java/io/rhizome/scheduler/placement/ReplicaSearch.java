@@ -61,6 +61,12 @@ final class ReplicaSearch {
   private final Map<NodeLedger, Reason> leaving = new LinkedHashMap<>();
   private List<NodeLedger> holders = new ArrayList<>();
 
+  /** The copies that are served from disk in case the holders fail. Only protection has them. */
+  private final List<NodeLedger> standbys = new ArrayList<>();
+
+  /** True while copies of an older version remain that this version must outnumber. */
+  private boolean replacing;
+
   /** A possible set of holders, reached by adding or removing the node {@code changed}. */
   private record Layout(
       List<NodeLedger> holders,
@@ -88,7 +94,12 @@ final class ReplicaSearch {
         Comparator.comparing(version::isMovable).thenComparingDouble(NodeLedger::costToKeep));
     for (NodeLedger node : evicted) {
       boolean stranded = !version.demand.isEmpty() && !fit.canReload(node);
-      classify(node, rule.minimum() == 0 && holders.isEmpty() && !stranded);
+      boolean counts = rule.minimum() == 0 && holders.isEmpty() && !stranded;
+      if (rule.protects() && !counts && !stranded && fit.obstacleToKeep(node) == null) {
+        standbys.add(node);
+      } else {
+        classify(node, counts);
+      }
     }
     if (!leaving.isEmpty()) {
       // An unload relies on reported copies only, so others cannot replace a copy that has to go.
@@ -162,12 +173,51 @@ final class ReplicaSearch {
     return true;
   }
 
+  /** Loads the version on the nodes that run an older one for placement, as far as they can. */
+  void replace(List<NodeLedger> older, List<Move> moves) {
+    replacing |= !older.isEmpty();
+    for (NodeLedger node : older) {
+      if (!holders.contains(node)
+          && fit.obstacleToAdd(node) == null
+          && exceeded(holdersWith(node)).isEmpty()) {
+        moves.add(reserve(node, Move.Action.LOAD, Reason.REPLACEMENT));
+        holders = holdersWith(node);
+      }
+    }
+  }
+
+  /** Loads a standby that has taken over, and adds or drops standbys. */
+  private void protect(List<Move> moves) {
+    if (holders.size() == 1 && isColdSuccessor(holders.get(0))) {
+      moves.add(reserve(holders.get(0), Move.Action.LOAD, Reason.BELOW_MINIMUM));
+    }
+    StandbySearch search = new StandbySearch(mesh, version, rule, fit);
+    List<NodeLedger> kept = new ArrayList<>(holders);
+    kept.addAll(standbys);
+    search.surplus(kept, standbys).ifPresent(node -> leaving.put(node, Reason.SURPLUS));
+    // A surplus copy keeps its files, so it is the cheapest standby once it is unloaded.
+    leaving.keySet().stream()
+        .filter(node -> !kept.contains(node) && fit.obstacleToKeep(node) == null)
+        .forEach(kept::add);
+    search
+        .next(kept)
+        .ifPresent(node -> moves.add(reserve(node, Move.Action.STORE, Reason.STANDBY)));
+  }
+
+  /** True for a copy of placement's that is not loaded, although its node has the memory. */
+  private boolean isColdSuccessor(NodeLedger node) {
+    return version.isMovable(node) && fit.obstacleToAdd(node) == null && fit.fitsAtOnce(node);
+  }
+
   /** Adds or moves copies for spread, demand and balance, and marks surplus copies. */
   void improve(List<Move> moves) {
     int steps = 0;
     while (steps < MAX_STEPS
         && (widenSpread(moves) || followDemand(moves) || dropSurplus() || balanceCache(moves))) {
       steps++;
+    }
+    if (rule.protects()) {
+      protect(moves);
     }
   }
 
@@ -203,7 +253,7 @@ final class ReplicaSearch {
    * Copies a cached model to a much emptier node of its site. The old copy then becomes surplus.
    */
   private boolean balanceCache(List<Move> moves) {
-    if (rule.minimum() > 0 || holders.size() != 1 || !leaving.isEmpty()) {
+    if (rule.minimum() > 0 || rule.protects() || holders.size() != 1 || !leaving.isEmpty()) {
       return false;
     }
     NodeLedger holder = holders.get(0);
@@ -223,7 +273,7 @@ final class ReplicaSearch {
   }
 
   private boolean dropSurplus() {
-    if (holders.size() <= minimum) {
+    if (replacing || holders.size() <= minimum) {
       return false;
     }
     double now = demand.of(holders, 1);
@@ -267,9 +317,12 @@ final class ReplicaSearch {
   }
 
   private Move reserve(NodeLedger node, Reason reason) {
-    mesh.ranking.remove(node);
-    Move move = fit.reserve(node, addAction(), reason);
-    mesh.ranking.add(node);
+    return reserve(node, addAction(), reason);
+  }
+
+  private Move reserve(NodeLedger node, Move.Action action, Reason reason) {
+    Move move = mesh.reserve(fit, node, action, reason);
+    standbys.remove(node);
     leaving.remove(node);
     return move;
   }

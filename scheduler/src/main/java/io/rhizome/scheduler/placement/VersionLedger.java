@@ -67,6 +67,11 @@ final class VersionLedger {
     return replica != null && state.test(replica.state());
   }
 
+  boolean isDeclined(NodeLedger node) {
+    Replica replica = replicas.get(node);
+    return replica != null && replica.isDeclined();
+  }
+
   boolean hasFailed(NodeLedger node) {
     Replica replica = replicas.get(node);
     return replica != null && !replica.failure().isEmpty();

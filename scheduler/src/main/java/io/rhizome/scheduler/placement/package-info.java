@@ -5,7 +5,7 @@
  * <p>Start with {@link io.rhizome.scheduler.placement.PlacementPlanner}, the pure decision. {@link
  * io.rhizome.scheduler.placement.PlacementAgent} and {@link
  * io.rhizome.scheduler.placement.ShardOwner} are the two sides of the protocol that carries it out.
- * {@link io.rhizome.scheduler.placement.CacheEviction} makes room on a single node.
+ * {@link io.rhizome.scheduler.storage.CacheEviction} makes room on a single node.
  *
  * <p>Depends on the scheduler and on gossip's value types. Has no threads, clocks or IO.
  */

@@ -38,6 +38,7 @@ final class PlannerFixture implements PlacementView {
     long memory = 1_000_000;
     long gpu;
     long disk = 1_000_000;
+    int slots = 10;
     String engine = "onnx";
     boolean reporting = true;
     boolean draining;
@@ -61,7 +62,7 @@ final class PlannerFixture implements PlacementView {
     @Override
     public NodeReport measure() {
       return NodeReport.of(
-              new NodeResources(4, memory, 0, gpu, disk, 10, List.of(engine), 50, 10),
+              new NodeResources(4, memory, 0, gpu, disk, slots, List.of(engine), 50, 10),
               draining,
               List.copyOf(replicas.values()),
               demand)
@@ -97,6 +98,14 @@ final class PlannerFixture implements PlacementView {
     return machines.computeIfAbsent(id(name), id -> new Machine(name));
   }
 
+  void remove(String name) {
+    machines.remove(id(name));
+  }
+
+  List<Machine> nodes() {
+    return List.copyOf(machines.values());
+  }
+
   Machine node(NodeId id) {
     return Objects.requireNonNull(machines.get(id));
   }
@@ -110,17 +119,22 @@ final class PlannerFixture implements PlacementView {
     return PlacementPlanner.plan(nodes, this, model -> Optional.of(rule));
   }
 
+  /** The copy that a move leaves behind. */
+  static Replica outcome(Move move) {
+    Replica.State state =
+        switch (move.action()) {
+          case LOAD -> Replica.State.READY;
+          case STORE -> Replica.State.EVICTED;
+          case FETCH, UNLOAD -> Replica.State.STORED;
+        };
+    return Replica.idle(move.key(), state, false, PROFILE);
+  }
+
   /** Plans, carries out the moves, and returns them as text. */
   List<String> step(PlacementRule rule) {
     List<String> texts = new ArrayList<>();
     for (Move move : plan(rule).moves()) {
-      Replica.State state =
-          switch (move.action()) {
-            case LOAD -> Replica.State.READY;
-            case STORE -> Replica.State.EVICTED;
-            case FETCH, UNLOAD -> Replica.State.STORED;
-          };
-      node(move.node()).has(Replica.idle(move.key(), state, false, PROFILE));
+      node(move.node()).has(outcome(move));
       texts.add(move.action() + " " + node(move.node()).name + " " + move.reason());
     }
     return texts;

@@ -2,11 +2,11 @@
 package io.rhizome.simulator.placement;
 
 import io.rhizome.gossip.Residency;
-import io.rhizome.scheduler.placement.CacheEviction;
 import io.rhizome.scheduler.placement.ModelProfile;
 import io.rhizome.scheduler.placement.NodeResources;
 import io.rhizome.scheduler.placement.PlacementPolicy;
 import io.rhizome.scheduler.placement.PlacementRule;
+import io.rhizome.scheduler.storage.CacheEviction;
 import io.rhizome.simulator.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.scheduler.placement;
+package io.rhizome.scheduler.storage;
 
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.scheduler.placement;
+package io.rhizome.scheduler.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.scheduler.placement.CacheEviction.Idle;
+import io.rhizome.scheduler.storage.CacheEviction.Idle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
