@@ -13,6 +13,7 @@ import io.rhizome.node.cluster.RevocationNotice;
 import io.rhizome.node.cluster.join.JoinService;
 import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.conflicts.ConflictsFeature;
 import io.rhizome.node.engines.EnginesFeature;
 import io.rhizome.node.entries.EntriesFeature;
 import io.rhizome.node.events.PendingEvents;
@@ -141,12 +142,13 @@ public final class Node implements AutoCloseable {
     add(policy.feature());
     SitesFeature sites = add(new SitesFeature(node));
     add(new ModelsFeature(node, sites));
+    add(new ConflictsFeature(node));
     add(new EnginesFeature(node, requests.engines));
     add(new JobsFeature(node, cluster.peerHost()));
     PlacementFeature placement = add(new PlacementFeature(node, sites));
     add(new RolloutFeature(node, placement));
     OverviewFeature overview = add(new OverviewFeature(node, sites));
-    add(new AdminFeature(node, overview));
+    add(new AdminFeature(node, placement, overview));
     add(new EntriesFeature(node, () -> httpEndpoint().port(), this::isReady));
   }
 

@@ -36,6 +36,7 @@ import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ListNodesRequest;
 import io.rhizome.v1.ListRolloutsRequest;
 import io.rhizome.v1.ListRolloutsResponse;
+import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.ModelInfo;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PlacementOverview;
@@ -51,6 +52,7 @@ import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -229,11 +231,16 @@ public final class NodeClient implements AutoCloseable {
     return admin().listNodes(ListNodesRequest.getDefaultInstance()).getNodesList();
   }
 
-  /** Returns the newest version of a model that the node knows, or 0 if it knows none. */
+  /** Returns the newest version of a model on any known node, present or absent; 0 if none. */
   public long newestVersion(String name) {
-    return admin().listModels(ListModelsRequest.getDefaultInstance()).getModelsList().stream()
-        .filter(model -> model.getName().equals(name))
-        .mapToLong(ModelInfo::getVersion)
+    return LongStream.concat(
+            admin().listModels(ListModelsRequest.getDefaultInstance()).getModelsList().stream()
+                .filter(model -> model.getName().equals(name))
+                .mapToLong(ModelInfo::getVersion),
+            nodes().stream()
+                .flatMap(node -> node.getModelsList().stream())
+                .filter(held -> held.getName().equals(name))
+                .mapToLong(ModelHeld::getVersion))
         .max()
         .orElse(0);
   }

@@ -7,6 +7,7 @@ import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.overview.OverviewFeature;
+import io.rhizome.node.placement.PlacementFeature;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.node.serving.LoadSurvey;
@@ -17,7 +18,7 @@ public final class AdminFeature implements Feature {
   private final FeatureContext node;
   private final AdminService service;
 
-  public AdminFeature(FeatureContext node, OverviewFeature overview) {
+  public AdminFeature(FeatureContext node, PlacementFeature placement, OverviewFeature overview) {
     this.node = node;
     String region = node.advertisement().labels().getOrDefault("region", "");
     service =
@@ -31,7 +32,8 @@ public final class AdminFeature implements Feature {
             new LoadSurvey(node.forwarder()),
             overview.survey(),
             node.serving()::nodeLoad,
-            this::pause);
+            this::pause,
+            placement.pushWarnings());
   }
 
   private void pause(boolean paused) {

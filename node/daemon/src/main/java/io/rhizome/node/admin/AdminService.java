@@ -23,11 +23,13 @@ import io.rhizome.node.models.LoadProgress;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.overview.ActivitySurvey;
+import io.rhizome.node.placement.PushWarnings;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.LoadSurvey;
 import io.rhizome.node.serving.NodeLoad;
 import io.rhizome.node.serving.forward.GpuMessages;
 import io.rhizome.scheduler.Load;
+import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.ChallengeRequest;
@@ -103,6 +105,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final ActivitySurvey activity;
   private final Supplier<NodeLoad> ownLoad;
   private final Consumer<Boolean> pause;
+  private final PushWarnings pushWarnings;
 
   public AdminService(
       OperatorProofs proofs,
@@ -114,7 +117,9 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       LoadSurvey loads,
       ActivitySurvey activity,
       Supplier<NodeLoad> ownLoad,
-      Consumer<Boolean> pause) {
+      Consumer<Boolean> pause,
+      PushWarnings pushWarnings) {
+    this.pushWarnings = pushWarnings;
     this.proofs = proofs;
     this.models = models;
     this.named = named;
@@ -296,7 +301,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   @Override
   public StreamObserver<PushModelRequest> pushModel(StreamObserver<PushModelResponse> observer) {
-    return new ModelUploadStream(models, (ServerCallStreamObserver<PushModelResponse>) observer);
+    return new ModelUploadStream(
+        models, pushWarnings::addTo, (ServerCallStreamObserver<PushModelResponse>) observer);
   }
 
   @Override
@@ -372,8 +378,14 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   @Override
   public void collectGarbage(
       CollectGarbageRequest request, StreamObserver<CollectGarbageResponse> observer) {
+    CompletableFuture<List<Manifest>> versions =
+        request.getOldVersions()
+            ? models.room().deleteOldVersions(request.getDryRun())
+            : CompletableFuture.completedFuture(List.of());
     ModelResponses.answer(
-        models.collectGarbage(request.getDryRun()), StoreReports::collected, observer);
+        versions.thenCombine(models.collectGarbage(request.getDryRun()), StoreReports::collected),
+        response -> response,
+        observer);
   }
 
   /** Streams load progress to an operator. The load continues if the operator disconnects. */

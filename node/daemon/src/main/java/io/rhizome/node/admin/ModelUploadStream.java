@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,12 +33,17 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
   private static final Logger log = LoggerFactory.getLogger(ModelUploadStream.class);
 
   private final Models models;
+  private final UnaryOperator<PushModelResponse> addWarnings;
   private final ServerCallStreamObserver<PushModelResponse> observer;
   private final List<BlobWriter> staged = new ArrayList<>();
   private @Nullable SignedManifest manifest;
   private boolean ended;
 
-  ModelUploadStream(Models models, ServerCallStreamObserver<PushModelResponse> observer) {
+  ModelUploadStream(
+      Models models,
+      UnaryOperator<PushModelResponse> addWarnings,
+      ServerCallStreamObserver<PushModelResponse> observer) {
+    this.addWarnings = addWarnings;
     this.models = models;
     this.observer = observer;
     observer.setOnCancelHandler(this::abort);
@@ -117,7 +123,8 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
             .setName(pushed.manifest().name())
             .setVersion(pushed.manifest().version())
             .build();
-    ModelResponses.answer(models.importModel(pushed, staged), done -> accepted, observer);
+    ModelResponses.answer(
+        models.importModel(pushed, staged), done -> addWarnings.apply(accepted), observer);
   }
 
   private void refuse(StatusException status) {

@@ -56,8 +56,10 @@ final class StoreReports {
     return response.build();
   }
 
-  static CollectGarbageResponse collected(List<UnreferencedFile> garbage) {
+  static CollectGarbageResponse collected(List<Manifest> versions, List<UnreferencedFile> garbage) {
     CollectGarbageResponse.Builder response = CollectGarbageResponse.newBuilder();
+    versions.forEach(
+        old -> response.addVersionsBuilder().setName(old.name()).setVersion(old.version()));
     for (UnreferencedFile each : garbage) {
       response.addFiles(
           io.rhizome.v1.Garbage.newBuilder()

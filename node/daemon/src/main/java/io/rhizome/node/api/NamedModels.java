@@ -55,7 +55,7 @@ public final class NamedModels {
 
   /** {@linkplain Models#unload Unloads} the versions that the name stands for and this node has. */
   public CompletableFuture<Integer> unload(String name, long version) {
-    return countOnHeld(name, version, models::unload);
+    return countOnHeld(name, version, models.byHand().unload());
   }
 
   /** {@linkplain Models#pin Pins} or unpins the local versions that the name stands for. */
@@ -87,7 +87,7 @@ public final class NamedModels {
 
   /** {@linkplain Models#remove Removes} each stored version that the name stands for. */
   public CompletableFuture<Integer> remove(String name, long version) {
-    return onEach(stored(name, version), models::remove, Integer::sum);
+    return onEach(stored(name, version), models.byHand().remove(), Integer::sum);
   }
 
   private static <T> CompletableFuture<T> onEach(

@@ -118,6 +118,26 @@ final class Inventory {
     served.setPinned(manifest.id(), pinned);
   }
 
+  boolean isOnlyPushed(Digest id) {
+    return served.isOnlyPushed(id);
+  }
+
+  /** Pins a model for its push, unless an operator has pinned it already. */
+  void pinPushed(SignedManifest manifest) throws IOException {
+    if (!isServed(manifest) || !isPinned(manifest.id())) {
+      served.setPinned(manifest.id(), true);
+      served.setPushed(manifest.id());
+    }
+  }
+
+  /** Gives a model the pin of another, whose place it takes. */
+  void passPin(SignedManifest from, SignedManifest to) throws IOException {
+    served.setPinned(to.id(), isPinned(from.id()));
+    if (isOnlyPushed(from.id())) {
+      served.setPushed(to.id());
+    }
+  }
+
   LoadRules rules(SignedManifest manifest) {
     return rules.apply(manifest.manifest().name());
   }
@@ -156,12 +176,9 @@ final class Inventory {
   /**
    * Throws {@code FULL} if a file is too large, or a new model exceeds the model limit or disk
    * space.
+   *
+   * @param promisedBytes the further bytes that are needed, or negative if fewer are
    */
-  void requireRoom(SignedManifest manifest) throws ModelException {
-    requireRoom(manifest, 0);
-  }
-
-  /** Like {@link #requireRoom(SignedManifest)}, if so many more bytes are needed, or fewer. */
   void requireRoom(SignedManifest manifest, long promisedBytes) throws ModelException {
     for (Manifest.File file : manifest.manifest().files()) {
       if (file.bytes() > config.maxFileBytes()) {
@@ -177,17 +194,24 @@ final class Inventory {
     if (catalogue.all().size() >= config.maxModels()) {
       throw new ModelException(
           Code.FULL,
-          "this node keeps " + config.maxModels() + " versions already; remove one that is idle");
+          "this node keeps "
+              + config.maxModels()
+              + " versions already; remove one that is idle, or run `rhizome model gc --old-versions`");
     }
     try {
-      long missing = promisedBytes;
-      for (Manifest.File file : manifest.manifest().files()) {
-        missing += store.has(file) ? 0 : file.bytes();
-      }
-      reserve.require(missing);
+      reserve.require(promisedBytes + missingBytes(manifest));
     } catch (IOException e) {
       throw new ModelException(Code.FULL, manifest + ": " + e.getMessage(), e);
     }
+  }
+
+  /** The size of the model's files that the store lacks. */
+  long missingBytes(SignedManifest manifest) throws IOException {
+    long missing = 0;
+    for (Manifest.File file : manifest.manifest().files()) {
+      missing += store.has(file) ? 0 : file.bytes();
+    }
+    return missing;
   }
 
   /** Stores the manifest of a model whose files are all in the store. */

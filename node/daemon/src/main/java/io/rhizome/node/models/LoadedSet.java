@@ -43,6 +43,14 @@ final class LoadedSet {
     return List.copyOf(ids);
   }
 
+  /** Adds or removes one id, on disk as well. */
+  void set(Digest id, boolean listed) throws IOException {
+    SortedSet<Digest> next = new TreeSet<>(ids);
+    if (listed ? next.add(id) : next.remove(id)) {
+      set(next);
+    }
+  }
+
   /** Replaces the list, on disk as well. */
   void set(SortedSet<Digest> next) throws IOException {
     if (!next.equals(ids)) {

@@ -79,7 +79,10 @@ public final class ManifestResolver {
     NavigableMap<ModelVersion, List<NodeId>> served = held(name, version, true);
     Optional<ReadyModel> here = models.ready(name, version);
     if (here.isPresent()
-        && (served.isEmpty() || here.get().manifest().version() >= served.lastKey().counter())) {
+        && (served.isEmpty()
+            || new ModelVersion(here.get().manifest().version(), here.get().id())
+                    .compareTo(served.lastKey())
+                >= 0)) {
       return CompletableFuture.completedFuture(here.get().manifest());
     }
     NavigableMap<ModelVersion, List<NodeId>> held =

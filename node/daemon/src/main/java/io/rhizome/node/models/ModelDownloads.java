@@ -25,6 +25,7 @@ final class ModelDownloads implements AutoCloseable {
   private static final int THREADS = 8;
 
   private final Inventory inventory;
+  private final StoreRoom room;
   private final ModelFetcher fetcher;
   private final RunningFetches running;
   private final LoadTracker tracker;
@@ -69,11 +70,13 @@ final class ModelDownloads implements AutoCloseable {
   ModelDownloads(
       ModelsConfig config,
       Inventory inventory,
+      StoreRoom room,
       ModelFetcher fetcher,
       RunningFetches running,
       LoadTracker tracker,
       ModelOperationQueue operations) {
     this.inventory = inventory;
+    this.room = room;
     this.fetcher = fetcher;
     this.running = running;
     this.tracker = tracker;
@@ -171,7 +174,7 @@ final class ModelDownloads implements AutoCloseable {
     operation.version = manifest.manifest().version();
     long resumable = running.resumableBytes(manifest);
     synchronized (this) {
-      inventory.requireRoom(manifest, promisedBytes(manifest) - resumable);
+      room.await(manifest, promisedBytes(manifest) - resumable);
       running.add(manifest);
     }
     var unused = operation.result.whenComplete((value, failure) -> running.remove(manifest));
@@ -202,7 +205,7 @@ final class ModelDownloads implements AutoCloseable {
       throw new ModelException(Code.UNAVAILABLE, "the download of " + manifest + " was stopped");
     }
     if (inventory.get(manifest.id()).isEmpty()) {
-      inventory.requireRoom(manifest);
+      room.make(manifest, 0);
       inventory.keep(manifest);
     }
     return last.run(manifest);

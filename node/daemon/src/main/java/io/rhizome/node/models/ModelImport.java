@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.models;
 
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.models.ModelException.Code;
 import io.rhizome.store.BlobWriter;
 import io.rhizome.store.DamagedFileException;
+import io.rhizome.store.Digest;
 import io.rhizome.store.FileModelStore;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.ModelVersion;
@@ -13,6 +16,8 @@ import java.io.IOException;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,15 +27,18 @@ final class ModelImport {
 
   private final FileModelStore store;
   private final Inventory inventory;
+  private final StoreRoom room;
   private final ModelFetcher fetcher;
   private final ModelLoader loader;
   private final VerifyingLoader engine;
   private final Signers signers;
   private final Predicate<String> isEngineModel;
+  private volatile Supplier<Stream<Residency>> absentCopies = Stream::empty;
 
   ModelImport(
       FileModelStore store,
       Inventory inventory,
+      StoreRoom room,
       ModelFetcher fetcher,
       ModelLoader loader,
       VerifyingLoader engine,
@@ -38,6 +46,7 @@ final class ModelImport {
       Predicate<String> isEngineModel) {
     this.store = store;
     this.inventory = inventory;
+    this.room = room;
     this.fetcher = fetcher;
     this.loader = loader;
     this.engine = engine;
@@ -45,9 +54,14 @@ final class ModelImport {
     this.isEngineModel = isEngineModel;
   }
 
+  void setAbsentCopies(Supplier<Stream<Residency>> copies) {
+    absentCopies = copies;
+  }
+
   /** Validates the manifest and opens a writer for one of its files. Thread-safe. */
   BlobWriter stage(SignedManifest manifest, Manifest.File file) throws ModelException {
     requireAcceptable(manifest);
+    room.await(manifest, 0);
     if (!manifest.manifest().files().contains(file)) {
       throw new ModelException(Code.INVALID, manifest + " has no file '" + file.name() + "'");
     }
@@ -70,6 +84,8 @@ final class ModelImport {
     if (inventory.get(manifest.id()).isPresent()) {
       return false;
     }
+    // The staged files have taken their room on disk already.
+    room.make(manifest, -staged.stream().mapToLong(BlobWriter::written).sum());
     boolean kept = false;
     try {
       for (BlobWriter file : staged) {
@@ -126,7 +142,6 @@ final class ModelImport {
       throw new ModelException(
           Code.UNTRUSTED, "no trusted key signed " + manifest + "; push it with an operator's key");
     }
-    inventory.requireRoom(manifest);
     String name = manifest.manifest().name();
     if (isEngineModel.test(name)) {
       throw new ModelException(
@@ -134,6 +149,11 @@ final class ModelImport {
     }
     NavigableSet<ModelVersion> known = fetcher.advertised(name, 0);
     known.addAll(inventory.numbers(name, 0));
+    absentCopies
+        .get()
+        .filter(held -> held.model().equals(name) && !EngineResidency.isEngineModel(held))
+        .forEach(
+            held -> known.add(new ModelVersion(held.version(), Digest.parse(held.manifest()))));
     for (ModelVersion taken : known) {
       if (taken.counter() == manifest.manifest().version()
           && !taken.manifest().equals(manifest.id())) {

@@ -3,7 +3,7 @@ package io.rhizome.node.models;
 
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.devices.Device;
-import io.rhizome.scheduler.placement.CacheEviction;
+import io.rhizome.scheduler.storage.CacheEviction;
 import io.rhizome.store.Digest;
 import io.rhizome.store.SignedManifest;
 import java.io.IOException;

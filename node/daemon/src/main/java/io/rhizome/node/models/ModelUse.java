@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.models;
 
-import io.rhizome.scheduler.placement.CacheEviction;
+import io.rhizome.scheduler.storage.CacheEviction;
 
 /**
  * Counts the active and recent requests of one model version on this node. Thread-safe.

@@ -10,6 +10,7 @@ import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.node.models.LoadProgress.Stage;
 import io.rhizome.node.models.ModelException.Code;
+import io.rhizome.node.models.versions.VersionManifests;
 import io.rhizome.store.BlobWriter;
 import io.rhizome.store.Digest;
 import io.rhizome.store.DiskReserve;
@@ -27,10 +28,12 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,6 +67,13 @@ public final class Models implements ReadyModels, AutoCloseable {
   private final LoadTracker tracker = new LoadTracker();
   private final ModelImport imports;
   private final ModelExports exports;
+  private final StoreRoom room;
+  private volatile Removals byHand = new Removals(this::unload, this::remove);
+
+  /** The unload and the removal of a model's version, or of all its versions for 0. */
+  public record Removals(
+      BiFunction<String, Long, CompletableFuture<Integer>> unload,
+      BiFunction<String, Long, CompletableFuture<Integer>> remove) {}
 
   /**
    * The components that model management depends on.
@@ -96,11 +106,13 @@ public final class Models implements ReadyModels, AutoCloseable {
             config, store, ports.executor(), ports.signers(), inventory::configured);
     this.loader = new ModelLoader(engine, new ModelMemory(ports.executor(), engine, inventory));
     this.operations = new ModelOperationQueue("rhizome-models", 1, config.maxQueuedOperations());
-    this.downloads = new ModelDownloads(config, inventory, fetcher, running, tracker, operations);
+    this.room = new StoreRoom(config, inventory, engine, operations);
+    this.downloads =
+        new ModelDownloads(config, inventory, room, fetcher, running, tracker, operations);
     this.repair = new FileRepair(store, inventory, fetcher, downloads);
     this.imports =
         new ModelImport(
-            store, inventory, fetcher, loader, engine, ports.signers(), this::isOfEngine);
+            store, inventory, room, fetcher, loader, engine, ports.signers(), this::isOfEngine);
     this.exports =
         new ModelExports(
             store,
@@ -206,7 +218,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   @Override
   public CompletableFuture<ReadyModel> loadStored(String name, long version) {
     List<SignedManifest> stored = inventory.versions(name, version);
-    SignedManifest newest = stored.isEmpty() ? null : stored.get(stored.size() - 1);
+    SignedManifest newest = stored.isEmpty() ? null : preferred(stored);
     return downloads.withFiles(
         "load of '" + name + "' on demand",
         new ModelDownloads.Need(name, version, false, newest, () -> find(name, version)),
@@ -257,6 +269,38 @@ public final class Models implements ReadyModels, AutoCloseable {
     return downloads.withFiles("fetch of '" + name + "'", need, progress, manifest -> manifest);
   }
 
+  /**
+   * Serves the manifest that a version number stands for, in place of an overruled one that this
+   * node serves. The files of that one stay.
+   */
+  public CompletableFuture<SignedManifest> replaceOverruled(String name, long version) {
+    return downloads.withFiles(
+        "replacement of '" + name + "'",
+        newest(name, version, false),
+        progress -> {},
+        manifest -> {
+          for (SignedManifest other : inventory.versions(name, version)) {
+            if (!other.id().equals(manifest.id()) && inventory.isServed(other)) {
+              takeOver(other, manifest);
+            }
+          }
+          return manifest;
+        });
+  }
+
+  private void takeOver(SignedManifest overruled, SignedManifest chosen)
+      throws ModelException, IOException {
+    boolean warm = inventory.isLoaded(overruled);
+    inventory.passPin(overruled, chosen);
+    inventory.retire(overruled);
+    engine.unload(overruled);
+    if (warm) {
+      var unused = loadAndServe(chosen, inventory.device(chosen), progress -> {});
+    } else if (!inventory.isServed(chosen)) {
+      inventory.evict(chosen);
+    }
+  }
+
   /** Unloads a version unless it is pinned, and completes with true if it did. */
   public CompletableFuture<Boolean> release(String name, long version, boolean deleteFiles) {
     int cancelled = downloads.cancel(name, version, false);
@@ -299,6 +343,32 @@ public final class Models implements ReadyModels, AutoCloseable {
   /** True if a served version was pushed, loaded or pinned by hand, and not unpinned since. */
   public boolean isPinned(Digest id) {
     return inventory.isPinned(id);
+  }
+
+  /** True if a served version is pinned only because it was pushed to this node. */
+  public boolean isOnlyPushed(Digest id) {
+    return inventory.isOnlyPushed(id);
+  }
+
+  /**
+   * The operations for an operator's unload and removal, which may reach further than this node.
+   */
+  public Removals byHand() {
+    return byHand;
+  }
+
+  public void setByHand(Removals removals) {
+    byHand = removals;
+  }
+
+  /** Sets the source of the copies on absent nodes, whose version numbers a push must not take. */
+  public void setAbsentCopies(Supplier<Stream<Residency>> copies) {
+    imports.setAbsentCopies(copies);
+  }
+
+  /** The room in the store, and the removal of old versions. */
+  public StoreRoom room() {
+    return room;
   }
 
   /** Sets the rules that later loads follow, by model name. */
@@ -360,7 +430,11 @@ public final class Models implements ReadyModels, AutoCloseable {
     return operations.submit(
         "removal of '" + name + "'",
         () -> {
-          List<SignedManifest> toRemove = stored(name, version);
+          List<SignedManifest> toRemove = new ArrayList<>(stored(name, version));
+          if (version != 0 && !toRemove.stream().allMatch(inventory::isServed)) {
+            // An overruled manifest goes even while the other one of its number is served.
+            toRemove.removeIf(inventory::isServed);
+          }
           for (SignedManifest manifest : toRemove) {
             if (inventory.isServed(manifest)) {
               throw new ModelException(
@@ -402,8 +476,23 @@ public final class Models implements ReadyModels, AutoCloseable {
    * none. Does not block.
    */
   public SignedManifest find(String name, long version) throws ModelException {
-    List<SignedManifest> stored = stored(name, version);
-    return stored.get(stored.size() - 1);
+    return preferred(stored(name, version));
+  }
+
+  /** The newest of some stored versions. Of two manifests with its number, a served one wins. */
+  private SignedManifest preferred(List<SignedManifest> oldestFirst) {
+    SignedManifest last = oldestFirst.get(oldestFirst.size() - 1);
+    return oldestFirst.stream()
+        .filter(each -> each.manifest().version() == last.manifest().version() && isServed(each))
+        .reduce((older, newer) -> newer)
+        .orElse(last);
+  }
+
+  /** Thread-safe, unlike the inventory's own answer. */
+  private boolean isServed(SignedManifest manifest) {
+    String id = manifest.id().toString();
+    return resident().stream()
+        .anyMatch(held -> held.state().isServed() && held.manifest().equals(id));
   }
 
   /** The device that a loaded model runs on; empty if it is not loaded. */
@@ -495,8 +584,9 @@ public final class Models implements ReadyModels, AutoCloseable {
 
   private ReadyModel accept(SignedManifest manifest, List<BlobWriter> staged)
       throws ModelException, IOException {
-    if (!imports.commitAndLoad(manifest, staged)) {
-      inventory.setPinned(manifest, true);
+    boolean isNew = imports.commitAndLoad(manifest, staged);
+    inventory.pinPushed(manifest);
+    if (!isNew) {
       return loadAndServe(manifest, inventory.device(manifest), progress -> {});
     }
     inventory.serve(manifest);
@@ -507,6 +597,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   private ModelDownloads.Need newest(String name, long version, boolean byHand) {
     NavigableSet<ModelVersion> known = inventory.numbers(name, version);
     known.addAll(fetcher.advertised(name, version));
+    dropOverruled(name, known);
     SignedManifest stored =
         known.isEmpty() ? null : inventory.get(known.last().manifest()).orElse(null);
     return new ModelDownloads.Need(
@@ -525,6 +616,7 @@ public final class Models implements ReadyModels, AutoCloseable {
     if (known.isEmpty()) {
       throw notFound(name, version, "no usable node holds it");
     }
+    dropOverruled(name, known);
     while (true) {
       ModelVersion newest = known.last();
       try {
@@ -538,6 +630,23 @@ public final class Models implements ReadyModels, AutoCloseable {
           throw e;
         }
         LOG.warn("version {} of {} is skipped: {}", newest.counter(), name, e.getMessage());
+      }
+    }
+  }
+
+  /** Drops the manifests that would come before the one that their version number stands for. */
+  private void dropOverruled(String name, NavigableSet<ModelVersion> known) {
+    VersionManifests manifests =
+        new VersionManifests(
+            Stream.concat(ports.membership().get().models(), resident().stream())
+                .filter(held -> held.model().equals(name)));
+    for (ModelVersion each : List.copyOf(known)) {
+      Optional<String> chosen = manifests.manifest(name, each.counter());
+      ModelVersion lower = known.lower(each);
+      if (lower != null
+          && lower.counter() == each.counter()
+          && chosen.filter(id -> id.compareTo(each.manifest().toString()) < 0).isPresent()) {
+        known.remove(each);
       }
     }
   }

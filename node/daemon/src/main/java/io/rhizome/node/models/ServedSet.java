@@ -27,6 +27,9 @@ final class ServedSet {
   /** Lists the exceptions, so that the models of earlier releases are pinned. */
   private final LoadedSet unpinnedFile;
 
+  /** Lists the models that are pinned only because they were pushed to this node. */
+  private final LoadedSet pushedFile;
+
   private final ChosenDevices devices;
   private final LongSupplier clock;
   private final SortedSet<Digest> loaded;
@@ -38,6 +41,7 @@ final class ServedSet {
     this.loadedFile = new LoadedSet(directory.resolve("loaded.json"));
     this.evictedFile = new LoadedSet(directory.resolve("evicted.json"));
     this.unpinnedFile = new LoadedSet(directory.resolve("unpinned.json"));
+    this.pushedFile = new LoadedSet(directory.resolve("pushed.json"));
     this.devices = new ChosenDevices(directory.resolve("devices.json"));
     this.clock = clock;
     this.loaded = new TreeSet<>(loadedFile.ids());
@@ -70,13 +74,18 @@ final class ServedSet {
   }
 
   void setPinned(Digest id, boolean pinned) throws IOException {
-    SortedSet<Digest> unpinned = new TreeSet<>(unpinnedFile.ids());
-    if (pinned) {
-      unpinned.remove(id);
-    } else {
-      unpinned.add(id);
-    }
-    unpinnedFile.set(unpinned);
+    pushedFile.set(id, false);
+    unpinnedFile.set(id, !pinned);
+  }
+
+  /** Thread-safe. */
+  boolean isOnlyPushed(Digest id) {
+    return pushedFile.contains(id);
+  }
+
+  /** Notes that a push pinned a model. The next {@link #setPinned} ends that. */
+  void setPushed(Digest id) throws IOException {
+    pushedFile.set(id, true);
   }
 
   void load(Digest id) throws IOException {

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.placement;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.models.LoadRules;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.resources.Kind;
+import io.rhizome.node.serving.view.Failover;
 import io.rhizome.node.serving.view.Routing;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.placement.Obstacle;
@@ -17,13 +19,15 @@ import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
 import io.rhizome.scheduler.placement.PlacementView;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The placement policy of this node, kept current with the policy store. Thread-safe. */
-public final class LivePlacementPolicy implements PlacementPolicy {
+public final class LivePlacementPolicy implements PlacementPolicy, Failover {
   private static final Logger log = LoggerFactory.getLogger(LivePlacementPolicy.class);
   private static final Set<String> KINDS =
       Set.of(Kind.PLACEMENT.text(), Kind.MODEL.text(), Kind.ROUTE.text());
@@ -78,6 +82,30 @@ public final class LivePlacementPolicy implements PlacementPolicy {
 
   boolean isCached(String model) {
     return enforced.isCached(model);
+  }
+
+  OptionalInt keptVersions(String model) {
+    return enforced.keptVersions(model);
+  }
+
+  @Override
+  public boolean hasStandbys(String model) {
+    return enforced.rule(model).filter(PlacementRule::protects).isPresent();
+  }
+
+  @Override
+  public boolean mayStandIn(String model, Member holder) {
+    return enforced
+        .rule(model)
+        .filter(rule -> !rule.protects() && rule.minimum() > 0)
+        .filter(rule -> obstacleToCount(rule, holder) == null)
+        .isPresent();
+  }
+
+  /** The reason why a member's copy does not count for a rule; null if it does. */
+  @Nullable Obstacle obstacleToCount(PlacementRule rule, Member member) {
+    Place place = view.place(member);
+    return rule.obstacleToCount(PlacementNode.labels(member.state().labels(), place), place);
   }
 
   /** All documents, as if these drafts had been applied. */

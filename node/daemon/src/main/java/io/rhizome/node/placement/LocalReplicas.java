@@ -18,8 +18,8 @@ import io.rhizome.store.SignedManifest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,6 +45,7 @@ public final class LocalReplicas {
   private final Serving serving;
   private final PlacementFacts facts;
   private final LivePlacementPolicy policy;
+  private final CopyMarks marks;
   private final Path drainMarker;
 
   /** The results of signature checks. They hold until policy changes. */
@@ -54,12 +55,14 @@ public final class LocalReplicas {
   private volatile boolean draining;
 
   /** Creates the replicas of a node that is drained while the marker file exists. */
-  public LocalReplicas(
+  LocalReplicas(
       Models models,
       Serving serving,
       PlacementFacts facts,
       LivePlacementPolicy policy,
+      CopyMarks marks,
       Path drainMarker) {
+    this.marks = marks;
     this.models = models;
     this.serving = serving;
     this.facts = facts;
@@ -93,7 +96,8 @@ public final class LocalReplicas {
         policyVersion == trustedAtVersion ? trusted : Map.of();
     trusted = new HashMap<>();
     trustedAtVersion = policyVersion;
-    List<Replica> replicas = new ArrayList<>();
+    marks.reconcile(models);
+    Map<VersionKey, Replica> replicas = new LinkedHashMap<>();
     long evictableBytes = 0;
     for (Residency held : models.resident()) {
       Digest id = Digest.parse(held.manifest());
@@ -110,7 +114,9 @@ public final class LocalReplicas {
         evictableBytes += profile.memoryBytes();
       }
       VersionKey key = new VersionKey(held.model(), held.version());
-      replicas.add(
+      // Of two manifests with one number, the served one stands for the version.
+      replicas.merge(
+          key,
           new Replica(
               key,
               Replica.State.of(held.state()),
@@ -118,10 +124,22 @@ public final class LocalReplicas {
               profile,
               meter.serviceSeconds(key),
               meter.busyCores(key),
-              ""));
+              ""),
+          (one, other) -> one.state().isServed() ? one : other);
+    }
+    for (VersionKey key : marks.keptOff()) {
+      Replica held =
+          replicas.getOrDefault(
+              key, Replica.idle(key, Replica.State.FAILED, false, ModelProfile.UNKNOWN));
+      if (!held.state().isServed() && policy.hasStandbys(key.model())) {
+        replicas.put(key, Replica.idle(key, held.state(), true, held.profile()));
+      }
     }
     return NodeReport.of(
-        facts.resources(evictableBytes), takesNoCopies(), replicas, meter.requestsPerSecond());
+        facts.resources(evictableBytes),
+        takesNoCopies(),
+        List.copyOf(replicas.values()),
+        meter.requestsPerSecond());
   }
 
   /** True if a copy is loaded on the CPU, or is being reloaded and so has no device yet. */
@@ -134,6 +152,13 @@ public final class LocalReplicas {
   /** Begins an intent. {@code onProgress} is called on any thread. */
   CompletableFuture<?> execute(Move intent, Runnable onProgress) {
     VersionKey key = intent.key();
+    boolean protects = policy.hasStandbys(key.model());
+    if (protects
+        && models.resident().stream()
+            .noneMatch(
+                held -> held.model().equals(key.model()) && held.version() == key.version())) {
+      marks.add(CopyMarks.Mark.SPARE, List.of(key));
+    }
     if (intent.action() == Move.Action.FETCH) {
       return models.fetchAhead(key.model(), key.version(), progress -> onProgress.run());
     }
@@ -147,8 +172,11 @@ public final class LocalReplicas {
     boolean crowded =
         models.freeSlots() < SPARE_SLOTS
             || models.freeDiskBytes() / SPARE_SIZES < intent.profile().fileBytes();
-    // The files of a superseded version may be the last ones.
+    // The files of a superseded version may be the last ones, and a protected copy's make a
+    // standby.
     return models.release(
-        key.model(), key.version(), crowded && intent.reason() != Move.Reason.SUPERSEDED);
+        key.model(),
+        key.version(),
+        crowded && !protects && intent.reason() != Move.Reason.SUPERSEDED);
   }
 }

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * The Placement documents of one policy version, as rules for the planner. Thread-safe.
  *
  * <p>The documents with the most specific {@code spec.model} apply to a model. If there are
- * several, a node that any of them selects may hold a copy, and all their bounds hold.
+ * several, a node that any of them selects may hold a copy, and all their bounds hold. Documents
+ * that only protect apply if no other does.
  */
 final class PlacementDocuments implements PlacementPolicy {
   private static final JsonMapper JSON = new JsonMapper();
@@ -54,7 +56,11 @@ final class PlacementDocuments implements PlacementPolicy {
   record Document(
       String name, PlacementSpec spec, Pattern models, Predicate<Map<String, String>> nodes) {
     boolean isEnforced() {
-      return spec.mode() == PlacementSpec.Mode.ENFORCE;
+      return spec.mode() == PlacementSpec.Mode.ENFORCE || protects();
+    }
+
+    boolean protects() {
+      return spec.mode() == PlacementSpec.Mode.PROTECT;
     }
 
     private int specificity() {
@@ -142,12 +148,27 @@ final class PlacementDocuments implements PlacementPolicy {
   }
 
   List<Document> applyingTo(String model) {
-    List<Document> exact = byModel.get(model);
-    if (exact != null) {
+    List<Document> placing = mostSpecific(model, document -> !document.protects());
+    return placing.isEmpty() ? mostSpecific(model, Document::protects) : placing;
+  }
+
+  /** The newest versions of a model that stay when a node needs room; empty if all stay. */
+  OptionalInt keptVersions(String model) {
+    return mostSpecific(model, document -> document.spec().keepVersions() > 0).stream()
+        .mapToInt(document -> document.spec().keepVersions())
+        .max();
+  }
+
+  private List<Document> mostSpecific(String model, Predicate<Document> among) {
+    List<Document> exact = byModel.getOrDefault(model, List.of()).stream().filter(among).toList();
+    if (!exact.isEmpty()) {
       return exact;
     }
     List<Document> matching =
-        wildcards.stream().filter(document -> document.models().matcher(model).matches()).toList();
+        wildcards.stream()
+            .filter(among)
+            .filter(document -> document.models().matcher(model).matches())
+            .toList();
     int most = matching.stream().mapToInt(Document::specificity).max().orElse(0);
     return matching.stream().filter(document -> document.specificity() == most).toList();
   }
@@ -195,7 +216,8 @@ final class PlacementDocuments implements PlacementPolicy {
                     quotas,
                     limits,
                     labels -> kind(device(scopes(applying, labels))),
-                    versions.of(model, names)));
+                    versions.of(model, names),
+                    applying.get(0).protects()));
   }
 
   /**

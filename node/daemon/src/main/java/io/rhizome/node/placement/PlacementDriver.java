@@ -3,7 +3,7 @@ package io.rhizome.node.placement;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.mesh.PeerCalls;
+import io.rhizome.node.events.EventSink;
 import io.rhizome.node.runtime.RoundDriver;
 import io.rhizome.scheduler.placement.IntentRunner;
 import io.rhizome.scheduler.placement.Move;
@@ -34,6 +34,8 @@ public final class PlacementDriver implements AutoCloseable {
   private final LivePlacementPolicy policy;
   private final LocalReplicas replicas;
   private final PlacementPeers peers;
+  private final CopyCounts counts;
+  private final EventSink events;
   private final IntentRunner runner = new IntentRunner(new ReplicaHost());
   private final PlacementAgent agent;
   private final ShardOwner owner;
@@ -42,12 +44,19 @@ public final class PlacementDriver implements AutoCloseable {
   private volatile boolean progressed;
 
   /** Creates a driver that does nothing before {@link #start}. */
-  public PlacementDriver(
-      PlacementView view, LivePlacementPolicy policy, LocalReplicas replicas, PeerCalls calls) {
+  PlacementDriver(
+      PlacementView view,
+      LivePlacementPolicy policy,
+      LocalReplicas replicas,
+      PlacementPeers peers,
+      CopyCounts counts,
+      EventSink events) {
+    this.counts = counts;
+    this.events = events;
     this.view = view;
     this.policy = policy;
     this.replicas = replicas;
-    peers = new PlacementPeers(calls);
+    this.peers = peers;
     agent = new PlacementAgent(view, policy, this::send, runner);
     owner = new ShardOwner(view, policy);
   }
@@ -147,6 +156,7 @@ public final class PlacementDriver implements AutoCloseable {
       if (policy.isEnforcing()) {
         agent.onRound(System.nanoTime());
       }
+      counts.onRound();
     }
 
     @Override
@@ -157,6 +167,9 @@ public final class PlacementDriver implements AutoCloseable {
     @Override
     public void onRunning(boolean running) {
       replicas.meter.setCounting(running);
+      if (!running) {
+        counts.clear();
+      }
     }
   }
 
@@ -180,7 +193,32 @@ public final class PlacementDriver implements AutoCloseable {
       if (message != null) {
         log.warn("placement: {} {} failed: {}", intent.action(), intent.key(), message);
       }
+      record(intent, message);
       runner.onEnded(intent, message);
+    }
+
+    private void record(Move intent, @Nullable String error) {
+      String done =
+          switch (intent.action()) {
+            case LOAD -> "loaded";
+            case STORE, FETCH -> "stored";
+            case UNLOAD -> "unloaded";
+          };
+      MembershipView members = view.membership();
+      Map<String, String> labels =
+          members
+              .member(members.self())
+              .map(self -> (Map<String, String>) self.state().labels())
+              .orElse(Map.of());
+      String node = labels.getOrDefault("name", members.self().shortName());
+      events.record(
+          error == null ? "model-" + done : "model-move-failed",
+          intent.key().model(),
+          labels.getOrDefault("site", ""),
+          error == null
+              ? "Placement %s %s on %s: %s."
+                  .formatted(done, intent.key(), node, intent.reason().text())
+              : "%s could not be %s on %s: %s".formatted(intent.key(), done, node, error));
     }
   }
 }

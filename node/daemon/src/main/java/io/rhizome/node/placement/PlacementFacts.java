@@ -12,6 +12,7 @@ import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.mesh.LinkProfiles;
 import io.rhizome.node.models.Models;
+import io.rhizome.node.models.StoreRoom;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.serving.view.Routing;
 import io.rhizome.node.sites.LocalInventory;
@@ -62,13 +63,14 @@ public final class PlacementFacts implements PlacementView {
   /** Measures the resources of this node. Reads a few small system files. */
   NodeResources resources(long evictableBytes) {
     long freeGpuBytes = executor.gpus().stream().mapToLong(Gpu::freeBytes).max().orElse(0);
+    StoreRoom.Room room = models.room().available();
     return new NodeResources(
         workers,
         executor.freeMemory(Device.CPU),
         evictableBytes,
         freeGpuBytes,
-        models.freeDiskBytes(),
-        models.freeSlots(),
+        room.bytes(),
+        room.slots(),
         executor.backends(),
         inventory.watts(),
         inventory.wattsPerCore());

@@ -1,15 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.placement;
 
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.api.NamedModels;
 import io.rhizome.node.api.grpc.PublicService;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.models.Models;
+import io.rhizome.node.models.StoreRoom;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.node.sites.SitesFeature;
+import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
+import io.rhizome.store.Manifest;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -19,9 +29,12 @@ public final class PlacementFeature implements Feature {
   private final LocalReplicas replicas;
   private final PlacementDriver driver;
   private final PlacementService service;
+  private final CopyWithdrawal withdrawal;
+  private final CopyCounts counts;
+  private final PushWarnings pushWarnings;
   private volatile Function<String, Optional<RolloutVersions>> versions = model -> Optional.empty();
 
-  public PlacementFeature(FeatureContext node, SitesFeature sites) {
+  public PlacementFeature(FeatureContext node, SitesFeature sites) throws IOException {
     this.node = node;
     PlacementFacts facts =
         new PlacementFacts(
@@ -37,16 +50,80 @@ public final class PlacementFeature implements Feature {
     LivePlacementPolicy rules =
         new LivePlacementPolicy(
             node.policy(), node.routing(), facts, model -> versions.apply(model));
+    CopyMarks marks = new CopyMarks(node.config().data().resolve("copy-marks"), System::nanoTime);
+    PlacementPeers peers = new PlacementPeers(node.peers());
+    Function<String, Holders> holders = node.serving()::holders;
+    withdrawal =
+        new CopyWithdrawal(node.models(), rules, marks, node.membership(), peers, node.blocking());
+    counts = new CopyCounts(rules, node.membership(), holders);
+    pushWarnings = new PushWarnings(rules, node.membership(), holders);
     replicas =
         new LocalReplicas(
-            node.models(), node.serving(), facts, rules, node.config().data().resolve("drained"));
-    driver = node.shutdown().add(new PlacementDriver(facts, rules, replicas, node.peers()));
+            node.models(),
+            node.serving(),
+            facts,
+            rules,
+            marks,
+            node.config().data().resolve("drained"));
+    driver =
+        node.shutdown()
+            .add(new PlacementDriver(facts, rules, replicas, peers, counts, node.events()));
     service =
         new PlacementService(
             new PlacementControl(driver, rules, replicas, facts),
             new NamedModels(node.models(), node.names(), node.serving().missing()));
     node.models().setLoadRules(rules::loadRules);
-    rules.watch(driver::onPolicyChange);
+    node.models().setByHand(new Models.Removals(withdrawal::unload, withdrawal::remove));
+    OldVersions old =
+        new OldVersions(node.models(), rules, node.policy(), node.membership(), holders);
+    node.models().room().setPolicy(old::expendable, this::recordDeletion);
+    rules.watch(
+        () -> {
+          node.serving().view().setFailover(rules);
+          driver.onPolicyChange();
+        });
+  }
+
+  private void recordDeletion(Manifest deleted) {
+    Map<String, String> labels = node.advertisement().labels();
+    node.events()
+        .record(
+            "model-deleted",
+            deleted.name(),
+            labels.getOrDefault("site", ""),
+            "The old version %d of %s was deleted from %s."
+                .formatted(
+                    deleted.version(),
+                    deleted.name(),
+                    labels.getOrDefault("name", node.id().shortName())));
+  }
+
+  public PushWarnings pushWarnings() {
+    return pushWarnings;
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    counts.bindTo(registry);
+  }
+
+  @Override
+  public List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>(counts.problems());
+    StoreRoom room = node.models().room();
+    room.recentRefusal()
+        .or(
+            () ->
+                Optional.of("it holds as many versions as it can")
+                    .filter(
+                        full -> node.models().freeSlots() <= 0 && room.available().slots() <= 0))
+        .map(
+            why ->
+                ProblemKind.STORE_FULL.ofThisNode(
+                    "the model store cannot make room: " + why,
+                    "unload the versions that you no longer need, and run `rhizome model gc --old-versions`"))
+        .ifPresent(problems::add);
+    return problems;
   }
 
   /** Sets the source of the two versions between which a model is moving. Call it before start. */
@@ -61,7 +138,7 @@ public final class PlacementFeature implements Feature {
 
   @Override
   public List<PeerService> peerServices() {
-    return List.of(PeerService.of(new PlacementPeerService(driver)));
+    return List.of(PeerService.of(new PlacementPeerService(driver, withdrawal)));
   }
 
   @Override

@@ -54,7 +54,8 @@ final class PlacementMessages {
         .setFreeSlots(has.freeSlots())
         .addAllEngines(has.engines())
         .setWatts(has.watts())
-        .setWattsPerCopy(has.wattsPerCopy());
+        .setWattsPerCopy(has.wattsPerCopy())
+        .setKeepsStandbys(has.keepsStandbys());
     for (Replica replica : report.replicas()) {
       String failure = replica.failure();
       message
@@ -146,7 +147,8 @@ final class PlacementMessages {
             has.getFreeSlots(),
             has.getEnginesList(),
             amount("watts", has.getWatts()),
-            amount("watts_per_copy", has.getWattsPerCopy()));
+            amount("watts_per_copy", has.getWattsPerCopy()),
+            has.getKeepsStandbys());
     Map<VersionKey, Double> demand = new LinkedHashMap<>();
     for (PlacementReport.Demand asked : message.getDemandList()) {
       demand.put(

@@ -8,6 +8,7 @@ import io.rhizome.scheduler.placement.Move;
 import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementNode;
 import io.rhizome.scheduler.placement.PlacementPlan;
+import io.rhizome.scheduler.placement.PlacementRule;
 import io.rhizome.scheduler.placement.Replica;
 import io.rhizome.scheduler.placement.VersionKey;
 import io.rhizome.v1.PlacementOverview;
@@ -16,7 +17,10 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Describes a plan, and the copies that it starts from, for operators. */
@@ -24,7 +28,7 @@ final class PlacementOverviewBuilder {
   private final PlacementDocuments documents;
   private final PlacementDocuments enforced;
   private final Map<NodeId, String> names = new HashMap<>();
-  private final Map<VersionKey, List<PlacementOverview.Copy>> copies = new HashMap<>();
+  private final NavigableMap<VersionKey, List<PlacementOverview.Copy>> copies = new TreeMap<>();
   private final Set<String> usedDocuments = new TreeSet<>();
 
   /** The enforced documents that act on a model for which a plan-only document is shown. */
@@ -46,6 +50,7 @@ final class PlacementOverviewBuilder {
     plan.targets().stream()
         .sorted(Comparator.comparing(PlacementPlan.Target::key))
         .forEach(builder::addTarget);
+    plan.targets().forEach(target -> builder.noteNewerVersions(target, plan));
     plan.moves().forEach(move -> builder.addMove(move, false));
     plan.deferred().forEach(move -> builder.addMove(move, true));
     documents.all().forEach(builder::addNotes);
@@ -69,7 +74,9 @@ final class PlacementOverviewBuilder {
               + (node.reporting() ? Obstacle.DRAINING : Obstacle.NOT_REPORTING).text());
     }
     for (Replica replica : node.report().replicas()) {
-      if (replica.state() != Replica.State.STORED || !replica.failure().isEmpty()) {
+      if (!replica.isDeclined()
+          && (replica.state() != Replica.State.STORED || !replica.failure().isEmpty())) {
+        Optional<PlacementRule> rule = documents.rule(replica.key().model());
         copies
             .computeIfAbsent(replica.key(), key -> new ArrayList<>())
             .add(
@@ -78,6 +85,14 @@ final class PlacementOverviewBuilder {
                     .setState(replica.state().name())
                     .setPinned(replica.pinned())
                     .setFailure(replica.failure())
+                    .setNotCounted(
+                        rule.map(placed -> placed.obstacleToCount(node.labels(), node.place()))
+                            .map(Obstacle::text)
+                            .orElse(""))
+                    .setStandby(
+                        replica.state() == Replica.State.EVICTED
+                            && !replica.pinned()
+                            && rule.filter(PlacementRule::protects).isPresent())
                     .build());
       }
     }
@@ -90,18 +105,49 @@ final class PlacementOverviewBuilder {
     if (isPlanOnly(name)) {
       enforced.applyingTo(name).forEach(document -> actingDocuments.add(document.name()));
     }
+    PlacementRule rule = documents.rule(name).orElseThrow();
     PlacementOverview.Model.Builder model =
         overview
             .addModelsBuilder()
             .setName(name)
             .setVersion(target.key().version())
             .addAllPlacements(placements)
-            .setMinimum(documents.rule(name).orElseThrow().minimum())
+            .setMinimum(rule.protects() ? Math.max(1, rule.minimum()) : rule.minimum())
             .addAllCopies(copies.getOrDefault(target.key(), List.of()))
             .setRequestsPerSecond(target.requestsPerSecond())
             .setMissing(target.missing())
             .setPlanOnly(isPlanOnly(name));
+    if (rule.protects()) {
+      noteMissingStandby(target.key());
+    }
     target.obstacles().forEach((obstacle, nodes) -> model.putObstacles(obstacle.text(), nodes));
+  }
+
+  private void noteMissingStandby(VersionKey key) {
+    if (copies.getOrDefault(key, List.of()).stream()
+            .filter(copy -> copy.getNotCounted().isEmpty())
+            .count()
+        < 2) {
+      overview.addNotes(
+          key
+              + " has no standby yet: that needs another allowed node with room, on which no operator unloaded it");
+    }
+  }
+
+  /** Names the loaded versions that are newer than every placed one. */
+  private void noteNewerVersions(PlacementPlan.Target target, PlacementPlan plan) {
+    VersionKey placed = target.key();
+    List<VersionKey> newer =
+        List.copyOf(
+            copies
+                .subMap(placed, false, new VersionKey(placed.model(), Long.MAX_VALUE), true)
+                .keySet());
+    if (!newer.isEmpty()
+        && plan.targets().stream().map(PlacementPlan.Target::key).noneMatch(newer::contains)) {
+      overview.addNotes(
+          "%s is not placed: version %d gets the requests until a rollout moves them"
+              .formatted(newer.get(newer.size() - 1), placed.version()));
+    }
   }
 
   private void addMove(Move move, boolean deferred) {
@@ -133,7 +179,7 @@ final class PlacementOverviewBuilder {
     }
     if (actingDocuments.contains(document.name())) {
       overview.addNotes(subject + " still moves its models that are shown as plan only");
-    } else if (!usedDocuments.contains(document.name())) {
+    } else if (!document.protects() && !usedDocuments.contains(document.name())) {
       overview.addNotes(
           "%s applies to no model: no living node has '%s', or a more specific Placement applies"
               .formatted(subject, document.spec().model()));

@@ -10,6 +10,8 @@ import io.rhizome.mesh.v1.ReportShardsRequest;
 import io.rhizome.mesh.v1.ReportShardsResponse;
 import io.rhizome.mesh.v1.WantReportRequest;
 import io.rhizome.mesh.v1.WantReportResponse;
+import io.rhizome.mesh.v1.WithdrawCopiesRequest;
+import io.rhizome.mesh.v1.WithdrawCopiesResponse;
 import io.rhizome.node.mesh.CallingPeer;
 import io.rhizome.scheduler.placement.NodeReport;
 import io.rhizome.scheduler.placement.Shards;
@@ -19,9 +21,10 @@ import java.util.concurrent.CompletableFuture;
 public final class PlacementPeerService
     extends PlacementPeerServiceGrpc.PlacementPeerServiceImplBase {
   private final PlacementDriver driver;
+  private final CopyWithdrawal withdrawal;
 
-  /** Creates a service that hands its calls to that driver. */
-  public PlacementPeerService(PlacementDriver driver) {
+  PlacementPeerService(PlacementDriver driver, CopyWithdrawal withdrawal) {
+    this.withdrawal = withdrawal;
     this.driver = driver;
   }
 
@@ -58,6 +61,12 @@ public final class PlacementPeerService
         driver
             .onReportWanted(CallingPeer.KEY.get())
             .thenApply(noted -> WantReportResponse.getDefaultInstance()));
+  }
+
+  @Override
+  public void withdrawCopies(
+      WithdrawCopiesRequest request, StreamObserver<WithdrawCopiesResponse> observer) {
+    reply(observer, withdrawal.onRequest(request));
   }
 
   private static <T> void reply(StreamObserver<T> observer, CompletableFuture<T> answer) {

@@ -7,6 +7,8 @@ import io.rhizome.mesh.v1.GetReportRequest;
 import io.rhizome.mesh.v1.PlacementPeerServiceGrpc;
 import io.rhizome.mesh.v1.ReportShardsRequest;
 import io.rhizome.mesh.v1.WantReportRequest;
+import io.rhizome.mesh.v1.WithdrawCopiesRequest;
+import io.rhizome.mesh.v1.WithdrawCopiesResponse;
 import io.rhizome.node.mesh.PeerCalls;
 import io.rhizome.scheduler.placement.NodeReport;
 import io.rhizome.scheduler.placement.PlacementAgent;
@@ -59,6 +61,14 @@ final class PlacementPeers {
             GetReportRequest.getDefaultInstance(),
             within(Duration.ofSeconds(SURVEY_SECONDS)))
         .thenApply(PlacementMessages::decode);
+  }
+
+  CompletableFuture<WithdrawCopiesResponse> withdraw(NodeId node, WithdrawCopiesRequest request) {
+    return calls.call(
+        node,
+        PlacementPeerServiceGrpc.getWithdrawCopiesMethod(),
+        request,
+        within(Duration.ofSeconds(SURVEY_SECONDS)));
   }
 
   private static CallOptions within(Duration timeout) {

@@ -11,6 +11,8 @@ public enum ProblemKind {
 
   MODEL_DOWN(Severity.CRITICAL),
   MODEL_SHORT(Severity.WARNING),
+  VERSION_CONFLICT(Severity.WARNING),
+  STORE_FULL(Severity.WARNING),
 
   ROLLOUT_REVERTED(Severity.WARNING),
   ROLLOUT_UNAPPROVED(Severity.INFO),

@@ -17,9 +17,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param model a name in which {@code *} stands for any characters
  * @param nodes a {@link LabelExpression}; empty for all nodes
+ * @param keepVersions the newest versions that stay when a node needs room; 0 if all stay
  */
 public record PlacementSpec(
-    String model, String nodes, int min, int max, List<Scope> overrides, Mode mode) {
+    String model,
+    String nodes,
+    int min,
+    int max,
+    List<Scope> overrides,
+    Mode mode,
+    int keepVersions) {
   private static final String MIN = "minReplicas";
   private static final String MAX = "maxReplicas";
   private static final String DEVICE = "device";
@@ -29,6 +36,8 @@ public record PlacementSpec(
   public enum Mode {
     /** The mesh carries out the plan. */
     ENFORCE,
+    /** The mesh keeps standbys of what operators serve. Release 0.2 reads this as PLAN. */
+    PROTECT,
     /** The mesh only reports the plan. */
     PLAN,
     /** A release without placement stored the document. The mesh only reports the plan. */
@@ -64,6 +73,7 @@ public record PlacementSpec(
     Mode mode =
         switch (spec.path("mode").asText()) {
           case "enforce" -> Mode.ENFORCE;
+          case "protect" -> Mode.PROTECT;
           case "" -> Mode.UNSET;
           default -> Mode.PLAN;
         };
@@ -71,10 +81,11 @@ public record PlacementSpec(
     return new PlacementSpec(
         spec.path("model").asText(),
         spec.path("nodes").asText(),
-        replicas.path("min").asInt(1),
+        replicas.path("min").asInt(mode == Mode.PROTECT ? 0 : 1),
         replicas.path("max").asInt(MAX_REPLICAS),
         List.copyOf(overrides),
-        mode);
+        mode,
+        spec.path("keepVersions").asInt(0));
   }
 
   /** Checks the parameters of the overrides, which the schema leaves open. */

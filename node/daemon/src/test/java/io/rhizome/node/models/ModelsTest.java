@@ -200,6 +200,56 @@ class ModelsTest {
   }
 
   @Test
+  void aFullStoreDeletesOneOldVersionForAPushOrAFetch() throws Exception {
+    models.close();
+    Duration limit = Duration.ofSeconds(30);
+    models = open(new ModelsConfig(2, 100, 8, limit, limit, limit, 0, DeviceChoice.AUTO), source);
+    push(digits, "weights", "labels");
+    push(second, "better");
+    SignedManifest third = signed("digits", 3, "best");
+    assertThat(failure(models.importModel(third, List.of())).code()).isEqualTo(Code.FULL);
+    assertThat(models.room().recentRefusal()).isPresent();
+
+    List<Long> deleted = new CopyOnWriteArrayList<>();
+    models
+        .room()
+        .setPolicy(byHand -> List.of(digits.id(), second.id()), old -> deleted.add(old.version()));
+    assertThat(models.room().available().slots()).isEqualTo(2);
+    push(third, "best");
+    assertThat(deleted).containsExactly(1L);
+    assertThat(models.ready("digits", 1)).isEmpty();
+
+    SignedManifest fourth = signed("digits", 4, "latest");
+    membership.holder(1, fourth);
+    source.holder(1, fourth, "latest");
+    done(models.place("digits", 4, true, progress::add));
+    assertThat(models.resident()).extracting(Residency::version).containsExactly(3L, 4L);
+    assertThat(models.room().recentRefusal()).isEmpty();
+  }
+
+  @Test
+  void aPinByHandOutlastsARepeatedPushAndARestart() throws Exception {
+    push(digits, "weights", "labels");
+    push(second, "better");
+    done(models.pin("digits", 1, true));
+    push(digits, "weights", "labels");
+    restart();
+
+    assertThat(models.isOnlyPushed(digits.id())).isFalse();
+    assertThat(models.isOnlyPushed(second.id())).isTrue();
+  }
+
+  @Test
+  void refusesTheVersionNumberOfAnAbsentNodesModel() {
+    models.setAbsentCopies(() -> Stream.of(residency(digits, Residency.State.READY)));
+
+    ModelException refusal = failure(models.importModel(signed("digits", 1), List.of()));
+
+    assertThat(refusal.code()).isEqualTo(Code.CONFLICT);
+    assertThat(refusal).hasMessageContaining("push this one as version 2");
+  }
+
+  @Test
   void acceptsAPushAfterATrialRun() throws Exception {
     push(digits, "weights", "labels");
 

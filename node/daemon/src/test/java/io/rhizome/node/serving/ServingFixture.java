@@ -3,6 +3,7 @@ package io.rhizome.node.serving;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.rhizome.client.Responses;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
@@ -15,6 +16,7 @@ import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.executor.Executor.Inference;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.devices.Device;
@@ -34,6 +36,7 @@ import io.rhizome.node.serving.view.ClusterViewBuilder;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.admission.AdmissionConfig;
+import io.rhizome.scheduler.admission.Batch;
 import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Digest;
@@ -79,7 +82,7 @@ final class ServingFixture {
   static final EngineRequest CHAT =
       new EngineRequest("POST", "/v1/chat/completions", Map.of(), new byte[100]);
   static final Duration STREAM_IDLE = Duration.ofMinutes(10);
-  private static final Digest MODEL = Digest.sha256(new byte[] {7});
+  static final Digest MODEL = Digest.sha256(new byte[] {7});
 
   final List<Run> runs = new ArrayList<>();
   final List<Forwarded> sent = new ArrayList<>();
@@ -203,7 +206,7 @@ final class ServingFixture {
     holds(peer, Member.Status.ALIVE, residency(version, Residency.State.STORED));
   }
 
-  private void holds(NodeId peer, Member.Status status, Residency held) {
+  void holds(NodeId peer, Member.Status status, Residency held) {
     members.put(peer, member(peer, peer.equals(A) ? "a" : "b", status, List.of(held)));
     changes++;
     passTime(Duration.ofMillis(10));

@@ -47,7 +47,7 @@ public final class ExplainCommand implements Callable<Integer> {
   String model = "";
 
   @Option(
-      names = "--version",
+      names = {"--version", "--model-version"},
       paramLabel = "N",
       description = "The model version (default: the current one).")
   long version;

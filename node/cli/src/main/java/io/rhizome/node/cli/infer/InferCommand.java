@@ -54,7 +54,7 @@ public final class InferCommand implements Callable<Integer> {
   @Mixin TextOptions texts = new TextOptions();
 
   @Option(
-      names = "--version",
+      names = {"--version", "--model-version"},
       paramLabel = "N",
       description = "The model version (default: the current one).")
   String version = "";

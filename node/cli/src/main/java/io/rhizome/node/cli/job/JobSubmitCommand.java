@@ -66,7 +66,7 @@ final class JobSubmitCommand implements Callable<Integer> {
   String id = "";
 
   @Option(
-      names = "--version",
+      names = {"--version", "--model-version"},
       paramLabel = "N",
       description = "The model version (default: the current one).")
   long version;

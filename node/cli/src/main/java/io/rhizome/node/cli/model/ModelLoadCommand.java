@@ -35,7 +35,7 @@ final class ModelLoadCommand implements Callable<Integer> {
   String model = "";
 
   @Option(
-      names = "--version",
+      names = {"--version", "--model-version"},
       paramLabel = "N",
       description = "The model version (default: newest).")
   long version;

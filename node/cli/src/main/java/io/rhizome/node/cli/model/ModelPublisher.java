@@ -29,7 +29,7 @@ final class ModelPublisher {
   @Mixin StepOptions steps = new StepOptions();
 
   @Option(
-      names = "--model-version",
+      names = {"--model-version", "--version"},
       paramLabel = "N",
       description = "The version number (default: the newest known version + 1).")
   long version;
@@ -117,6 +117,11 @@ final class ModelPublisher {
                               pushed.getVersion(),
                               Digest.parse(pushed.getManifestId()).shortName(),
                               client.address()));
+          pushed.getWarningsList().forEach(text -> err.println(prefix + "warning: " + text));
+          // Only a push to several nodes has a prefix.
+          if (prefix.isEmpty()) {
+            pushed.getSingleCopyWarningsList().forEach(text -> err.println("warning: " + text));
+          }
           return 0;
         });
   }

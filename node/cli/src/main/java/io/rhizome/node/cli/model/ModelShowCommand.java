@@ -36,7 +36,7 @@ final class ModelShowCommand implements Callable<Integer> {
   String model = "";
 
   @Option(
-      names = "--version",
+      names = {"--version", "--model-version"},
       paramLabel = "N",
       description = "The model version (default: newest).")
   long version;

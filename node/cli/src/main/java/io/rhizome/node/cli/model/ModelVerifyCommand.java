@@ -40,7 +40,10 @@ final class ModelVerifyCommand implements Callable<Integer> {
       description = "The model's name (default: all).")
   String model = "";
 
-  @Option(names = "--version", paramLabel = "N", description = "The model version (default: all).")
+  @Option(
+      names = {"--version", "--model-version"},
+      paramLabel = "N",
+      description = "The model version (default: all).")
   long version;
 
   @Option(names = "--json", description = "Print JSON.")

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import io.grpc.Status;
 import io.grpc.StatusException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodesChoice;
+import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.keys.Identity;
+import java.io.PrintWriter;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -20,8 +24,14 @@ abstract class ModelVersionsCommand implements Callable<Integer> {
   @Parameters(paramLabel = "MODEL", description = "The model's name.")
   String model = "";
 
-  @Option(names = "--version", paramLabel = "N", description = "The model version (default: all).")
+  @Option(
+      names = {"--version", "--model-version"},
+      paramLabel = "N",
+      description = "The model version (default: all).")
   long version;
+
+  @Option(names = "--everywhere", description = "Act on all nodes that have the model.")
+  boolean everywhere;
 
   private final String resultFormat;
 
@@ -37,14 +47,41 @@ abstract class ModelVersionsCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     Identity key = target.node.operator.load();
-    return target.onEach(
-        spec.commandLine().getErr(),
+    PrintWriter err = spec.commandLine().getErr();
+    NodesChoice.Action action =
         (client, prefix) -> {
           int count = apply(client, key, model, version);
           spec.commandLine()
               .getOut()
               .println(prefix + resultFormat.formatted(count, model, client.address()));
           return 0;
-        });
+        };
+    return everywhere ? onHolders(err, action) : target.onEach(err, action);
+  }
+
+  /** Asks every node, because the list of holders may be out of date, and aliases are not in it. */
+  private int onHolders(PrintWriter err, NodesChoice.Action action) throws Exception {
+    AtomicBoolean found = new AtomicBoolean();
+    int status =
+        target.everywhere(
+            err,
+            node -> node.getModelsList().stream().anyMatch(held -> held.getName().equals(model)),
+            (client, prefix) -> {
+              try {
+                found.compareAndSet(false, action.run(client, prefix) == 0);
+              } catch (StatusException e) {
+                if (e.getStatus().getCode() != Status.Code.NOT_FOUND) {
+                  throw e;
+                }
+              }
+              return 0;
+            });
+    if (status == 0 && !found.get()) {
+      err.println(
+          "rhizome: no node that is up has '%s'%s; see `rhizome model ls`"
+              .formatted(model, version == 0 ? "" : " version " + version));
+      return ExitStatus.FAILED;
+    }
+    return status;
   }
 }

@@ -35,7 +35,10 @@ final class ModelWhereCommand implements Callable<Integer> {
   @Parameters(paramLabel = "MODEL", description = "The model's name.")
   String model = "";
 
-  @Option(names = "--version", paramLabel = "N", description = "The model version (default: all).")
+  @Option(
+      names = {"--version", "--model-version"},
+      paramLabel = "N",
+      description = "The model version (default: all).")
   long version;
 
   @Option(names = "--json", description = "Print JSON.")

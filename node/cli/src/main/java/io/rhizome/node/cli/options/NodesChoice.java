@@ -15,6 +15,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -64,6 +65,36 @@ public final class NodesChoice {
         return action.run(client, "");
       }
     }
+    return onEach(chosen, err, action);
+  }
+
+  /**
+   * Runs the action concurrently on all nodes that are up, and names the absent ones that matter.
+   *
+   * @param matters tells whether an absent node has something that the action would change
+   * @throws ConfigException if {@code --on} is given too
+   */
+  public int everywhere(PrintWriter err, Predicate<NodeInfo> matters, Action action)
+      throws Exception {
+    if (on != null) {
+      throw new ConfigException("--everywhere means all nodes; leave it out, or --on " + on);
+    }
+    List<NodeInfo> known;
+    try (NodeClient asked = node.connect()) {
+      known = asked.nodes();
+    }
+    known.stream()
+        .filter(info -> !NodeChoice.isUp(info) && matters.test(info))
+        .forEach(
+            info ->
+                err.println(
+                    "warning: "
+                        + NodeChoice.name(info)
+                        + " is away; repeat the command when it is back"));
+    return onEach(known.stream().filter(NodeChoice::isUp).toList(), err, action);
+  }
+
+  private int onEach(List<NodeInfo> chosen, PrintWriter err, Action action) throws Exception {
     List<Callable<Integer>> calls = new ArrayList<>();
     for (NodeInfo info : chosen) {
       calls.add(() -> run(info, err, action));

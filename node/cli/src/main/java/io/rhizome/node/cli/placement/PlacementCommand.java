@@ -8,5 +8,9 @@ import picocli.CommandLine.Command;
 @Command(
     name = "placement",
     description = "Show where models are placed, and what would move.",
-    subcommands = {PlacementStatusCommand.class, PlacementPlanCommand.class})
+    subcommands = {
+      PlacementStatusCommand.class,
+      PlacementPlanCommand.class,
+      PlacementDefaultCommand.class
+    })
 public final class PlacementCommand extends CommandGroup {}

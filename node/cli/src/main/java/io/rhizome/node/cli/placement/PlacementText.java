@@ -13,7 +13,10 @@ final class PlacementText {
   static void printStatus(PlacementOverview overview, PrintWriter out) {
     Table table = new Table("MODEL", "VERSION", "PLACEMENT", "READY", "MIN", "REQ/S", "COPIES");
     for (PlacementOverview.Model model : overview.getModelsList()) {
-      long ready = model.getCopiesList().stream().filter(PlacementText::isReady).count();
+      long ready =
+          model.getCopiesList().stream()
+              .filter(copy -> isReady(copy) && copy.getNotCounted().isEmpty())
+              .count();
       table.row(
           model.getName(),
           Long.toString(model.getVersion()),
@@ -65,6 +68,10 @@ final class PlacementText {
         if (!copy.getFailure().isEmpty()) {
           out.println(subject + " failed on " + copy.getNode() + ": " + copy.getFailure());
         }
+        if (!copy.getNotCounted().isEmpty()) {
+          out.println(
+              subject + " does not count on " + copy.getNode() + ": " + copy.getNotCounted());
+        }
       }
     }
     overview.getNotesList().forEach(out::println);
@@ -75,10 +82,10 @@ final class PlacementText {
   }
 
   private static String describe(PlacementOverview.Copy copy) {
-    String state =
-        copy.getFailure().isEmpty() ? copy.getState().toLowerCase(Locale.ROOT) : "failed";
+    String state = copy.getStandby() ? "standby" : copy.getState().toLowerCase(Locale.ROOT);
     return copy.getNode()
-        + (isReady(copy) ? "" : " (" + state + ")")
-        + (copy.getPinned() ? " (pinned)" : "");
+        + (isReady(copy) ? "" : " (" + (copy.getFailure().isEmpty() ? state : "failed") + ")")
+        + (copy.getPinned() ? " (pinned)" : "")
+        + (copy.getNotCounted().isEmpty() ? "" : " (not counted)");
   }
 }

@@ -79,6 +79,11 @@ public final class InitCommand implements Callable<Integer> {
       description = "Port offset between consecutive nodes (default: ${DEFAULT-VALUE}).")
   int portStep;
 
+  @Option(
+      names = "--no-default-placement",
+      description = "Leave out the Placement that keeps a standby of every model.")
+  boolean noDefaultPlacement;
+
   @Override
   public Integer call() throws IOException {
     boolean local = layout.hosts.isEmpty();
@@ -91,6 +96,12 @@ public final class InitCommand implements Callable<Integer> {
                 new NewMeshFiles.Ports(apiPort, httpPort, meshPort, portStep))
             : NewMeshFiles.onHosts(dir, layout.hosts, sites, apiPort, httpPort, meshPort);
     files.write();
+    if (!noDefaultPlacement && !files.addDefaultPlacement()) {
+      spec.commandLine()
+          .getErr()
+          .println(
+              "warning: so many nodes leave no room for the default Placement; once they run, add it with: rhizome placement default");
+    }
     int nodes = local ? layout.nodes : layout.hosts.size();
     PrintWriter out = spec.commandLine().getOut();
     out.println("founded a mesh of " + nodes + " in " + dir);

@@ -9,6 +9,7 @@ import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.PolicyLimits;
+import io.rhizome.node.resources.DefaultPlacement;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
@@ -174,6 +175,22 @@ public final class NewMeshFiles {
         copyInto(dir.resolve(nodeName(i)));
       }
     }
+  }
+
+  /**
+   * Adds the default Placement to the written files. Returns false if the nodes leave no room for
+   * it in the founding.
+   */
+  boolean addDefaultPlacement() throws IOException {
+    if (hosts.size() >= MAX_NODES) {
+      return false;
+    }
+    Files.writeString(dir.resolve(DefaultPlacement.FILE), DefaultPlacement.YAML);
+    for (int i = 1; onSeparateHosts() && i <= hosts.size(); i++) {
+      Files.writeString(
+          dir.resolve(nodeName(i)).resolve(DefaultPlacement.FILE), DefaultPlacement.YAML);
+    }
+    return true;
   }
 
   private void copyInto(Path home) throws IOException {

@@ -59,6 +59,18 @@ public record Founding(String mesh, List<Change> changes) {
     return new Founding(key.meshId(), changes);
   }
 
+  /** Returns this proposal with further resources. Throws {@link ConfigException} for too many. */
+  public Founding with(List<Change> declared) {
+    List<Change> all = new ArrayList<>(changes);
+    all.addAll(declared);
+    if (all.size() > PolicyLimits.MAX_CHANGES) {
+      throw new ConfigException(
+          "a mesh is founded with at most %d resources, not %d; apply the documents beside the roster later"
+              .formatted(PolicyLimits.MAX_CHANGES, all.size()));
+    }
+    return new Founding(mesh, all);
+  }
+
   private static void put(List<Change> changes, ResourceKey key, String body) {
     changes.add(Change.put(key, body, Change.ABSENT));
   }

@@ -3,6 +3,7 @@ package io.rhizome.node.identity.enrollment;
 
 import io.rhizome.node.identity.MeshKey;
 import io.rhizome.node.keys.Roster;
+import io.rhizome.node.resources.DefaultPlacement;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,7 +35,9 @@ public record InitialEnrollments(Enrollments known, @Nullable Founding founding)
               + ": no such file, and this node belongs to no mesh yet; found one with `rhizome init`,"
               + " or join one with `rhizome join TOKEN DIR`");
     }
-    Founding founding = Founding.of(Roster.load(roster), MeshKey.load(meshKey));
+    Founding founding =
+        Founding.of(Roster.load(roster), MeshKey.load(meshKey))
+            .with(DefaultPlacement.foundingChanges(roster));
     return new InitialEnrollments(Enrollments.of(founding.policy()), founding);
   }
 }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,8 @@ public final class ClusterViewBuilder {
   private final Routing routing;
   private final Peers peers;
   private volatile Index latest;
+  private final AtomicInteger failoverChanges = new AtomicInteger();
+  private volatile Failover failover = Failover.NONE;
 
   /**
    * Creates the builder and its first index.
@@ -64,6 +67,12 @@ public final class ClusterViewBuilder {
     this.latest = new Index(members, resident.get(), nowNanos);
   }
 
+  /** Sets the rules of failover. Call it again whenever their answers change. */
+  public void setFailover(Failover rules) {
+    failover = rules;
+    failoverChanges.incrementAndGet();
+  }
+
   /** Returns the current view, with the load of the nodes' own executors. */
   public ClusterView current(long nowNanos) {
     return current(nowNanos, peers, ownLoad);
@@ -83,7 +92,7 @@ public final class ClusterViewBuilder {
     MembershipView members = membership.get();
     List<Residency> own = resident.get();
     boolean sameMembers = members.version() == index.members.version();
-    if (sameMembers && own.equals(index.own)) {
+    if (sameMembers && own.equals(index.own) && index.failoverVersion == failoverChanges.get()) {
       index.checkedNanos = nowNanos;
       return index;
     }
@@ -109,7 +118,8 @@ public final class ClusterViewBuilder {
   }
 
   /** The holders of each model, for one membership version and one list of local models. */
-  private static final class Index {
+  private final class Index {
+    final int failoverVersion = failoverChanges.get();
     final MembershipView members;
     final List<Residency> own;
     final Map<String, Holders> holders = new ConcurrentHashMap<>();
@@ -128,13 +138,10 @@ public final class ClusterViewBuilder {
 
     /** Models without holders are not cached, because clients can send any number of names. */
     private Holders find(String model) {
-      HoldersBuilder found = new HoldersBuilder(model);
+      HoldersBuilder found = new HoldersBuilder(model, failover);
       for (Member member : members.members().values()) {
-        if (member.id().equals(members.self())) {
-          found.add(member.id(), own);
-        } else if (member.status().usable()) {
-          found.add(member.id(), member.state().models());
-        }
+        boolean self = member.id().equals(members.self());
+        found.add(member, self ? own : member.state().models(), self || member.status().usable());
       }
       if (found.isEmpty()) {
         return Holders.NONE;

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.conflicts;
+
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.feature.Feature;
+import io.rhizome.node.feature.FeatureContext;
+import io.rhizome.node.models.versions.VersionManifests;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.problem.ProblemKind;
+import io.rhizome.node.runtime.RoundDriver;
+import io.rhizome.store.Digest;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps one model under each version number. A push cannot take a number that an absent node has.
+ * If two manifests share one all the same, a node that serves the overruled one replaces it, and
+ * reports a problem for as long as it has its files.
+ */
+public final class ConflictsFeature implements Feature {
+  private static final Logger log = LoggerFactory.getLogger(ConflictsFeature.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(2);
+
+  /** The rounds between two attempts to replace a copy. */
+  private static final int RETRY_ROUNDS = 15;
+
+  private final FeatureContext node;
+  private final RoundDriver thread;
+  private volatile List<Problem> problems = List.of();
+
+  public ConflictsFeature(FeatureContext node) {
+    this.node = node;
+    thread = node.shutdown().add(new RoundDriver("conflicts", new ConflictRounds()));
+    node.models()
+        .setAbsentCopies(
+            () -> node.members().absent().stream().flatMap(member -> member.models().stream()));
+  }
+
+  @Override
+  public List<Problem> problems() {
+    return problems;
+  }
+
+  @Override
+  public void start() {
+    thread.wake();
+  }
+
+  @Override
+  public void drain() {
+    thread.close();
+  }
+
+  private static Problem problem(Residency overruled, String chosen) {
+    return ProblemKind.VERSION_CONFLICT.of(
+        overruled.model(),
+        "",
+        "two models are version %d of %s: the mesh serves %s, and not %s"
+            .formatted(
+                overruled.version(),
+                overruled.model(),
+                shortName(chosen),
+                shortName(overruled.manifest())),
+        ("push the right one as a new version, and delete the other with"
+                + " `rhizome model rm %s --version %d --on NODE` where `rhizome model ls` lists it")
+            .formatted(overruled.model(), overruled.version()));
+  }
+
+  private static String shortName(String manifest) {
+    return Digest.parse(manifest).shortName();
+  }
+
+  private final class ConflictRounds implements RoundDriver.Rounds {
+    /** The latest attempt to replace each overruled manifest. */
+    private final Map<String, Attempt> attempts = new HashMap<>();
+
+    private List<Residency> overruled = List.of();
+    private long membershipVersion = -1;
+    private long round;
+
+    private record Attempt(CompletableFuture<?> result, long round) {}
+
+    @Override
+    public boolean hasWork() {
+      return true;
+    }
+
+    @Override
+    public void runRound() {
+      round++;
+      MembershipView members = node.membership().get();
+      if (members.version() != membershipVersion) {
+        membershipVersion = members.version();
+        find(members);
+      }
+      List<Residency> own = node.models().resident();
+      List<Residency> served =
+          overruled.stream().filter(held -> held.state().isServed() && own.contains(held)).toList();
+      attempts.keySet().retainAll(served.stream().map(Residency::manifest).toList());
+      served.forEach(this::replace);
+    }
+
+    private void find(MembershipView members) {
+      VersionManifests manifests = new VersionManifests(members.models());
+      overruled = members.models().filter(manifests::isOverruled).distinct().toList();
+      Map<String, Problem> byModel = new TreeMap<>();
+      for (Residency held : overruled) {
+        byModel.put(
+            held.model(),
+            problem(held, manifests.manifest(held.model(), held.version()).orElseThrow()));
+      }
+      byModel.values().stream()
+          .filter(found -> !problems.contains(found))
+          .forEach(found -> log.warn("{}", found.text()));
+      problems = List.copyOf(byModel.values());
+    }
+
+    private void replace(Residency held) {
+      Attempt last = attempts.get(held.manifest());
+      if (last != null && (!last.result().isDone() || round - last.round() < RETRY_ROUNDS)) {
+        return;
+      }
+      CompletableFuture<?> result =
+          node.models()
+              .replaceOverruled(held.model(), held.version())
+              .whenComplete(
+                  (done, error) -> {
+                    if (error != null) {
+                      log.warn(
+                          "cannot replace version {} of {}: {}",
+                          held.version(),
+                          held.model(),
+                          error.getMessage());
+                    }
+                  });
+      attempts.put(held.manifest(), new Attempt(result, round));
+    }
+
+    @Override
+    public long intervalNanos() {
+      return INTERVAL.toNanos();
+    }
+  }
+}

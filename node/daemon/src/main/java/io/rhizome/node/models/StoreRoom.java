@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.models;
+
+import io.rhizome.node.models.ModelException.Code;
+import io.rhizome.store.Digest;
+import io.rhizome.store.Manifest;
+import io.rhizome.store.SignedManifest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Makes room in the store by deleting the versions that policy lets go. */
+public final class StoreRoom {
+  private static final Logger LOG = LoggerFactory.getLogger(StoreRoom.class);
+
+  /** The time for which a refused model counts as a sign of a full store. */
+  private static final Duration REFUSAL_LIFE = Duration.ofMinutes(10);
+
+  private final ModelsConfig config;
+  private final Inventory inventory;
+  private final VerifyingLoader engine;
+  private final ModelOperationQueue operations;
+  private volatile Function<Boolean, List<Digest>> expendable = byHand -> List.of();
+  private volatile Consumer<Manifest> onDeleted = manifest -> {};
+  private volatile @Nullable Refusal refusal;
+
+  private record Refusal(String message, long nanos) {}
+
+  StoreRoom(
+      ModelsConfig config,
+      Inventory inventory,
+      VerifyingLoader engine,
+      ModelOperationQueue operations) {
+    this.config = config;
+    this.inventory = inventory;
+    this.engine = engine;
+    this.operations = operations;
+  }
+
+  /**
+   * Sets the policy. Neither argument may block.
+   *
+   * @param oldestFirst lists the versions that may go, given whether an operator asks for that
+   * @param deleted is told of each deleted version
+   */
+  public void setPolicy(Function<Boolean, List<Digest>> oldestFirst, Consumer<Manifest> deleted) {
+    expendable = oldestFirst;
+    onDeleted = deleted;
+  }
+
+  /** The room that the store has or can make. Thread-safe. */
+  public Room available() {
+    List<SignedManifest> old = candidates(false);
+    return new Room(
+        inventory.freeSlots() + old.size(), inventory.freeDiskBytes() + freedBytes(old));
+  }
+
+  /** The number of further versions that a store takes, and their bytes. */
+  public record Room(int slots, long bytes) {}
+
+  /** The reason why the store refused a model recently, unless it has taken one since. */
+  public Optional<String> recentRefusal() {
+    return Optional.ofNullable(refusal)
+        .filter(last -> System.nanoTime() - last.nanos() < REFUSAL_LIFE.toNanos())
+        .map(Refusal::message);
+  }
+
+  /** Deletes all old versions for an operator, and returns them. A dry run only returns them. */
+  public CompletableFuture<List<Manifest>> deleteOldVersions(boolean dryRun) {
+    return operations.submit(
+        "removal of old versions",
+        () -> {
+          List<Manifest> deleted = new ArrayList<>();
+          for (SignedManifest old : candidates(true)) {
+            if (dryRun || delete(old)) {
+              deleted.add(old.manifest());
+            }
+          }
+          return deleted;
+        });
+  }
+
+  /** Like {@link #make}, on any other thread. Waits for the models thread only if room is short. */
+  void await(SignedManifest model, long promisedBytes) throws ModelException {
+    if (shortage(model, promisedBytes).isEmpty()) {
+      return;
+    }
+    String what = "making room for " + model;
+    try {
+      BoundedWait.forResult(
+          operations.submit(
+              what,
+              () -> {
+                make(model, promisedBytes);
+                return model;
+              }),
+          config.loadTimeout(),
+          what);
+    } catch (ExecutionException e) {
+      throw BoundedWait.cause(e) instanceof ModelException known
+          ? known
+          : new ModelException(Code.STORAGE, what + ": " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * Deletes old versions until a model fits, or throws {@code FULL}. Deletes nothing for a model
+   * that is too large anyway. Runs on the models thread.
+   *
+   * @param promisedBytes the further bytes that are needed, or negative if fewer are
+   */
+  void make(SignedManifest model, long promisedBytes) throws ModelException, IOException {
+    if (shortage(model, promisedBytes).isPresent()) {
+      List<SignedManifest> old = candidates(false);
+      boolean tooLarge =
+          model.manifest().files().stream().anyMatch(file -> file.bytes() > config.maxFileBytes())
+              || inventory.missingBytes(model) + promisedBytes
+                  > inventory.freeDiskBytes() + freedBytes(old);
+      Iterator<SignedManifest> next = old.iterator();
+      while (!tooLarge && next.hasNext() && shortage(model, promisedBytes).isPresent()) {
+        delete(next.next());
+      }
+    }
+    Optional<ModelException> left = shortage(model, promisedBytes);
+    refusal =
+        left.map(error -> new Refusal(String.valueOf(error.getMessage()), System.nanoTime()))
+            .orElse(null);
+    if (left.isPresent()) {
+      throw left.get();
+    }
+  }
+
+  private Optional<ModelException> shortage(SignedManifest model, long promisedBytes) {
+    try {
+      inventory.requireRoom(model, promisedBytes);
+      return Optional.empty();
+    } catch (ModelException full) {
+      return Optional.of(full);
+    }
+  }
+
+  private List<SignedManifest> candidates(boolean byHand) {
+    return expendable.apply(byHand).stream().flatMap(id -> inventory.get(id).stream()).toList();
+  }
+
+  /** The size of the files that only these models use. */
+  private long freedBytes(List<SignedManifest> old) {
+    if (old.isEmpty()) {
+      return 0;
+    }
+    Map<Digest, Long> bytes = new HashMap<>();
+    Set<Digest> going = old.stream().map(SignedManifest::id).collect(Collectors.toSet());
+    old.forEach(
+        model -> model.manifest().files().forEach(file -> bytes.put(file.digest(), file.bytes())));
+    inventory.all().stream()
+        .filter(model -> !going.contains(model.id()))
+        .forEach(model -> model.manifest().files().forEach(file -> bytes.remove(file.digest())));
+    return bytes.values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  /** Deletes a version, unless a request is running on it. */
+  private boolean delete(SignedManifest old) throws ModelException, IOException {
+    if (inventory.isLoaded(old) && !inventory.use(old.id()).close()) {
+      return false;
+    }
+    LOG.info("deleting {}, which is old and unused", old);
+    if (inventory.retire(old)) {
+      engine.unload(old);
+    }
+    inventory.remove(old);
+    refusal = null;
+    onDeleted.accept(old.manifest());
+    return true;
+  }
+}

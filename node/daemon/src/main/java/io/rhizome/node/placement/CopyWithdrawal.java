@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.placement;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.Residency;
+import io.rhizome.mesh.v1.WithdrawCopiesRequest;
+import io.rhizome.mesh.v1.WithdrawCopiesResponse;
+import io.rhizome.node.models.Models;
+import io.rhizome.node.placement.CopyMarks.Mark;
+import io.rhizome.scheduler.placement.Replica;
+import io.rhizome.scheduler.placement.VersionKey;
+import io.rhizome.store.Digest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes an operator's unload and removal stick under a Placement that only protects. Placement does
+ * not bring the version back to this node. If no pinned copy is left, the copies that placement
+ * made on other nodes go as well, before the operation ends. Thread-safe; does not wait for peers.
+ */
+final class CopyWithdrawal {
+  private static final Logger log = LoggerFactory.getLogger(CopyWithdrawal.class);
+
+  private final Models models;
+  private final LivePlacementPolicy policy;
+  private final CopyMarks marks;
+  private final Supplier<MembershipView> membership;
+  private final PlacementPeers peers;
+  private final Executor blocking;
+
+  CopyWithdrawal(
+      Models models,
+      LivePlacementPolicy policy,
+      CopyMarks marks,
+      Supplier<MembershipView> membership,
+      PlacementPeers peers,
+      Executor blocking) {
+    this.models = models;
+    this.policy = policy;
+    this.marks = marks;
+    this.membership = membership;
+    this.peers = peers;
+    this.blocking = blocking;
+  }
+
+  /** Unloads a version, or all for 0, and completes with the number that this node served. */
+  CompletableFuture<Integer> unload(String model, long version) {
+    List<Residency> own = held(model, version);
+    if (!policy.hasStandbys(model) || own.isEmpty()) {
+      return models.unload(model, version);
+    }
+    // The unload of a mere standby ends nothing that other nodes serve.
+    List<VersionKey> leading = keys(own.stream().filter(this::isPinnedOrLoaded));
+    List<VersionKey> all = keys(own.stream());
+    Predicate<Replica> keepsInUse =
+        copy -> copy.state().isServed() && (copy.pinned() || !leading.contains(copy.key()));
+    // Standbys go first, or requests would load them. The second pass sees the unloads that ran on
+    // other nodes at the same time.
+    return withdraw(model, leading, keepsInUse, false)
+        .thenComposeAsync(
+            first -> {
+              marks.reconcile(models);
+              return models.unload(model, version);
+            },
+            blocking)
+        .thenComposeAsync(
+            count -> decline(model, all, keepsInUse, false).thenApply(done -> count), blocking);
+  }
+
+  /** Deletes a version, or all for 0, and completes with the number that this node had. */
+  CompletableFuture<Integer> remove(String model, long version) {
+    if (!policy.hasStandbys(model)) {
+      return models.remove(model, version);
+    }
+    List<VersionKey> all = keys(held(model, version).stream());
+    return models
+        .remove(model, version)
+        .thenComposeAsync(
+            count ->
+                decline(model, all, copy -> copy.state().isServed(), true).thenApply(done -> count),
+            blocking);
+  }
+
+  /** Keeps versions off this node for as long as other nodes keep them. */
+  private CompletableFuture<Void> decline(
+      String model, List<VersionKey> keys, Predicate<Replica> keepsInUse, boolean deleteFiles) {
+    marks.add(Mark.DECLINED, keys);
+    return withdraw(model, keys, keepsInUse, deleteFiles)
+        .thenAcceptAsync(
+            ended -> {
+              marks.hold(ended);
+              marks.remove(Mark.DECLINED, ended);
+            },
+            blocking);
+  }
+
+  /**
+   * Withdraws the versions of which no peer has a copy that keeps them in use.
+   *
+   * @return the withdrawn versions; after a deletion, only those that no peer has any more
+   */
+  private CompletableFuture<List<VersionKey>> withdraw(
+      String model, List<VersionKey> keys, Predicate<Replica> keepsInUse, boolean deleteFiles) {
+    List<Member> holders =
+        usablePeers().filter(peer -> !keys.isEmpty() && advertises(peer, model)).toList();
+    return answers(holders.stream().map(peer -> peers.reportOf(peer.id())).toList())
+        .thenCompose(
+            reports -> {
+              List<VersionKey> unused = new ArrayList<>(keys);
+              reports.stream()
+                  .flatMap(report -> report.replicas().stream())
+                  .filter(keepsInUse)
+                  .forEach(copy -> unused.remove(copy.key()));
+              return unused.isEmpty()
+                  ? CompletableFuture.completedFuture(unused)
+                  : tellPeers(model, unused, deleteFiles);
+            });
+  }
+
+  /** Tells every peer, because any of them may be about to fetch a copy. */
+  private CompletableFuture<List<VersionKey>> tellPeers(
+      String model, List<VersionKey> keys, boolean deleteFiles) {
+    WithdrawCopiesRequest request =
+        WithdrawCopiesRequest.newBuilder()
+            .setModel(model)
+            .addAllVersions(keys.stream().map(VersionKey::version).toList())
+            .setDeleteFiles(deleteFiles)
+            .build();
+    return answers(usablePeers().map(peer -> peers.withdraw(peer.id(), request)).toList())
+        .thenApply(
+            answers ->
+                keys.stream()
+                    .filter(
+                        key ->
+                            !deleteFiles
+                                || answers.stream()
+                                    .noneMatch(
+                                        answer -> answer.getHeldList().contains(key.version())))
+                    .toList());
+  }
+
+  /** Withdraws this node's copies for a peer. Pinned copies stay. */
+  CompletableFuture<WithdrawCopiesResponse> onRequest(WithdrawCopiesRequest request) {
+    String model = request.getModel();
+    List<VersionKey> keys =
+        request.getVersionsList().stream()
+            .filter(version -> version > 0 && policy.hasStandbys(model))
+            .limit(CopyMarks.MAX_MARKS)
+            .map(version -> new VersionKey(model, version))
+            .toList();
+    CompletableFuture<?> done =
+        CompletableFuture.runAsync(
+            () -> {
+              marks.hold(keys);
+              marks.reconcile(models);
+              marks.remove(Mark.DECLINED, keys);
+            },
+            blocking);
+    for (VersionKey key : keys) {
+      done = done.thenCompose(before -> release(key, request.getDeleteFiles()));
+    }
+    return done.thenApply(
+        all ->
+            WithdrawCopiesResponse.newBuilder()
+                .addAllHeld(held(model, 0).stream().map(Residency::version).toList())
+                .build());
+  }
+
+  private CompletableFuture<?> release(VersionKey key, boolean deleteFiles) {
+    return models
+        .release(key.model(), key.version(), false)
+        .thenCompose(
+            released ->
+                deleteFiles && marks.has(Mark.SPARE, key)
+                    ? models.remove(key.model(), key.version())
+                    : CompletableFuture.completedFuture(0))
+        .exceptionally(
+            error -> {
+              // Most nodes do not have the version.
+              log.debug("{} is not withdrawn: {}", key, error.getMessage());
+              return 0;
+            });
+  }
+
+  /** Collects the answers of peers. A peer that fails counts as lost, or as an older release. */
+  private static <T> CompletableFuture<List<T>> answers(List<CompletableFuture<T>> calls) {
+    return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
+        .handle(
+            (all, error) ->
+                calls.stream()
+                    .filter(call -> !call.isCompletedExceptionally())
+                    .map(CompletableFuture::join)
+                    .toList());
+  }
+
+  private Stream<Member> usablePeers() {
+    MembershipView members = membership.get();
+    return members.members().values().stream()
+        .filter(member -> member.status().usable() && !member.id().equals(members.self()));
+  }
+
+  private static boolean advertises(Member peer, String model) {
+    return peer.state().models().stream().anyMatch(held -> held.model().equals(model));
+  }
+
+  private List<Residency> held(String model, long version) {
+    return models.resident().stream()
+        .filter(held -> held.model().equals(model) && (version == 0 || held.version() == version))
+        .toList();
+  }
+
+  private boolean isPinnedOrLoaded(Residency held) {
+    return held.state() == Residency.State.READY
+        || (held.state().isServed() && models.isPinned(Digest.parse(held.manifest())));
+  }
+
+  private static List<VersionKey> keys(Stream<Residency> copies) {
+    return copies.map(held -> new VersionKey(held.model(), held.version())).distinct().toList();
+  }
+}
