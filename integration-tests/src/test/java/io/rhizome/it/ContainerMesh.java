@@ -85,6 +85,7 @@ final class ContainerMesh implements AutoCloseable {
     rhizome(
         List.of(
             "init",
+            "--no-default-placement",
             "--hosts",
             String.join(",", names),
             "--sites",

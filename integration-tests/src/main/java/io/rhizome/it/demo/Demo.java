@@ -74,7 +74,7 @@ public final class Demo {
     narrator.step("creating a mesh: identities, roster, keys");
     Map<String, Object> summary = new LinkedHashMap<>();
     boolean passed = false;
-    try (LocalMesh mesh = LocalMesh.create(checkout, NODES, SITES, ports)) {
+    try (LocalMesh mesh = LocalMesh.withDefaultPlacement(checkout, NODES, SITES, ports)) {
       if (!stay) {
         mesh.useQuickJit();
       }
@@ -120,7 +120,7 @@ public final class Demo {
     verdict(accurate, "every node answers as PyTorch does");
     verdict(outage.failures() == 0, "no request that entered at a survivor failed");
     verdict(outage.servesAgain(), "the killed node came back and serves");
-    verdict(imageClassified, "an image is classified through a node without the model");
+    verdict(imageClassified, "an image is classified through a node that it was not pushed to");
     verdict(understood, "the sentence with the same meaning scores highest");
     verdict(placed, "one Placement brought the model to every site");
     return accurate

@@ -51,7 +51,14 @@ public final class WanMesh implements AutoCloseable {
       String hosts = commaList(founders, WanHost::address);
       String sites = commaList(founders, host -> host.site().name());
       List<String> init =
-          List.of("init", "--hosts", hosts, "--sites", sites, mesh.directory.toString());
+          List.of(
+              "init",
+              "--no-default-placement",
+              "--hosts",
+              hosts,
+              "--sites",
+              sites,
+              mesh.directory.toString());
       InProcessCli.get().run(COMMAND_LIMIT, init).orThrow();
       for (WanHost founder : founders) {
         mesh.add(founder);

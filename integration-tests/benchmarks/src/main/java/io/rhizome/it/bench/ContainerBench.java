@@ -72,6 +72,7 @@ final class ContainerBench implements Benchmark {
           List.of(
               checkout.launcher().toString(),
               "init",
+              "--no-default-placement",
               "--hosts",
               "localhost",
               directory.resolve("mesh").toString()));
