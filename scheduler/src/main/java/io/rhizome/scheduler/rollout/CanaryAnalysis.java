@@ -32,6 +32,9 @@ public record CanaryAnalysis(
    */
   private static final int MIN_COMPARISONS = 50;
 
+  /** With fewer comparisons, one or two differences of a good version would look certain. */
+  private static final int MIN_COMPARISONS_TO_FAIL = 20;
+
   private static final double STANDARD_ERRORS = 3;
   private static final int MAX_PROLONGATION = 10;
   private static final List<Integer> PERCENTILES = List.of(50, 95);
@@ -132,7 +135,8 @@ public record CanaryAnalysis(
               errors(sample),
               100 * maxErrorIncrease));
     }
-    if (disagrees(sample.agreement(), z)) {
+    if (disagrees(sample.agreement(), z)
+        && (z == 0 || sample.agreement().compared() >= MIN_COMPARISONS_TO_FAIL)) {
       return Optional.of(
           String.format(
               Locale.ROOT,

@@ -53,6 +53,8 @@ final class CanaryAnalysisTest {
     "400, 100, 5, PASSED",
     "400, 100, 6, UNDECIDED",
     "400, 10, 1, UNDECIDED",
+    "400, 1, 1, UNDECIDED",
+    "400, 20, 20, FAILED",
     "400, 100, 12, FAILED"
   })
   void needsEnoughComparisonsIfAnyArePossible(
