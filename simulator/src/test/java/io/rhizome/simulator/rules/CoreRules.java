@@ -105,17 +105,17 @@ final class CoreRules {
               "picocli..",
               "io.rhizome.gossip",
               "io.rhizome.gossip.swim",
-              "io.rhizome.text",
+              "io.rhizome.text..",
               "io.rhizome.simulator..");
 
   static final ArchRule TEXT_STANDS_ALONE =
       noClasses()
           .that()
-          .resideInAPackage("io.rhizome.text")
+          .resideInAPackage("io.rhizome.text..")
           .should()
           .dependOnClassesThat(
               JavaClass.Predicates.resideInAPackage("io.rhizome..")
-                  .and(JavaClass.Predicates.resideOutsideOfPackage("io.rhizome.text")));
+                  .and(JavaClass.Predicates.resideOutsideOfPackage("io.rhizome.text..")));
 
   /**
    * Bans IO in the core, except for the files of {@code io.rhizome.store} and the simulator's CLI.

@@ -9,6 +9,7 @@ import io.rhizome.node.executor.tasks.TaskOutputs;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.text.ConfigException;
+import io.rhizome.text.table.SavedText;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;

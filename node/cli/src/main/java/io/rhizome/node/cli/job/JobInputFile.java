@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.job;
 
 import io.rhizome.text.ConfigException;
+import io.rhizome.text.table.SavedText;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Excerpt;
+import io.rhizome.text.table.SavedText;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.job;
 
+import io.rhizome.text.table.SavedText;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.util.List;

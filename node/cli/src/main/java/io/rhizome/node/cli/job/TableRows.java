@@ -1,201 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.job;
 
-import io.rhizome.text.ConfigException;
-import io.rhizome.text.Excerpt;
+import io.rhizome.text.table.SavedTable;
+import io.rhizome.text.table.SavedText;
 import java.io.IOException;
-import java.io.StringReader;
-import java.text.Normalizer;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A table with a header, as spreadsheets save it. The header is the first row that has the wanted
- * column, which also tells the separator. Rows above it, such as a title, are skipped.
- */
-final class TableRows implements TextRows {
-  private static final String SEPARATORS = ",;\t|";
-
-  /** No text has this character, so each row is one cell. */
-  private static final char NO_SEPARATOR = 0;
-
-  private static final Pattern DECLARED =
-      Pattern.compile("\"?sep=(.)\"?[\r\n]", Pattern.CASE_INSENSITIVE);
-  private static final int MAX_ROWS_TO_HEADER = 20;
-  private static final int MAX_LISTED = 12;
-
-  private final SavedText file;
-  private final Candidate header;
-  private final int column;
-
-  /** A row near the start, as it reads with one of the separators. */
-  private record Candidate(char separator, long line, List<String> cells) {
-    long width() {
-      return cells.stream().filter(cell -> !cell.isEmpty()).count();
-    }
-  }
-
-  private TableRows(SavedText file, Candidate header, int column) {
-    this.file = file;
-    this.header = header;
-    this.column = column;
-  }
-
+/** The texts in one column of a table. */
+record TableRows(SavedTable table) implements TextRows {
   /** Finds the header. Refuses an empty name with a list of the columns. */
   static TableRows of(SavedText file, String column) throws IOException {
-    List<Candidate> rows = candidates(file);
-    Predicate<String> named = column.strip()::equals;
-    if (rows.stream().noneMatch(row -> row.cells().stream().anyMatch(named))) {
-      return of(file, column, rows, cell -> folded(cell).equals(folded(column)));
-    }
-    return of(file, column, rows, named);
-  }
-
-  private static TableRows of(
-      SavedText file, String column, List<Candidate> rows, Predicate<String> named) {
-    List<Candidate> matches =
-        rows.stream()
-            .filter(row -> !column.isBlank() && row.cells().stream().anyMatch(named))
-            .toList();
-    // A title may equal the column's name, but it has only one cell.
-    Candidate header =
-        matches.stream()
-            .filter(row -> row.width() > 1)
-            .min(Comparator.comparingLong(Candidate::line).thenComparingLong(row -> -row.width()))
-            .filter(
-                row ->
-                    row.line() == matches.stream().mapToLong(Candidate::line).min().orElse(0)
-                        || isFirstWide(row, rows))
-            .or(
-                () ->
-                    matches.stream()
-                        .min(
-                            Comparator.comparingLong(Candidate::line)
-                                .thenComparingInt(row -> -row.cells().size())))
-            .orElseThrow(() -> missing(file, column, rows));
-    int[] indexes =
-        IntStream.range(0, header.cells().size())
-            .filter(i -> named.test(header.cells().get(i)))
-            .toArray();
-    if (indexes.length > 1) {
-      throw new ConfigException(
-          "%s:%d: %d columns are named '%s'; rename all but one"
-              .formatted(file.name(), header.line(), indexes.length, column));
-    }
-    // A file with one column has no separator, so its texts may hold commas without quotes.
-    char separator = header.cells().size() == 1 ? NO_SEPARATOR : header.separator();
-    return new TableRows(file, new Candidate(separator, header.line(), header.cells()), indexes[0]);
-  }
-
-  /** Returns whether a row begins a table: those above it have one cell, and the next has more. */
-  private static boolean isFirstWide(Candidate row, List<Candidate> rows) {
-    List<Candidate> same =
-        rows.stream().filter(other -> other.separator() == row.separator()).toList();
-    int index = same.indexOf(row);
-    return same.stream().limit(index).allMatch(above -> above.width() == 1)
-        && index + 1 < same.size()
-        && same.get(index + 1).cells().size() == row.cells().size();
-  }
-
-  private static String folded(String name) {
-    return Normalizer.normalize(name, Normalizer.Form.NFKC).strip().toLowerCase(Locale.ROOT);
-  }
-
-  private static List<Candidate> candidates(SavedText file) throws IOException {
-    String head = file.head();
-    Matcher declared = DECLARED.matcher(head);
-    String separators = declared.lookingAt() ? declared.group(1) : SEPARATORS;
-    List<Candidate> rows = new ArrayList<>();
-    for (int i = 0; i < separators.length(); i++) {
-      char separator = separators.charAt(i);
-      try (CsvRecords records = new CsvRecords(file.name(), new StringReader(head), separator)) {
-        for (int row = 0; row < MAX_ROWS_TO_HEADER; row++) {
-          List<String> cells = records.next();
-          if (cells == null) {
-            break;
-          }
-          rows.add(new Candidate(separator, records.line(), cells));
-        }
-      } catch (ConfigException malformed) {
-        // Either this is not the separator, or the fault is reported when all rows are read.
-      }
-    }
-    return rows;
-  }
-
-  private static ConfigException missing(SavedText file, String column, List<Candidate> rows) {
-    Optional<Candidate> widest =
-        rows.stream()
-            .max(Comparator.comparingLong(Candidate::width).thenComparingLong(row -> -row.line()));
-    String found =
-        widest
-            .map(
-                row ->
-                    "line %d has %s"
-                        .formatted(
-                            row.line(),
-                            row.cells().stream()
-                                .limit(MAX_LISTED)
-                                .map(Excerpt::of)
-                                .collect(Collectors.joining(", "))))
-            .orElse("it has no readable rows");
-    return new ConfigException(
+    String absent =
         column.isBlank()
-            ? "%s: name the column of texts with --column; %s".formatted(file.name(), found)
-            : "%s: has no header with a column '%s'; %s".formatted(file.name(), column, found));
+            ? "name the column of texts with --column"
+            : "has no header with a column '%s'".formatted(column);
+    return new TableRows(SavedTable.withColumn(file, column, absent));
   }
 
   @Override
   public List<String> columns() {
-    return header.cells();
+    return table.columns();
   }
 
   @Override
   public Cursor open() throws IOException {
-    CsvRecords records = new CsvRecords(file.name(), file.open(), header.separator());
+    SavedTable.Cursor rows = table.open();
     return new Cursor() {
       @Override
       public @Nullable Row next() throws IOException {
-        for (List<String> cells = records.next(); cells != null; cells = records.next()) {
-          // Tables that were joined repeat their header.
-          boolean repeated = cells.size() > 1 && cells.equals(header.cells());
-          if (records.line() > header.line() && !repeated) {
-            return row(records.line(), cells);
-          }
-        }
-        return null;
+        SavedTable.Row row = rows.next();
+        return row == null
+            ? null
+            : new Row(row.line(), row.cells(), row.cells().get(table.foundColumn()), "");
       }
 
       @Override
       public void close() throws IOException {
-        records.close();
+        rows.close();
       }
     };
-  }
-
-  private Row row(long line, List<String> cells) {
-    int width = columns().size();
-    if (cells.stream().skip(width).anyMatch(cell -> !cell.isEmpty())) {
-      throw new ConfigException(
-          "%s:%d: has %d cells, but the header has %d; put a text that holds %s into quotes"
-              .formatted(
-                  file.name(),
-                  line,
-                  cells.size(),
-                  width,
-                  header.separator() == '\t' ? "a tab" : "'" + header.separator() + "'"));
-    }
-    List<String> padded =
-        IntStream.range(0, width).mapToObj(i -> i < cells.size() ? cells.get(i) : "").toList();
-    return new Row(line, padded, padded.get(column), "");
   }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.job;
+package io.rhizome.text.table;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
@@ -16,12 +16,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Splits text into the records of RFC 4180, with any separator. Skips empty records. */
-final class CsvRecords implements Closeable {
+public final class CsvRecords implements Closeable {
   private final String name;
   private final CsvParser csv;
   private long line;
 
-  CsvRecords(String name, Reader text, char separator) throws IOException {
+  /** Reads the text; {@code name} is the file's name in messages. */
+  public CsvRecords(String name, Reader text, char separator) throws IOException {
     CsvFactory factory =
         CsvFactory.builder()
             .streamReadConstraints(
@@ -36,7 +37,7 @@ final class CsvRecords implements Closeable {
   }
 
   /** Returns the cells of the next record, or null at the end. */
-  @Nullable List<String> next() throws IOException {
+  public @Nullable List<String> next() throws IOException {
     List<String> cells = new ArrayList<>();
     long characters = 0;
     try {
@@ -62,7 +63,7 @@ final class CsvRecords implements Closeable {
   }
 
   /** The line in which the last record begins. */
-  long line() {
+  public long line() {
     return line;
   }
 

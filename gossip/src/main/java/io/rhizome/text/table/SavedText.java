@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.job;
+package io.rhizome.text.table;
 
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.TextEncoding;
@@ -22,9 +22,9 @@ import java.util.function.Consumer;
  *
  * @param name the name used in messages
  */
-record SavedText(String name, Path path, Charset charset) {
+public record SavedText(String name, Path path, Charset charset) {
   /** Bounds the memory for one line or row. */
-  static final int MAX_ROW_CHARACTERS = 4 << 20;
+  public static final int MAX_ROW_CHARACTERS = 4 << 20;
 
   private static final Charset WINDOWS = Charset.forName("windows-1252");
   private static final int BLOCK_CHARACTERS = 8 << 10;
@@ -37,7 +37,7 @@ record SavedText(String name, Path path, Charset charset) {
    *
    * @param warn is told if the encoding is a guess
    */
-  static SavedText of(String name, Path path, Consumer<String> warn) throws IOException {
+  public static SavedText of(String name, Path path, Consumer<String> warn) throws IOException {
     SavedText marked = new SavedText(name, path, TextEncoding.of(start(path)));
     Survey survey = marked.survey();
     if (survey.firstReplaced == 0 || marked.isWellFormed()) {
@@ -65,19 +65,19 @@ record SavedText(String name, Path path, Charset charset) {
   }
 
   /** Returns the first characters of a file, well enough to tell its format. */
-  static String head(Path path) throws IOException {
+  public static String head(Path path) throws IOException {
     return new SavedText("", path, TextEncoding.of(start(path))).head();
   }
 
   /** Returns the first characters, which hold a table's header. */
-  String head() throws IOException {
+  public String head() throws IOException {
     try (InputStream in = afterMark()) {
       return new String(in.readNBytes(1 << 20), charset);
     }
   }
 
   /** Opens the text, without its byte-order mark. */
-  BufferedReader open() throws IOException {
+  public BufferedReader open() throws IOException {
     return new BufferedReader(new InputStreamReader(afterMark(), charset));
   }
 
