@@ -1,19 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.stream;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
+import io.rhizome.simulator.cli.input.TraceFile;
 import io.rhizome.simulator.conversation.CacheKnowledge;
 import io.rhizome.simulator.conversation.TraceReplay;
 import io.rhizome.simulator.conversation.TraceRequest;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -68,7 +64,7 @@ final class TraceRow implements StreamRow {
   }
 
   @Override
-  public Readings run(EngineMesh unused, Scale scale) throws IOException, InterruptedException {
+  public Readings run(EngineMesh unused, Scale scale) throws IOException {
     List<TraceRequest> trace = read(Objects.requireNonNull(file));
     Readings readings = new Readings();
     for (CacheKnowledge knowledge : CacheKnowledge.values()) {
@@ -90,49 +86,15 @@ final class TraceRow implements StreamRow {
         .with("trace_uncorrected_ratio", readings.of("uncorrected_ms") / oracle);
   }
 
-  /** Reads a trace. The program {@code xz} unpacks a file whose name ends in {@code .xz}. */
-  private static List<TraceRequest> read(Path file) throws IOException, InterruptedException {
-    if (!file.toString().endsWith(".xz")) {
-      return parse(file, Files.readAllLines(file));
-    }
-    Process xz =
-        new ProcessBuilder("xz", "-dc")
-            .redirectInput(file.toFile())
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
-    try (BufferedReader unpacked = xz.inputReader()) {
-      List<String> lines = unpacked.lines().toList();
-      if (xz.waitFor() != 0) {
-        throw new IOException("xz cannot unpack " + file);
-      }
-      return parse(file, lines);
-    }
-  }
-
-  private static List<TraceRequest> parse(Path file, List<String> lines) throws IOException {
-    ObjectMapper json = new ObjectMapper();
-    List<TraceRequest> trace = new ArrayList<>();
-    for (int i = 0; i < lines.size(); i++) {
-      try {
-        if (!lines.get(i).isBlank()) {
-          trace.add(request(json.readTree(lines.get(i))));
-        }
-      } catch (IOException | IllegalArgumentException e) {
-        throw new IOException(
-            "line %d of %s is not in Mooncake's format: %s".formatted(i + 1, file, e.getMessage()),
-            e);
-      }
-    }
-    return trace;
-  }
-
-  private static TraceRequest request(JsonNode line) {
-    List<Integer> blocks = new ArrayList<>();
-    line.required("hash_ids").forEach(id -> blocks.add(id.asInt()));
-    return new TraceRequest(
-        line.required("timestamp").asLong(),
-        line.required("input_length").asInt(),
-        line.required("output_length").asInt(),
-        blocks);
+  private static List<TraceRequest> read(Path file) throws IOException {
+    return TraceFile.read(file, null, System.err::println).stream()
+        .map(
+            request ->
+                new TraceRequest(
+                    request.nanos() / 1_000_000,
+                    request.inputTokens(),
+                    request.outputTokens(),
+                    request.blocks()))
+        .toList();
   }
 }

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Reads the files of researchers: latency matrices, traces and lists of places. A file gives the
+ * result of its clean form, or a message that names the cause.
+ *
+ * <p>Start reading at {@link io.rhizome.simulator.cli.input.MatrixFile} or {@link
+ * io.rhizome.simulator.cli.input.TraceFile}.
+ */
+@NullMarked
+package io.rhizome.simulator.cli.input;
+
+import org.jspecify.annotations.NullMarked;
