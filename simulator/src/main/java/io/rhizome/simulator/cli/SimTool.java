@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.cli;
 
-import io.rhizome.text.InputException;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.spi.ToolProvider;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
@@ -39,27 +36,7 @@ public final class SimTool implements ToolProvider, Runnable {
 
   @Override
   public int run(PrintWriter out, PrintWriter err, String... args) {
-    CommandLine commands = new CommandLine(new SimTool());
-    commands.setOut(out);
-    commands.setErr(err);
-    commands.setParameterExceptionHandler(
-        (e, given) -> {
-          err.println("rhizome: " + e.getMessage());
-          err.println("try: " + e.getCommandLine().getCommandSpec().qualifiedName(" ") + " --help");
-          return CommandLine.ExitCode.USAGE;
-        });
-    commands.setExecutionExceptionHandler(
-        (e, command, parsed) -> {
-          if (!(e instanceof InputException || e instanceof IOException)) {
-            throw e;
-          }
-          err.println("rhizome: " + e.getMessage());
-          return 1;
-        });
-    int status = commands.execute(args);
-    out.flush();
-    err.flush();
-    return status;
+    return ToolCommands.execute(new SimTool(), out, err, args);
   }
 
   /** Runs the tool without the launcher. */

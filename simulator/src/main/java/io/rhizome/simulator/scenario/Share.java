@@ -14,7 +14,8 @@ public record Share(double value) {
     }
   }
 
-  static Share parse(String text) {
+  /** Parses either form. */
+  public static Share parse(String text) {
     try {
       return text.endsWith("%")
           ? new Share(Double.parseDouble(text.substring(0, text.length() - 1)) / 100)

@@ -104,6 +104,7 @@ public final class Main implements Runnable {
           SchemaCommand.class,
           PolicyCommand.class,
           SimCommand.class,
+          PlanToolCommand.class,
           VersionCommand.class,
           CompletionCommand.class,
           HelpCommand.class);
@@ -163,11 +164,10 @@ public final class Main implements Runnable {
     Main main = new Main();
     CommandLine commands = new CommandLine(main);
     needed(args).forEach(commands::addSubcommand);
-    // The simulator parses everything after `sim`, including options.
-    CommandLine sim = commands.getSubcommands().get(SimCommand.NAME);
-    if (sim != null) {
-      sim.setStopAtPositional(true);
-    }
+    // A tool parses everything after its name, including options.
+    commands.getSubcommands().values().stream()
+        .filter(command -> command.getCommand() instanceof ToolCommand)
+        .forEach(tool -> tool.setStopAtPositional(true));
     commands.setOut(out);
     commands.setErr(err);
     commands.setCaseInsensitiveEnumValuesAllowed(true);
