@@ -2,7 +2,6 @@
 package io.rhizome.node.reports;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.scheduler.Rendezvous;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -13,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
@@ -42,6 +42,8 @@ public final class ReportOwners {
   private final Map<String, String> regionOfSite = new HashMap<>();
   private final Map<String, List<ReportingNode>> siteOrders = new ConcurrentHashMap<>();
   private final Map<String, List<ReportingNode>> regionOrders = new ConcurrentHashMap<>();
+  private final Map<String, List<ReportingNode>> keepersByRegion = new ConcurrentHashMap<>();
+  private final Map<String, Long> meteredLinks = new ConcurrentHashMap<>();
   private final BiPredicate<String, String> metered;
 
   /**
@@ -127,11 +129,31 @@ public final class ReportOwners {
     return regionOrders.computeIfAbsent(region, this::orderRegion);
   }
 
+  /**
+   * The nodes that keep the history of a region: its owners, and a node outside of it if the region
+   * is a single site. That site's history can then be read while the site is away, when a second
+   * node outside takes a copy.
+   */
+  public List<ReportingNode> keepersOf(String region) {
+    return keepersByRegion.computeIfAbsent(region, this::chooseKeepers);
+  }
+
+  private List<ReportingNode> chooseKeepers(String region) {
+    List<ReportingNode> keepers = new ArrayList<>(ofRegion(region));
+    if (sitesIn(region).size() == 1) {
+      List<String> outside =
+          sites.keySet().stream().filter(site -> !regionOf(site).equals(region)).toList();
+      outside.stream()
+          .flatMap(this::answering)
+          .sorted(bySuitability().thenComparing(byHash("outside " + region)))
+          .limit(Math.max(1, OWNERS - keepers.size()))
+          .forEach(keepers::add);
+    }
+    return List.copyOf(keepers);
+  }
+
   private List<ReportingNode> orderRegion(String region) {
-    Map<String, Long> costs = countMeteredLinks(sitesIn(region));
-    Comparator<ReportingNode> bySuitability =
-        Comparator.comparing(ReportingNode::dialsOutOnly)
-            .thenComparing(node -> costs.getOrDefault(node.site(), 0L));
+    Comparator<ReportingNode> bySuitability = bySuitability();
     List<ReportingNode> order =
         new ArrayList<>(sitesIn(region).stream().flatMap(this::answering).toList());
     order.sort(bySuitability.thenComparing(byHash("region " + region)));
@@ -146,13 +168,17 @@ public final class ReportOwners {
     return List.copyOf(order);
   }
 
-  /** Counts the metered links of each site. */
-  private Map<String, Long> countMeteredLinks(List<String> candidates) {
-    Map<String, Long> costs = new HashMap<>();
-    for (String site : candidates) {
-      costs.put(site, sites.keySet().stream().filter(other -> isMetered(site, other)).count());
-    }
-    return costs;
+  /** Of two sites with as many metered links, the smaller is taken to be the one behind them. */
+  private Comparator<ReportingNode> bySuitability() {
+    return Comparator.comparing(ReportingNode::dialsOutOnly)
+        .thenComparingLong(node -> meteredLinks(node.site()))
+        .thenComparingInt(
+            node -> meteredLinks(node.site()) == 0 ? 0 : -nodesAt(node.site()).size());
+  }
+
+  private long meteredLinks(String site) {
+    return meteredLinks.computeIfAbsent(
+        site, same -> sites.keySet().stream().filter(other -> isMetered(site, other)).count());
   }
 
   private Stream<ReportingNode> answering(String site) {
@@ -160,7 +186,7 @@ public final class ReportOwners {
   }
 
   private static Comparator<ReportingNode> byHash(String scope) {
-    long key = Rendezvous.key(scope);
-    return Comparator.comparingLong(node -> Rendezvous.rank(node.id(), key));
+    return Comparator.comparingLong(
+        node -> new SplittableRandom(node.id().prefix() ^ scope.hashCode()).nextLong());
   }
 }
