@@ -43,6 +43,7 @@ import io.rhizome.v1.JobSpec;
 import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
 import io.rhizome.v1.PushModelRequest;
+import io.rhizome.v1.ReportServiceGrpc;
 import io.rhizome.v1.RolloutServiceGrpc;
 import io.rhizome.v1.SubmitJobRequest;
 import java.io.IOException;
@@ -247,6 +248,9 @@ final class WorstBodyIT {
         "GET /metrics",
         "GET /admin/v1/mesh",
         "GET /admin/v1/explain",
+        "GET /admin/v1/reports",
+        "GET /admin/v1/events",
+        "GET /metrics/mesh",
         "GET /admin/v1/jobs",
         "GET /admin/v1/policy",
         "GET /admin/v1/policy/status",
@@ -519,6 +523,13 @@ final class WorstBodyIT {
             rows(placement, Needs.OPERATOR, SMALL, "", "DrainNode"),
             rows(
                 RolloutServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "ListRollouts"),
+            rows(
+                ReportServiceGrpc.getServiceDescriptor(),
+                Needs.VIEWER,
+                SMALL,
+                "",
+                "GetReports",
+                "ListEvents"),
             rows(policy, Needs.NOTHING, PROPOSAL, "", "Propose"),
             rows(policy, Needs.VIEWER, SMALL, "", "GetPolicy", "PolicyStatus"),
             rows(policy, Needs.OPERATOR, SMALL, "", "Recover"),

@@ -95,7 +95,8 @@ public final class DurableFiles {
     return directory;
   }
 
-  private static void forceDirectory(Path entry) throws IOException {
+  /** Forces the directory that holds a file, so that the file's name survives a crash. */
+  public static void forceDirectory(Path entry) throws IOException {
     try (FileChannel channel = FileChannel.open(directoryOf(entry), READ)) {
       channel.force(true);
     }

@@ -147,7 +147,7 @@ public final class Node implements AutoCloseable {
     add(new JobsFeature(node, cluster.peerHost()));
     PlacementFeature placement = add(new PlacementFeature(node, sites));
     add(new RolloutFeature(node, placement));
-    OverviewFeature overview = add(new OverviewFeature(node, sites));
+    OverviewFeature overview = add(new OverviewFeature(node, sites, events));
     add(new AdminFeature(node, placement, overview));
     add(new EntriesFeature(node, () -> httpEndpoint().port(), this::isReady));
   }

@@ -42,6 +42,7 @@ import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PlacementOverview;
 import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
+import io.rhizome.v1.ReportServiceGrpc;
 import io.rhizome.v1.RolloutServiceGrpc;
 import io.rhizome.v1.StatusRequest;
 import io.rhizome.v1.StatusResponse;
@@ -335,6 +336,15 @@ public final class NodeClient implements AutoCloseable {
   /** Returns a stub for one policy status call. */
   public PolicyServiceGrpc.PolicyServiceBlockingStub policyStatus() {
     return asOperator(policy());
+  }
+
+  /**
+   * Returns a stub for one query of reports or events, which the node may pass across thin links.
+   */
+  public ReportServiceGrpc.ReportServiceBlockingStub reports() {
+    return asOperator(
+        ReportServiceGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(RELAYED_READ_SECONDS, TimeUnit.SECONDS));
   }
 
   /** Returns a stub for a proposal, which carries its own signature and may cross a thin link. */

@@ -30,7 +30,7 @@ public final class AdminFeature implements Feature {
             node.status(),
             new RouteExplainer(node.serving(), node.names(), node.id(), region, node.loops()),
             new LoadSurvey(node.forwarder()),
-            overview.survey(),
+            overview.overview(),
             node.serving()::nodeLoad,
             this::pause,
             placement.pushWarnings());

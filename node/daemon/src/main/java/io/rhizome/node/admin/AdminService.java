@@ -22,7 +22,7 @@ import io.rhizome.node.mesh.PeerPaths;
 import io.rhizome.node.models.LoadProgress;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.Models;
-import io.rhizome.node.overview.ActivitySurvey;
+import io.rhizome.node.overview.MeshOverview;
 import io.rhizome.node.placement.PushWarnings;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.LoadSurvey;
@@ -90,11 +90,6 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
               AdminServiceGrpc.getExplainMethod())
           .largeRequests(Integer.MAX_VALUE, AdminServiceGrpc.getPushModelMethod());
 
-  private static final long OVERVIEW_WAIT_MILLIS = 300;
-
-  /** Enough for a new connection on a thin link, and less than the deadline of the command. */
-  private static final long WHOLE_OVERVIEW_WAIT_MILLIS = 8_000;
-
   private final OperatorProofs proofs;
   private final Models models;
   private final NamedModels named;
@@ -102,7 +97,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final Supplier<StatusResponse> status;
   private final RouteExplainer explainer;
   private final LoadSurvey loads;
-  private final ActivitySurvey activity;
+  private final MeshOverview overview;
   private final Supplier<NodeLoad> ownLoad;
   private final Consumer<Boolean> pause;
   private final PushWarnings pushWarnings;
@@ -115,7 +110,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       Supplier<StatusResponse> status,
       RouteExplainer explainer,
       LoadSurvey loads,
-      ActivitySurvey activity,
+      MeshOverview overview,
       Supplier<NodeLoad> ownLoad,
       Consumer<Boolean> pause,
       PushWarnings pushWarnings) {
@@ -127,7 +122,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     this.status = status;
     this.explainer = explainer;
     this.loads = loads;
-    this.activity = activity;
+    this.overview = overview;
     this.ownLoad = ownLoad;
     this.pause = pause;
   }
@@ -215,23 +210,13 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   public void getOverview(
       GetOverviewRequest request, StreamObserver<GetOverviewResponse> observer) {
     MembershipView view = membership.get();
-    boolean all = request.getWaitForAll();
-    long waitMillis = all ? WHOLE_OVERVIEW_WAIT_MILLIS : OVERVIEW_WAIT_MILLIS;
     ModelResponses.answer(
-        activity.refresh(view, all).completeOnTimeout(null, waitMillis, TimeUnit.MILLISECONDS),
-        refreshed -> overview(view),
+        overview.of(
+            view,
+            request.getWaitForAll(),
+            member -> describe(view, member, member.id().equals(view.self()), null)),
+        response -> response,
         observer);
-  }
-
-  private GetOverviewResponse overview(MembershipView view) {
-    GetOverviewResponse.Builder response = GetOverviewResponse.newBuilder();
-    for (Member member : view.members().values()) {
-      response.addNodes(
-          activity
-              .describe(member)
-              .setInfo(describe(view, member, member.id().equals(view.self()), null)));
-    }
-    return response.build();
   }
 
   @Override

@@ -18,7 +18,7 @@ public interface EventSink {
    */
   void record(String kind, String subject, String site, String text, String occurrence);
 
-  /** Records an event. If other nodes record an equal one within a minute, it is kept once. */
+  /** Records an event. If other nodes record an equal one within two minutes, it is kept once. */
   default void record(String kind, String subject, String site, String text) {
     record(kind, subject, site, text, "");
   }

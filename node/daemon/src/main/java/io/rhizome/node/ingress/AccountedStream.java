@@ -7,6 +7,7 @@ import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.PromptSize;
 import io.rhizome.node.engines.call.RequestBody;
 import io.rhizome.node.engines.call.ResponseOrigin;
+import io.rhizome.node.reports.OpenMinute;
 import io.rhizome.node.serving.InboundStream;
 import io.rhizome.node.serving.names.TrialRequest;
 import io.rhizome.node.serving.reply.ErrorCode;
@@ -117,7 +118,10 @@ final class AccountedStream implements StreamReply {
     parts.access().countTokens(tenant, input + meter.output());
     TokenCounters counters = parts.serving().counters().tokens();
     TokenCounters.User user = new TokenCounters.User(request.model(), tenant, servedBy);
+    OpenMinute minute = parts.serving().counters().minute();
+    minute.addTokens(request.model(), input, meter.output());
     if (meter.hasAnswer()) {
+      minute.addFirstToken(request.model(), meter.firstTokenNanos());
       counters.add(user, input, meter.output(), meter.firstTokenNanos(), meter.outputNanos());
     } else {
       counters.addUnanswered(user, input);

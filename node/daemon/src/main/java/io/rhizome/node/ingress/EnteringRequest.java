@@ -165,7 +165,9 @@ final class EnteringRequest {
 
   private void refuse(Throwable failure) {
     handOver().end();
-    onRefused.accept(ApiErrors.of(failure));
+    ServingError error = ApiErrors.of(failure);
+    parts.serving().counters().reportFailure(target.model(), error.code());
+    onRefused.accept(error);
   }
 
   /** Releases the body, and passes the duty to end the tenant's permit to the caller. */

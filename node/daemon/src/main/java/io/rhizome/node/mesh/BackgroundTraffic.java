@@ -13,6 +13,7 @@ import io.rhizome.mesh.v1.PlacementPeerServiceGrpc;
 import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
 import io.rhizome.mesh.v1.RaftServiceGrpc;
 import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
+import io.rhizome.mesh.v1.RollupServiceGrpc;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -60,7 +61,9 @@ public final class BackgroundTraffic {
     LINKS(LinkUsageServiceGrpc.SERVICE_NAME, LinkProbeServiceGrpc.SERVICE_NAME),
     JOBS(JobExchangeGrpc.getGetProgressMethod().getFullMethodName()),
     LOAD(ForwardServiceGrpc.getGetLoadMethod().getFullMethodName()),
-    OVERVIEW(ActivityServiceGrpc.SERVICE_NAME),
+    OVERVIEW(
+        ActivityServiceGrpc.SERVICE_NAME, RollupServiceGrpc.getGetLiveMethod().getFullMethodName()),
+    REPORTS(RollupServiceGrpc.SERVICE_NAME),
     KEEPALIVE;
 
     private final List<String> calls;

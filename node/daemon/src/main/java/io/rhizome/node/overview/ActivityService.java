@@ -6,7 +6,7 @@ import io.rhizome.mesh.v1.ActivityServiceGrpc;
 import io.rhizome.mesh.v1.GetActivityRequest;
 import io.rhizome.v1.NodeActivity;
 
-/** Serves this node's activity report to peers. May block. */
+/** Serves this node's activity report to peers of release 0.2. May block. */
 public final class ActivityService extends ActivityServiceGrpc.ActivityServiceImplBase {
   private final ActivityMeter meter;
 

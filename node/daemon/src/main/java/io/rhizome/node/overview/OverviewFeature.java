@@ -1,22 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.overview;
 
+import io.rhizome.mesh.v1.LiveReport;
+import io.rhizome.node.api.grpc.PublicService;
+import io.rhizome.node.api.rest.RestRoutes;
+import io.rhizome.node.events.PendingEvents;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.problem.ProblemKind;
+import io.rhizome.node.reports.MeshReports;
+import io.rhizome.node.reports.Minutes;
+import io.rhizome.node.reports.ReportOwners;
+import io.rhizome.node.reports.ReportingNode;
+import io.rhizome.node.runtime.Version;
 import io.rhizome.node.sites.SitesFeature;
-import io.rhizome.v1.NodeActivity;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Reports this node's activity to peers, and collects theirs for the overview. */
+/** Rolls up this node's reports and events with those of its peers, and answers for the mesh. */
 public final class OverviewFeature implements Feature {
   private final FeatureContext node;
+  private final PendingEvents events;
+  private final Path directory;
+  private final ReportingNode self;
   private final ActivityMeter meter;
-  private final ActivitySurvey survey;
+  private final OwnMinutes own;
+  private final RollupDriver driver;
+  private final RollupPeerService peerService;
+  private final MeshReports reports;
+  private final MeshOverview overview;
 
-  public OverviewFeature(FeatureContext node, SitesFeature sites) {
+  public OverviewFeature(FeatureContext node, SitesFeature sites, PendingEvents events) {
     this.node = node;
+    this.events = events;
+    directory = node.config().data().resolve("history");
     meter =
         new ActivityMeter(
             new ActivitySampler(
@@ -26,24 +46,88 @@ public final class OverviewFeature implements Feature {
                 node.models(),
                 node.membership()),
             System::nanoTime);
-    survey =
-        new ActivitySurvey(
-            new ActivityClient(node.peers(), node.loops().current(), node.id(), this::ownReport)
-                ::request,
-            peer -> node.links().to(peer).isMetered(),
-            System::nanoTime);
+    OwnerView view = new OwnerView(node);
+    self = view.self();
+    own = new OwnMinutes(node, view);
+    driver = node.shutdown().add(new RollupDriver(directory, view, own, events, node.peers()));
+    LiveCalls calls =
+        new LiveCalls(node.peers(), node.loops().current(), node.id(), this::ownLiveReport);
+    LiveReports live = new LiveReports(self.site(), view, calls, System::nanoTime);
+    ReportHolders holders = new ReportHolders(self, driver, live, node.peers());
+    peerService = new RollupPeerService(holders, calls);
+    reports = new RolledUpReports(view, holders, own, node.blocking());
+    overview = new MeshOverview(live);
   }
 
-  private CompletableFuture<NodeActivity> ownReport() {
-    return CompletableFuture.supplyAsync(meter::report, node.blocking());
+  private CompletableFuture<LiveReport> ownLiveReport() {
+    return CompletableFuture.supplyAsync(
+        () ->
+            LiveCalls.withActivity(node.id(), meter.report())
+                .addAllReports(own.recent(Minutes.of(System.currentTimeMillis())))
+                .build(),
+        node.blocking());
   }
 
-  public ActivitySurvey survey() {
-    return survey;
+  /** The reports, events and owners of the mesh. */
+  public MeshReports reports() {
+    return reports;
+  }
+
+  public MeshOverview overview() {
+    return overview;
   }
 
   @Override
   public List<PeerService> peerServices() {
-    return List.of(PeerService.of(new ActivityService(meter)).blockingOn(node.blocking()));
+    return List.of(
+        PeerService.of(peerService),
+        PeerService.of(new ActivityService(meter)).blockingOn(node.blocking()));
+  }
+
+  @Override
+  public List<PublicService> publicServices() {
+    return List.of(PublicService.of(new ReportService(reports), ReportService.PERMISSIONS));
+  }
+
+  @Override
+  public void addRoutes(RestRoutes routes) {
+    new ReportEndpoints(routes, new MeshMetrics(reports, node.blocking(), System::nanoTime)::scrape)
+        .add();
+  }
+
+  @Override
+  public List<Problem> problems() {
+    return driver.diskFailure().stream()
+        .map(
+            failure ->
+                ProblemKind.DISK_FULL.of(
+                    self.name() + " history",
+                    self.site(),
+                    "node %s cannot keep its history on disk: %s"
+                        .formatted(self.name(), failure.getMessage()),
+                    "make room in %s, or mend its permissions".formatted(directory)))
+        .toList();
+  }
+
+  @Override
+  public void start() {
+    String at = self.site().isEmpty() ? "" : " at site " + self.site();
+    events.record(
+        "node-started",
+        self.name(),
+        self.site(),
+        "node %s%s started, version %s".formatted(self.name(), at, Version.NUMBER));
+    Runnable stop =
+        node.policy()
+            .watch(
+                node.policy().snapshot().version(),
+                new PolicyEvents(events, this::ownsRegion, node.policy()::snapshot));
+    node.shutdown().add(stop::run);
+    driver.start();
+  }
+
+  private boolean ownsRegion() {
+    ReportOwners owners = reports.owners();
+    return owners.rankInRegion(node.id(), owners.regionOf(self.site())) != ReportOwners.Rank.NONE;
   }
 }

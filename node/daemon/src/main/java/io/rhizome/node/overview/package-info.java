@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The live overview of the mesh that the console and {@code rhizome top} show. Nothing here has a
- * timer: nodes are asked, and rates are computed, only when a client requests the overview.
- *
- * <p>Start reading at {@link io.rhizome.node.overview.ActivitySurvey}. Depends on {@code models}
- * and {@code serving}.
+ * The reports, events and live activity of the mesh: the driver of the roll-ups, their files, and
+ * the services that the console, {@code rhizome status}, {@code top} and {@code events} call. The
+ * protocol is in {@code io.rhizome.node.reports}. Start reading at {@link
+ * io.rhizome.node.overview.OverviewFeature}. Depends on {@code sites}, {@code models} and {@code
+ * serving}.
  */
 @NullMarked
 package io.rhizome.node.overview;

@@ -257,6 +257,13 @@ public final class PolicyRouting implements Routing {
         && passed.securityLevel() >= there.securityLevel();
   }
 
+  /** The region that a {@code Site} resource gives its site, if there is one. */
+  public Optional<String> regionOf(String site) {
+    return Optional.ofNullable(rules.sites().get(site))
+        .map(known -> known.place().region())
+        .filter(region -> !region.isEmpty());
+  }
+
   private Place place(Member member) {
     Map<String, String> labels = member.state().labels();
     Site site = rules.sites().get(labels.getOrDefault("site", ""));

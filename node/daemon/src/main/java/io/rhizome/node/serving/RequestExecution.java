@@ -21,6 +21,7 @@ import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouterPayload;
 import io.rhizome.scheduler.Step;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +36,10 @@ import org.slf4j.MDC;
  */
 abstract class RequestExecution implements DispatchDriver.Port {
   private static final Logger log = LoggerFactory.getLogger(RequestExecution.class);
+
+  /** The failures of a remote attempt that count against its link. */
+  private static final Set<Failure.Kind> LOST_ATTEMPTS =
+      Set.of(Failure.Kind.REFUSED, Failure.Kind.BROKEN, Failure.Kind.EXPIRED);
 
   final ServingContext node;
   final Tracing.@Nullable Span span;
@@ -144,12 +149,17 @@ abstract class RequestExecution implements DispatchDriver.Port {
   public final void onRejected(Attempt attempt, Failure failure) {
     rejections++;
     node.counters().addRejection(attempt.peer() == null, failure.kind());
+    NodeId peer = attempt.peer();
+    if (peer != null && LOST_ATTEMPTS.contains(failure.kind())) {
+      node.counters().minute().addLostAttempt(peer);
+    }
   }
 
   @Override
   public final void onUnresponsive(NodeId peer, boolean connection) {
     if (!connection) {
       node.counters().addRejection(false, Failure.Kind.SILENT);
+      node.counters().minute().addLostAttempt(peer);
     }
     domain.probes().failed(peer, connection);
   }
@@ -288,6 +298,9 @@ abstract class RequestExecution implements DispatchDriver.Port {
     }
     finish();
     node.counters().addAnswered(attempt.peer() == null);
+    if (request.isEntering()) {
+      node.counters().minute().addSuccess(request.model(), node.clock().getAsLong() - startedNanos);
+    }
     if (span != null) {
       span.end();
     }
@@ -300,7 +313,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     }
     driver.end();
     finish();
-    node.counters().addFailed(error.code());
+    node.counters().addFailed(request, error.code());
     withTraceId(
         () ->
             log.debug(

@@ -251,7 +251,7 @@ public final class Serving {
             hold,
             InferenceCodec.memoryBytes(inbound.message()));
     if (refusal != null) {
-      node.counters().addFailed(refusal.code());
+      node.counters().addFailed(inbound.request(), refusal.code());
       reply.fail(refusal);
       return () -> {};
     }
@@ -288,7 +288,7 @@ public final class Serving {
       refusal = new ServingError(ErrorCode.OVERLOADED, full);
     }
     if (refusal != null) {
-      counters.addFailed(refusal.code());
+      counters.addFailed(inbound.request(), refusal.code());
       reply.fail(refusal);
       return StreamHandle.NONE;
     }

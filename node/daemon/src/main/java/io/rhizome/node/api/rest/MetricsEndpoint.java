@@ -10,33 +10,29 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.node.serving.reply.ServingError;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
-/** Serves {@code GET /metrics} for Prometheus. */
+/** Serves metrics to Prometheus. */
 final class MetricsEndpoint implements HttpService {
   private static final MediaType TEXT = MediaType.parse("text/plain; version=0.0.4; charset=utf-8");
 
-  private final Supplier<String> metrics;
-  private final Executor blocking;
+  private final Supplier<CompletableFuture<String>> metrics;
 
   /**
    * Creates the endpoint.
    *
-   * @param metrics renders the Prometheus text format 0.0.4; too slow for an event loop
+   * @param metrics renders the Prometheus text format 0.0.4 on another thread
    */
-  MetricsEndpoint(Supplier<String> metrics, Executor blocking) {
+  MetricsEndpoint(Supplier<CompletableFuture<String>> metrics) {
     this.metrics = metrics;
-    this.blocking = blocking;
   }
 
   @Override
   public HttpResponse serve(ServiceRequestContext ctx, HttpRequest request) {
     try {
       return HttpResponse.of(
-          CompletableFuture.supplyAsync(
-              () -> HttpResponse.of(HttpStatus.OK, TEXT, metrics.get()), blocking));
+          metrics.get().thenApply(text -> HttpResponse.of(HttpStatus.OK, TEXT, text)));
     } catch (RejectedExecutionException e) {
       return RestErrors.respond(
           new ServingError(ErrorCode.OVERLOADED, "too many calls wait for a thread"));

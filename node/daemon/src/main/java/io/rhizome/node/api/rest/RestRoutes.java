@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The HTTP port while features add their routes to it.
@@ -40,6 +41,12 @@ public record RestRoutes(
   public void adminGet(String path, HttpService service) {
     RestServer.at(server, "/admin/v1/" + path, HttpMethod.GET)
         .build(RestServer.compressing(service));
+  }
+
+  /** Adds a target for Prometheus, whose text {@code metrics} renders without blocking. */
+  public void metricsGet(String path, Supplier<CompletableFuture<String>> metrics) {
+    RestServer.at(server, path, HttpMethod.GET, HttpMethod.HEAD)
+        .build(RestServer.compressing(guard.of(Permission.OBSERVE, new MetricsEndpoint(metrics))));
   }
 
   /** Adds {@code POST /admin/v1/PATH}. */

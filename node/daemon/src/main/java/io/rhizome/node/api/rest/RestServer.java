@@ -174,8 +174,7 @@ public final class RestServer implements AutoCloseable {
         new RestRoutes(
             builder, guard, admin, channels, errors, limit, serving.inFlightBytes(), blocking);
     features.forEach(feature -> feature.accept(routes));
-    at(builder, "/metrics", HttpMethod.GET, HttpMethod.HEAD)
-        .build(compressing(guard.of(Permission.OBSERVE, new MetricsEndpoint(metrics, blocking))));
+    routes.metricsGet("/metrics", () -> CompletableFuture.supplyAsync(metrics, blocking));
     OriginGuard.addTo(
         builder,
         settings.corsOrigins(),

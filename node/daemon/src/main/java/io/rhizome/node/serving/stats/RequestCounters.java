@@ -2,9 +2,11 @@
 package io.rhizome.node.serving.stats;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.reports.OpenMinute;
 import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;
+import java.util.Locale;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,6 +38,7 @@ public final class RequestCounters {
   private final CountByKind<ErrorCode> failures = new CountByKind<>(ErrorCode.class);
   private final CountByKind<Failure.Kind> rejectedHere = new CountByKind<>(Failure.Kind.class);
   private final CountByKind<Failure.Kind> rejectedByPeers = new CountByKind<>(Failure.Kind.class);
+  private final OpenMinute minute = new OpenMinute();
   private final TokenCounters tokens = new TokenCounters();
   private final ConcurrentMap<ModelKey, ModelCounters> models = new ConcurrentHashMap<>();
 
@@ -69,6 +72,24 @@ public final class RequestCounters {
     failures.increment(code);
   }
 
+  /** Counts a failed request, and reports it by model if it entered the mesh here. */
+  public void addFailed(Request request, ErrorCode code) {
+    addFailed(code);
+    if (request.isEntering()) {
+      reportFailure(request.model(), code);
+    }
+  }
+
+  /** Adds a request that failed after it entered the mesh here to the report of the minute. */
+  public void reportFailure(String model, ErrorCode code) {
+    minute.addFailure(model, code.name().toLowerCase(Locale.ROOT));
+  }
+
+  /** The counts for this node's next report. */
+  public OpenMinute minute() {
+    return minute;
+  }
+
   public void addEnded(boolean fromClient, long nanos) {
     (fromClient ? fromClients : fromPeers).add(nanos);
   }
@@ -91,6 +112,7 @@ public final class RequestCounters {
 
   public void addHop(NodeId peer) {
     hops.increment();
+    minute.addAttempt(peer);
     if (hopsByPeer.size() > MAX_PEERS) {
       hopsByPeer.clear();
     }

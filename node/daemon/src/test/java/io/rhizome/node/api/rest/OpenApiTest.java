@@ -7,11 +7,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import io.rhizome.v1.EventAnswer;
 import io.rhizome.v1.ExplainResponse;
 import io.rhizome.v1.GetOverviewResponse;
 import io.rhizome.v1.ListJobsResponse;
 import io.rhizome.v1.LoadModelProgress;
 import io.rhizome.v1.PolicyStatusResponse;
+import io.rhizome.v1.ReportAnswer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -58,6 +60,8 @@ class OpenApiTest {
     Stream.of(
             GetOverviewResponse.getDescriptor(),
             ExplainResponse.getDescriptor(),
+            ReportAnswer.getDescriptor(),
+            EventAnswer.getDescriptor(),
             ListJobsResponse.getDescriptor(),
             PolicyStatusResponse.getDescriptor(),
             LoadModelProgress.getDescriptor())

@@ -39,6 +39,7 @@ import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.ModelUse;
 import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.models.ReadyModels;
+import io.rhizome.node.overview.ReportEndpoints;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.quorum.PolicyEndpoints;
 import io.rhizome.node.rollout.RolloutEndpoints;
@@ -214,6 +215,9 @@ final class RestFixture implements AutoCloseable {
               List.of(
                   routes -> new JobEndpoints(routes, tenantJobs, blocking).add(),
                   routes -> new AdminEndpoints(routes, proofs).add(),
+                  routes ->
+                      new ReportEndpoints(routes, () -> CompletableFuture.completedFuture(METRICS))
+                          .add(),
                   routes ->
                       new PolicyEndpoints(routes, "mesh", policy.store()::image, List::of).add(),
                   routes ->

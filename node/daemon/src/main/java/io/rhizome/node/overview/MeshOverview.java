@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.overview;
+
+import com.google.protobuf.ByteString;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.coordinate.Coordinate;
+import io.rhizome.mesh.v1.LiveNode;
+import io.rhizome.mesh.v1.LiveReport;
+import io.rhizome.node.reports.ReportSum;
+import io.rhizome.v1.GetOverviewResponse;
+import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.NodeOverview;
+import io.rhizome.v1.Report;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Makes the overview that {@code top} and the console show. Thread-safe; does not block. */
+public final class MeshOverview {
+  private static final long WAIT_MILLIS = 300;
+  private static final long WAIT_FOR_ALL_MILLIS = 8_000;
+  private static final double MICROS_PER_SECOND = 1e6;
+
+  private final LiveReports live;
+
+  MeshOverview(LiveReports live) {
+    this.live = live;
+  }
+
+  /**
+   * Describes all members with their latest reports.
+   *
+   * @param waitForAll true to wait for slow nodes, and to ask those behind metered links
+   */
+  public CompletableFuture<GetOverviewResponse> of(
+      MembershipView view, boolean waitForAll, Function<Member, NodeInfo> info) {
+    return live.refresh(waitForAll)
+        .completeOnTimeout(
+            null, waitForAll ? WAIT_FOR_ALL_MILLIS : WAIT_MILLIS, TimeUnit.MILLISECONDS)
+        .thenApply(refreshed -> describe(view, live.latest(), info));
+  }
+
+  private static GetOverviewResponse describe(
+      MembershipView view, LiveReport latest, Function<Member, NodeInfo> info) {
+    Map<ByteString, LiveNode> byId = new HashMap<>();
+    latest.getNodesList().forEach(node -> byId.put(node.getId(), node));
+    GetOverviewResponse.Builder response = GetOverviewResponse.newBuilder();
+    for (Member member : view.members().values()) {
+      NodeOverview.Builder node = describe(member).setInfo(info.apply(member));
+      LiveNode last = byId.get(ByteString.copyFrom(member.id().bytes()));
+      if (last != null && member.status().usable()) {
+        node.setReportError(last.getError());
+        if (last.hasActivity()) {
+          node.setReport(last.getActivity()).setReportAgeMillis(last.getAgeMillis());
+        }
+      }
+      response.addNodes(node);
+    }
+    latest.getReportsList().stream()
+        .sorted(Comparator.comparing(Report::getSite))
+        .forEach(site -> response.addSites(ReportSum.withQuantiles(site.toBuilder())));
+    return response.build();
+  }
+
+  private static NodeOverview.Builder describe(Member member) {
+    Map<String, String> labels = member.state().labels();
+    NodeOverview.Builder node =
+        NodeOverview.newBuilder()
+            .setName(labels.getOrDefault("name", member.id().shortName()))
+            .setSite(labels.getOrDefault("site", ""))
+            .setReportAgeMillis(-1);
+    Coordinate coordinate = member.coordinate();
+    if (coordinate != null) {
+      for (int i = 0; i < Coordinate.DIMENSIONS; i++) {
+        node.addCoordinateMicros(Math.round(coordinate.component(i) * MICROS_PER_SECOND));
+      }
+      node.setHeightMicros(Math.round(coordinate.height() * MICROS_PER_SECOND));
+    }
+    return node;
+  }
+}
