@@ -12,6 +12,7 @@ import io.rhizome.node.cli.engine.EngineCommand;
 import io.rhizome.node.cli.infer.ExplainCommand;
 import io.rhizome.node.cli.infer.InferCommand;
 import io.rhizome.node.cli.job.JobCommand;
+import io.rhizome.node.cli.mesh.EventsCommand;
 import io.rhizome.node.cli.mesh.NodesCommand;
 import io.rhizome.node.cli.mesh.StatusCommand;
 import io.rhizome.node.cli.mesh.TopCommand;
@@ -79,6 +80,7 @@ public final class Main implements Runnable {
           TopCommand.class,
           ExplainCommand.class,
           StatusCommand.class,
+          EventsCommand.class,
           HealthCommand.class,
           ConfigCommand.class,
           ModelCommand.class,

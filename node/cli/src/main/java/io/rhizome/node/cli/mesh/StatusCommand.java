@@ -19,10 +19,15 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** {@code rhizome status}: prints a node's status. */
-@Command(name = "status", description = "Show a node's load, request counts, memory and warnings.")
+@Command(
+    name = "status",
+    description =
+        "Show a node's load, request counts, memory and warnings; or the requests of a site, a region or the mesh.")
 public final class StatusCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeChoice node = new NodeChoice();
+
+  @Mixin ReportStatus reports = new ReportStatus();
 
   @Option(names = "--json", description = "Print JSON.")
   boolean json;
@@ -30,6 +35,10 @@ public final class StatusCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     try (NodeClient client = node.connect()) {
+      if (reports.isWanted()) {
+        reports.print(client, json, spec.commandLine().getOut());
+        return 0;
+      }
       StatusResponse status = client.admin().status(StatusRequest.getDefaultInstance());
       PrintWriter out = spec.commandLine().getOut();
       if (json) {

@@ -4,13 +4,16 @@ package io.rhizome.node.cli.mesh;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.NaturalOrder;
 import io.rhizome.node.cli.output.Table;
+import io.rhizome.node.reports.ReportSum;
 import io.rhizome.v1.GetOverviewResponse;
 import io.rhizome.v1.LinkActivity;
 import io.rhizome.v1.ModelActivity;
 import io.rhizome.v1.ModelHeld;
+import io.rhizome.v1.ModelReport;
 import io.rhizome.v1.NodeActivity;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.NodeOverview;
+import io.rhizome.v1.Report;
 import io.rhizome.v1.StatusResponse;
 import io.rhizome.v1.TransferActivity;
 import java.io.PrintWriter;
@@ -33,6 +36,7 @@ final class TopView {
   private static final int MIN_SECTION_ROWS = 4;
 
   private final List<NodeOverview> nodes;
+  private final List<Report> sites;
 
   /** The order of nodes: by name, or with the highest value first. */
   enum Order {
@@ -65,6 +69,7 @@ final class TopView {
   }
 
   TopView(GetOverviewResponse overview) {
+    sites = overview.getSitesList();
     nodes =
         overview.getNodesList().stream()
             .sorted(Comparator.comparing(NodeOverview::getName, new NaturalOrder()))
@@ -74,7 +79,7 @@ final class TopView {
   /** Returns the lines for a screen of that height. Shortens the longest sections to fit. */
   List<String> lines(Order order, int rows) {
     List<List<String>> sections =
-        Stream.of(nodeTable(order), noticeTable(), modelTable(), linkTable())
+        Stream.of(nodeTable(order), noticeTable(), siteTable(), modelTable(), linkTable())
             .map(TopView::section)
             .filter(section -> section.size() > 2)
             .toList();
@@ -102,6 +107,23 @@ final class TopView {
     StringWriter text = new StringWriter().append('\n');
     table.print(new PrintWriter(text));
     return text.toString().lines().toList();
+  }
+
+  /** Lists the requests that entered each site in the last whole minute and the current one. */
+  private Table siteTable() {
+    Table table = new Table("SITE, LAST 2 MIN", "REQUESTS", "P50", "P99", "FAILED");
+    for (Report site : sites) {
+      ModelReport all = ReportSum.allModels(site);
+      if (ReportText.requests(all) > 0) {
+        table.row(
+            site.getSite(),
+            Long.toString(ReportText.requests(all)),
+            ReportText.p50(all.getLatency()),
+            ReportText.p99(all.getLatency()),
+            ReportText.reasons(all.getFailedMap()));
+      }
+    }
+    return table;
   }
 
   private String summary() {
