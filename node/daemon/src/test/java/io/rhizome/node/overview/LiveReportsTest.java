@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -95,7 +96,8 @@ class LiveReportsTest implements LiveReports.Source {
     add("rome", 2, true);
     refreshAfter(0, false);
 
-    calls.remove("rome").completeExceptionally(Status.UNAVAILABLE.asException());
+    Objects.requireNonNull(calls.remove("rome"))
+        .completeExceptionally(Status.UNAVAILABLE.asException());
 
     assertThat(calls).containsOnlyKeys("rome-1", "rome-2");
   }
@@ -149,7 +151,8 @@ class LiveReportsTest implements LiveReports.Source {
     answerAll();
 
     refreshAfter(TimeUnit.SECONDS.toNanos(3), false);
-    calls.remove("here-1").completeExceptionally(Status.DEADLINE_EXCEEDED.asException());
+    Objects.requireNonNull(calls.remove("here-1"))
+        .completeExceptionally(Status.DEADLINE_EXCEEDED.asException());
 
     LiveNode node = live.latest().getNodes(0);
     assertThat(node.getActivity().getWindowMillis()).isEqualTo(7);

@@ -44,7 +44,12 @@ public final class RollupExperiments {
     LongStream.Builder exact = LongStream.builder();
     mesh.setLoad(
         (node, minute) ->
-            addRequests(node, nodesPerSite, minute, random, node.region().equals("r0") ? exact : nanos -> {}));
+            addRequests(
+                node,
+                nodesPerSite,
+                minute,
+                random,
+                node.region().equals("r0") ? exact : nanos -> {}));
     mesh.run(Duration.ofMinutes(5).plus(ARRIVAL));
     Report total = mesh.read("s0-1", ReportQuery.newBuilder().setRegion("r0").build()).getTotal();
     long[] sorted = exact.build().sorted().toArray();
