@@ -41,6 +41,12 @@ public final class ManifestCatalogue {
         .put(manifest.version(), manifest);
   }
 
+  /** Replaces a manifest with the same one under another signature. Readers see no gap. */
+  public synchronized void replace(SignedManifest manifest) {
+    remove(manifest.id());
+    add(manifest);
+  }
+
   /** Removes a manifest if present. */
   public synchronized void remove(Digest id) {
     SignedManifest removed = byId.remove(id);

@@ -46,6 +46,7 @@ import io.rhizome.v1.ReportServiceGrpc;
 import io.rhizome.v1.RolloutServiceGrpc;
 import io.rhizome.v1.StatusRequest;
 import io.rhizome.v1.StatusResponse;
+import io.rhizome.v1.StoreServiceGrpc;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -310,6 +311,11 @@ public final class NodeClient implements AutoCloseable {
             EngineServiceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS))
         .listEngines(ListEnginesRequest.getDefaultInstance());
+  }
+
+  /** A stub for one call to the model store by an operator, without a deadline. */
+  public StoreServiceGrpc.StoreServiceBlockingV2Stub store(Identity by) {
+    return StoreServiceGrpc.newBlockingV2Stub(channel).withInterceptors(proof(by));
   }
 
   /** A stub for one placement call by an operator. */

@@ -34,12 +34,31 @@ public final class HostNames {
 
   /** Returns whether a certificate names a host. */
   public static boolean includes(X509Certificate certificate, String host) {
+    return namesIn(certificate).contains(name(host));
+  }
+
+  /** Returns the hosts of a node's certificate, without the names that every such one has. */
+  public static Set<String> hostsIn(X509Certificate certificate, NodeId node) {
+    List<GeneralName> usual = List.of(of(node, List.of()).getNames());
+    Set<String> hosts = new LinkedHashSet<>();
+    for (GeneralName each : namesIn(certificate)) {
+      if (!usual.contains(each)) {
+        hosts.add(
+            each.getName() instanceof ASN1OctetString address
+                ? NetUtil.bytesToIpAddress(address.getOctets())
+                : each.getName().toString());
+      }
+    }
+    return hosts;
+  }
+
+  private static List<GeneralName> namesIn(X509Certificate certificate) {
     byte[] extension = certificate.getExtensionValue(Extension.subjectAlternativeName.getId());
-    return extension != null
-        && List.of(
-                GeneralNames.getInstance(ASN1OctetString.getInstance(extension).getOctets())
-                    .getNames())
-            .contains(name(host));
+    return extension == null
+        ? List.of()
+        : List.of(
+            GeneralNames.getInstance(ASN1OctetString.getInstance(extension).getOctets())
+                .getNames());
   }
 
   private static GeneralName name(String host) {

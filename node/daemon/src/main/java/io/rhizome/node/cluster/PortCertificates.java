@@ -8,8 +8,9 @@ import io.rhizome.node.config.NodeConfig.PemFiles;
 import io.rhizome.node.identity.NodeCertificate;
 import io.rhizome.node.identity.PortCertificate;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
-import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.Resource;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.runtime.BackgroundTask;
 import io.rhizome.node.runtime.EventLoops;
@@ -17,6 +18,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -32,11 +34,19 @@ public final class PortCertificates {
   private static final Logger log = LoggerFactory.getLogger(PortCertificates.class);
   private static final Duration PERIOD = Duration.ofSeconds(2);
 
+  private static final Duration REMINDER_PERIOD = Duration.ofDays(1);
+
   private final Identity node;
   private final NodeAdvertisement advertisement;
   private final Path issued;
   private final Set<PortCertificate> used = new CopyOnWriteArraySet<>();
   private @Nullable PortCertificate own;
+
+  /** The issued certificate that is on disk, and the last one that could not be written. */
+  private String saved = "";
+
+  private String unsaved = "";
+  private Instant reminded = Instant.EPOCH;
 
   public PortCertificates(NodeConfig config, Identity node, NodeAdvertisement advertisement) {
     this.node = node;
@@ -80,30 +90,42 @@ public final class PortCertificates {
    * Starts saving the certificates that the mesh's authority issues, and reloading changed files.
    */
   public void startRenewal(PolicyStore policy, EventLoops loops, Executor blocking) {
-    var unused =
-        PolicyWatcher.ofKinds(
-            policy,
-            NodeCertificate.KIND::equals,
-            now -> blocking.execute(() -> saveIssued(policy)));
     BackgroundTask refresh =
-        new BackgroundTask(blocking, () -> used.forEach(PortCertificate::refresh));
+        new BackgroundTask(blocking, () -> refresh(policy.snapshot(), Instant.now()));
     loops.every(PERIOD, refresh::start);
   }
 
-  /** Writes the newest certificate; synchronized, so that an older one cannot replace it. */
-  private synchronized void saveIssued(PolicyStore policy) {
-    NodeId id = node.nodeId();
+  /** Saves a new certificate from policy, reloads changed files, and logs the problems daily. */
+  synchronized void refresh(PolicySnapshot policy, Instant now) {
     policy
-        .snapshot()
-        .get(NodeCertificate.KIND, id.toString())
-        .ifPresent(
-            resource -> {
-              try {
-                NodeCertificate.parse(id, resource.body()).write(issued);
-              } catch (IOException | IllegalArgumentException e) {
-                log.error("this node's new certificate cannot be saved: {}", e.getMessage());
-              }
-            });
+        .get(NodeCertificate.KIND, node.nodeId().toString())
+        .map(Resource::body)
+        .filter(body -> !body.equals(saved))
+        .ifPresent(this::save);
+    used.forEach(PortCertificate::refresh);
+    if (Duration.between(reminded, now).abs().compareTo(REMINDER_PERIOD) >= 0) {
+      for (Problem problem : problems()) {
+        log.warn("{}", problem.text());
+        reminded = now;
+      }
+    }
+  }
+
+  private void save(String body) {
+    try {
+      NodeCertificate.parse(node.nodeId(), body).write(issued);
+      saved = body;
+    } catch (IOException | IllegalArgumentException e) {
+      if (!body.equals(unsaved)) {
+        log.error("this node's new certificate cannot be saved yet: {}", e.getMessage());
+      }
+      unsaved = body;
+    }
+  }
+
+  /** The time when the first of the certificates expires; empty if no port speaks TLS. */
+  public Optional<Instant> firstExpiry() {
+    return used.stream().map(PortCertificate::until).min(Comparator.naturalOrder());
   }
 
   /** The certificates that expire soon, have expired, or name old addresses. */

@@ -57,6 +57,11 @@ public record NodeCertificate(NodeId node, String pem) {
     }
   }
 
+  /** Decodes the certificate; throws {@link ConfigException} if it is damaged. */
+  public X509Certificate decode() {
+    return decode("the certificate of " + node.shortName(), pem);
+  }
+
   /** Writes the certificate, unless the file has it already. Blocks. */
   public void write(Path file) throws IOException {
     if (!Files.exists(file) || !Files.readString(file, StandardCharsets.ISO_8859_1).equals(pem)) {
@@ -69,14 +74,19 @@ public record NodeCertificate(NodeId node, String pem) {
     if (!Files.exists(file)) {
       return Optional.empty();
     }
-    String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+    return Optional.of(
+        decode(file.toString(), Files.readString(file, StandardCharsets.ISO_8859_1)));
+  }
+
+  private static X509Certificate decode(String origin, String text) {
     try {
       byte[] der =
           Pem.find("CERTIFICATE", text)
-              .orElseThrow(() -> new ConfigException(file + ": no certificate in PEM form in it"));
-      return Optional.of(SelfSigned.read(der));
+              .orElseThrow(
+                  () -> new ConfigException(origin + ": no certificate in PEM form in it"));
+      return SelfSigned.read(der);
     } catch (CertificateException | IllegalArgumentException e) {
-      throw new ConfigException(file + ": damaged certificate: " + e.getMessage(), e);
+      throw new ConfigException(origin + ": damaged certificate: " + e.getMessage(), e);
     }
   }
 }

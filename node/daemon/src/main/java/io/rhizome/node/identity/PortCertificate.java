@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
  * A public port's certificate chain and key. {@link #refresh} reloads changed files. Thread-safe.
  */
 public final class PortCertificate implements Supplier<PrivateKeyEntry> {
+  /** The command in the remedy for a certificate that the mesh's CA can renew. */
+  public static final String RENEWAL_COMMAND = "rhizome certify";
+
   private static final Logger log = LoggerFactory.getLogger(PortCertificate.class);
   private static final Duration WARNED_BEFORE = Duration.ofDays(60);
 
@@ -122,7 +125,10 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
 
           @Override
           public String remedy() {
-            return "an operator makes a new one with: rhizome certify " + node.nodeId().shortName();
+            return "an operator makes a new one with: "
+                + RENEWAL_COMMAND
+                + " "
+                + node.nodeId().shortName();
           }
         });
   }
@@ -159,7 +165,13 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
     }
   }
 
-  private Instant until() {
+  /** Returns whether a certificate expires within 60 days, or has expired. */
+  public static boolean isDue(X509Certificate certificate, Instant time) {
+    return !time.isBefore(certificate.getNotAfter().toInstant().minus(WARNED_BEFORE));
+  }
+
+  /** The time when the current certificate expires. */
+  public Instant until() {
     return ((X509Certificate) current.getCertificate()).getNotAfter().toInstant();
   }
 
@@ -182,7 +194,7 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
   /** A problem if the certificate expires soon or has expired. */
   public Optional<Problem> expiryProblem(Instant time) {
     Instant until = until();
-    if (time.isBefore(until.minus(WARNED_BEFORE))) {
+    if (!isDue((X509Certificate) current.getCertificate(), time)) {
       return Optional.empty();
     }
     boolean valid = time.isBefore(until);

@@ -221,6 +221,13 @@ final class Inventory {
     publish();
   }
 
+  /** Stores another signature of a stored model. */
+  void replaceSignature(SignedManifest manifest) throws IOException {
+    store.put(manifest);
+    catalogue.replace(manifest);
+    loaded.replace(manifest.id(), manifest);
+  }
+
   /** Deletes a model. The files go first, because a full disk needs their space for the lists. */
   void remove(SignedManifest manifest) throws IOException {
     store.remove(manifest);

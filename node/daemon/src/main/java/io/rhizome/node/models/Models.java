@@ -458,6 +458,39 @@ public final class Models implements ReadyModels, AutoCloseable {
     return repair.verify(() -> name.isEmpty() ? inventory.all() : stored(name, version));
   }
 
+  /** All stored versions, trusted or not. */
+  public List<SignedManifest> manifests() {
+    return inventory.all();
+  }
+
+  /**
+   * Replaces the signatures of stored versions, and loads those that the last start could not load
+   * for lack of one. Fails with {@code UNTRUSTED} at a signature that no operator made.
+   *
+   * @return how many of the versions are stored
+   */
+  public CompletableFuture<Integer> replaceSignatures(List<SignedManifest> signed) {
+    return operations.submit(
+        "signing",
+        () -> {
+          List<SignedManifest> stored =
+              signed.stream().filter(each -> inventory.get(each.id()).isPresent()).toList();
+          for (SignedManifest manifest : stored) {
+            if (!manifest.trustedBy(ports.signers())) {
+              throw new ModelException(
+                  Code.UNTRUSTED, "no trusted key made the new signature of " + manifest);
+            }
+            inventory.replaceSignature(manifest);
+          }
+          List<Digest> wanted = inventory.previouslyLoaded();
+          loadAgain(
+              stored.stream()
+                  .filter(each -> wanted.contains(each.id()) && !inventory.isServed(each))
+                  .toList());
+          return stored.size();
+        });
+  }
+
   /** Deletes and returns the files that no model references. A dry run only returns them. */
   public CompletableFuture<List<UnreferencedFile>> collectGarbage(boolean dryRun) {
     return operations.submit(
@@ -564,10 +597,17 @@ public final class Models implements ReadyModels, AutoCloseable {
                       "model {} was loaded before but is missing or incomplete; load it again",
                       id));
     }
+    return loadAgain(manifests);
+  }
+
+  private int loadAgain(List<SignedManifest> manifests) {
     // Newest first: an older version must not take over while the newer one is still loading.
-    manifests.sort(Comparator.comparing(SignedManifest::version).reversed());
+    List<SignedManifest> newestFirst =
+        manifests.stream()
+            .sorted(Comparator.comparing(SignedManifest::version).reversed())
+            .toList();
     int reloaded = 0;
-    for (SignedManifest manifest : manifests) {
+    for (SignedManifest manifest : newestFirst) {
       try {
         if (!loader.hasRoomFor(manifest, inventory.device(manifest))) {
           inventory.evict(manifest);
@@ -587,6 +627,7 @@ public final class Models implements ReadyModels, AutoCloseable {
     boolean isNew = imports.commitAndLoad(manifest, staged);
     inventory.pinPushed(manifest);
     if (!isNew) {
+      inventory.replaceSignature(manifest);
       return loadAndServe(manifest, inventory.device(manifest), progress -> {});
     }
     inventory.serve(manifest);

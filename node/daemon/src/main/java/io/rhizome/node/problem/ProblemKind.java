@@ -13,6 +13,7 @@ public enum ProblemKind {
   MODEL_SHORT(Severity.WARNING),
   VERSION_CONFLICT(Severity.WARNING),
   STORE_FULL(Severity.WARNING),
+  MODEL_UNTRUSTED(Severity.WARNING),
 
   ROLLOUT_REVERTED(Severity.WARNING),
   ROLLOUT_UNAPPROVED(Severity.INFO),

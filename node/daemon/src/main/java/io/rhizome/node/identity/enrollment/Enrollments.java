@@ -138,16 +138,26 @@ public final class Enrollments implements EnrolledMembers {
     return Collections.unmodifiableCollection(nodes.values());
   }
 
+  /** The admitted operators, ordered by id. */
+  public Collection<Roster.Entry> operators() {
+    return Collections.unmodifiableCollection(operators.values());
+  }
+
   @Override
   public boolean isNode(NodeId id) {
     return nodes.containsKey(id);
   }
 
-  /** The message for a node whose key was revoked; empty if it was not. */
-  public Optional<String> revocation(NodeId id) {
+  /** The record of a key's revocation; empty if it was not revoked. */
+  public Optional<RevokedBody> revoked(NodeId id) {
     ResourceKey key = EnrollmentKind.REVOKED.key(id);
     return Optional.ofNullable(policy.resources().get(key))
-        .map(resource -> RevokedBody.parse(key, resource.body()))
+        .map(resource -> RevokedBody.parse(key, resource.body()));
+  }
+
+  /** The message for a node whose key was revoked; empty if it was not. */
+  public Optional<String> revocation(NodeId id) {
+    return revoked(id)
         .map(
             revoked ->
                 "node %s (%s) was revoked%s"

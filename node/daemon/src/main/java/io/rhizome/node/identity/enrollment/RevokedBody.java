@@ -12,6 +12,9 @@ import io.rhizome.node.policy.ResourceKey;
  * @param reason a human-readable reason
  */
 public record RevokedBody(String name, String reason) {
+  /** The reason that {@code rhizome retire} gives. */
+  public static final String RETIRED = "retired";
+
   private static final int MAX_REASON = 256;
 
   public RevokedBody {
@@ -25,6 +28,10 @@ public record RevokedBody(String name, String reason) {
   /** Uses the display name if it is valid in policy, otherwise the admitted name. */
   public static RevokedBody of(String shown, String enrolled, String reason) {
     return new RevokedBody(EnrollmentJson.isName(shown) ? shown : enrolled, reason);
+  }
+
+  public boolean isRetirement() {
+    return reason.equals(RETIRED);
   }
 
   /** The resource's body in policy. */

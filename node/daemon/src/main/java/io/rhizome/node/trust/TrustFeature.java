@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.trust;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.cluster.PortCertificates;
+import io.rhizome.node.feature.Feature;
+import io.rhizome.node.feature.FeatureContext;
+import io.rhizome.node.models.ModelSource;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.problem.ProblemKind;
+import io.rhizome.node.runtime.BackgroundTask;
+import io.rhizome.store.SignedManifest;
+import java.time.Duration;
+import java.util.List;
+
+/** Follows the operators, revocations and certificates that this node's work depends on. */
+public final class TrustFeature implements Feature {
+  private static final Duration PERIOD = Duration.ofSeconds(2);
+
+  private final FeatureContext node;
+  private final PortCertificates certificates;
+  private final SignatureRepair repair;
+
+  public TrustFeature(FeatureContext node, ModelSource source, PortCertificates certificates) {
+    this.node = node;
+    this.certificates = certificates;
+    repair =
+        new SignatureRepair(node.models(), source, node.membership(), node.enrolled()::isOperator);
+    node.enrolled()
+        .onChange(new EnrollmentEvents(node.enrolled().current(), node.events())::onChange);
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    if (certificates.firstExpiry().isPresent()) {
+      Gauge.builder(
+              "rhizome.certificate.expiry.timestamp",
+              () -> certificates.firstExpiry().orElseThrow().getEpochSecond())
+          .description("The Unix time when the first certificate of the client ports expires")
+          .baseUnit("seconds")
+          .register(registry);
+    }
+  }
+
+  @Override
+  public List<Problem> problems() {
+    List<SignedManifest> untrusted = repair.untrusted();
+    if (untrusted.isEmpty()) {
+      return List.of();
+    }
+    SignedManifest first = untrusted.get(0);
+    String more = untrusted.size() == 1 ? "" : " and " + (untrusted.size() - 1) + " more";
+    return List.of(
+        ProblemKind.MODEL_UNTRUSTED.ofThisNode(
+            "a revoked operator signed %s%s, which this node cannot load again"
+                .formatted(first, more),
+            "remove what you distrust, then run `rhizome model sign --signed-by %s`"
+                .formatted(NodeId.of(first.signer()).shortName())));
+  }
+
+  @Override
+  public void start() {
+    node.loops()
+        .every(
+            PERIOD,
+            new BackgroundTask(node.blocking(), () -> repair.tick(System.nanoTime()))::start);
+  }
+}
