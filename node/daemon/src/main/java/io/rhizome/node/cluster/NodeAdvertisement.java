@@ -2,6 +2,7 @@
 package io.rhizome.node.cluster;
 
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * labels and models. Thread-safe.
  */
 public final class NodeAdvertisement {
+  private static final String DRAINED = "drained";
+  private static final String RETIRING = "retiring";
+
   private final NodeConfig config;
   private final OwnAddress address;
   private final SortedMap<String, String> labels;
@@ -111,6 +115,17 @@ public final class NodeAdvertisement {
   public synchronized void pause(boolean now) {
     paused = now;
     publishToGossip();
+  }
+
+  /** Advertises whether the node is drained, and whether it is then about to be retired. */
+  public void setDrained(boolean drained, boolean retiring) {
+    String value = retiring ? RETIRING : "true";
+    setMeasured(DRAINED, drained ? value : "");
+  }
+
+  /** Returns whether a member advertises that it is about to be retired. */
+  public static boolean isRetiring(Member member) {
+    return RETIRING.equals(member.state().labels().get(DRAINED));
   }
 
   /** Advertises a measurement as a label. Removes it if the value is empty or does not fit. */

@@ -22,7 +22,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +47,7 @@ public final class LocalReplicas {
   private final CopyMarks marks;
   private final Path drainMarker;
 
-  /** The results of signature checks. They hold until policy changes. */
+  /** The results of signature checks. A passed check holds until policy changes. */
   private Map<Digest, Optional<SignedManifest>> trusted = Map.of();
 
   private long trustedAtVersion;
@@ -81,6 +80,10 @@ public final class LocalReplicas {
     draining = wanted;
   }
 
+  boolean isDraining() {
+    return draining;
+  }
+
   /** The reason why Routes or a drain keep a model off this node, which must be a member. */
   public Optional<Obstacle> obstacleToLoad(String model) {
     return policy.obstacleToLoad(model, takesNoCopies());
@@ -102,7 +105,7 @@ public final class LocalReplicas {
     for (Residency held : models.resident()) {
       Digest id = Digest.parse(held.manifest());
       Optional<SignedManifest> manifest =
-          Objects.requireNonNullElseGet(checked.get(id), () -> models.manifest(id));
+          checked.getOrDefault(id, Optional.empty()).or(() -> models.manifest(id));
       trusted.put(id, manifest);
       LoadRules rules = policy.loadRules(held.model());
       ModelProfile profile =

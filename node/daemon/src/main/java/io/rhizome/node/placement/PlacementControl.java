@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.placement;
 
+import io.rhizome.node.cluster.NodeAdvertisement;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.ResourceKey;
@@ -25,17 +26,21 @@ public final class PlacementControl {
   private final LivePlacementPolicy policy;
   private final LocalReplicas replicas;
   private final SiteNetwork network;
+  private final NodeAdvertisement advertisement;
 
   /** Creates the operations of one node. */
   public PlacementControl(
       PlacementDriver driver,
       LivePlacementPolicy policy,
       LocalReplicas replicas,
-      SiteNetwork network) {
+      SiteNetwork network,
+      NodeAdvertisement advertisement) {
     this.driver = driver;
     this.policy = policy;
     this.replicas = replicas;
     this.network = network;
+    this.advertisement = advertisement;
+    advertisement.setDrained(replicas.isDraining(), false);
   }
 
   /**
@@ -62,8 +67,9 @@ public final class PlacementControl {
   }
 
   /** Begins or ends draining this node, and lists the copies that it still has. */
-  public DrainNodeResponse drain(boolean draining) throws IOException {
+  public DrainNodeResponse drain(boolean draining, boolean retiring) throws IOException {
     replicas.setDraining(draining);
+    advertisement.setDrained(draining, retiring);
     DrainNodeResponse.Builder left = DrainNodeResponse.newBuilder();
     for (Replica replica : driver.report().join().replicas()) {
       if (!replica.state().isServed() && replica.state() != Replica.State.LOADING) {

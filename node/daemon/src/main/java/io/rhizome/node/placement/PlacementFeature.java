@@ -70,7 +70,7 @@ public final class PlacementFeature implements Feature {
             .add(new PlacementDriver(facts, rules, replicas, peers, counts, node.events()));
     service =
         new PlacementService(
-            new PlacementControl(driver, rules, replicas, facts),
+            new PlacementControl(driver, rules, replicas, facts, node.advertisement()),
             new NamedModels(node.models(), node.names(), node.serving().missing()));
     node.models().setLoadRules(rules::loadRules);
     node.models().setByHand(new Models.Removals(withdrawal::unload, withdrawal::remove));

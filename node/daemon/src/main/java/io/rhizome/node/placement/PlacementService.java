@@ -61,7 +61,7 @@ public final class PlacementService extends PlacementServiceGrpc.PlacementServic
 
   @Override
   public void drainNode(DrainNodeRequest request, StreamObserver<DrainNodeResponse> observer) {
-    answer(observer, () -> control.drain(request.getDraining()));
+    answer(observer, () -> control.drain(request.getDraining(), request.getRetiring()));
   }
 
   private static <T> void answer(StreamObserver<T> observer, Callable<T> operation) {

@@ -4,6 +4,7 @@ package io.rhizome.node.quorum;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.cluster.NodeAdvertisement;
 import io.rhizome.node.policy.ElapsedTime;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicyException;
@@ -159,6 +160,8 @@ public final class QuorumMember implements AutoCloseable {
     usable.values().removeIf(member -> !member.status().usable());
     PolicyStatus status = store().status();
     planner.observe(usable.keySet(), status.voters());
+    planner.setLeaving(
+        usable.values().stream().filter(NodeAdvertisement::isRetiring).map(Member::id).toList());
     VotingPolicyStore voter = stores.voter();
     if (voter == null || !driver.hasVote()) {
       return;

@@ -49,6 +49,7 @@ final class VoterPlanner {
   private volatile @Nullable NodeId invited;
   private volatile @Nullable NodeId surplus;
   private Set<NodeId> lastVoters = Set.of();
+  private Set<NodeId> leaving = Set.of();
   private @Nullable Move move;
   private long changedAtNanos;
   private long invitedAtNanos;
@@ -103,6 +104,11 @@ final class VoterPlanner {
     }
   }
 
+  /** Notes the usable nodes that are being retired. They hand over their votes, and get none. */
+  void setLeaving(Collection<NodeId> nodes) {
+    leaving = Set.copyOf(nodes);
+  }
+
   private void since(SortedMap<NodeId, Long> since, Set<NodeId> these) {
     long now = nanoTime.getAsLong();
     since.keySet().retainAll(these);
@@ -144,6 +150,10 @@ final class VoterPlanner {
       return change(new Step.Retire(self));
     }
     List<Candidate> nodes = candidates(voters, wanted);
+    Optional<NodeId> leaver = voters.stream().filter(leaving::contains).sorted().findFirst();
+    if (leaver.isPresent()) {
+      return handOver(leaver.get(), voters, nodes);
+    }
     SortedSet<NodeId> staying = new TreeSet<>(voters);
     staying.removeIf(this::isGone);
     Optional<NodeId> next = VoterChoice.next(staying, nodes, wanted, STABLE_NANOS);
@@ -164,12 +174,31 @@ final class VoterPlanner {
     return movable && settled(voting) == voters.size() ? moveOne(voting, nodes) : Optional.empty();
   }
 
+  /** Retires a voter that is leaving, after a successor has joined if there is one. */
+  private Optional<Step> handOver(NodeId leaver, Collection<NodeId> voters, List<Candidate> nodes) {
+    Optional<NodeId> gone = voters.stream().filter(this::isGone).sorted().findFirst();
+    if (gone.isPresent()) {
+      return change(new Step.Remove(gone.get()));
+    }
+    SortedSet<NodeId> staying = new TreeSet<>(voters);
+    staying.remove(leaver);
+    if (VoterChoice.next(staying, nodes, voters.size(), 0).isPresent()) {
+      return VoterChoice.next(staying, nodes, voters.size(), STABLE_NANOS).flatMap(this::invite);
+    }
+    if (staying.isEmpty() || !usableSince.keySet().containsAll(staying)) {
+      return Optional.empty();
+    }
+    surplus = leaver;
+    return change(new Step.Retire(leaver));
+  }
+
   private List<Candidate> candidates(Collection<NodeId> voters, int wanted) {
     long now = nanoTime.getAsLong();
     Set<String> home = links.homeSites(sites(usableSince.keySet()), sites(voters), wanted);
     List<Candidate> nodes = new ArrayList<>();
     usableSince.forEach(
         (id, since) -> nodes.add(new Candidate(id, site(id), now - since, handicap(id, home))));
+    nodes.removeIf(node -> leaving.contains(node.id()));
     return nodes;
   }
 

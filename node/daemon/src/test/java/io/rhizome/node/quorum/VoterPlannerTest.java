@@ -102,6 +102,46 @@ final class VoterPlannerTest {
   }
 
   @Test
+  void aLeavingVoterKeepsItsVoteUntilASuccessorHasJoined() {
+    pass(10, first(4), first(3));
+    planner.setLeaving(List.of(nodes.get(1)));
+    assertThat(planner.nextStep(first(3), 3)).contains(new VoterPlanner.Step.Invite(nodes.get(3)));
+    assertThat(planner.mayRemove(nodes.get(1))).isFalse();
+
+    pass(1, first(4), first(4));
+    assertThat(planner.nextStep(first(4), 3)).contains(new VoterPlanner.Step.Retire(nodes.get(1)));
+    assertThat(planner.mayRemove(nodes.get(1))).isTrue();
+  }
+
+  @Test
+  void aLeavingVoterWithoutSuccessorIsNotInvitedBack() {
+    pass(10, first(3), first(3));
+    planner.setLeaving(List.of(nodes.get(2)));
+    assertThat(planner.nextStep(first(3), 3)).contains(new VoterPlanner.Step.Retire(nodes.get(2)));
+    pass(60, first(3), first(2));
+    assertThat(planner.nextStep(first(2), 3)).isEmpty();
+  }
+
+  @Test
+  void theOnlyVoterHandsOverToTheOnlyOtherNode() {
+    planner.setLeaving(List.of(nodes.get(0)));
+    pass(10, first(1), first(1));
+    assertThat(planner.nextStep(first(1), 3)).isEmpty();
+    pass(10, first(2), first(1));
+    assertThat(planner.nextStep(first(1), 3)).contains(new VoterPlanner.Step.Invite(nodes.get(1)));
+    assertThat(planner.nextStep(first(2), 3)).contains(new VoterPlanner.Step.Retire(nodes.get(0)));
+  }
+
+  @Test
+  void aLeavingVoterStaysWhileAnotherIsDown() {
+    planner.setLeaving(List.of(nodes.get(1)));
+    pass(10, first(2), first(3));
+    assertThat(planner.nextStep(first(3), 3)).isEmpty();
+    pass(60, first(2), first(3));
+    assertThat(planner.nextStep(first(3), 3)).contains(new VoterPlanner.Step.Remove(nodes.get(2)));
+  }
+
+  @Test
   void readsTheDesiredVoterCountFromPolicy() {
     assertThat(DesiredVoterCount.of(PolicySnapshot.EMPTY)).isEqualTo(3);
     ResourceKey key = new ResourceKey("Mesh", "m");
