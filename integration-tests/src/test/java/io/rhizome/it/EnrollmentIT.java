@@ -19,6 +19,7 @@ import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.mesh.v1.ModelServiceGrpc;
 import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
 import io.rhizome.mesh.v1.RaftServiceGrpc;
+import io.rhizome.mesh.v1.SightingServiceGrpc;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,6 +52,7 @@ final class EnrollmentIT {
       List.of(
           ForwardServiceGrpc.getServiceDescriptor(),
           ModelServiceGrpc.getServiceDescriptor(),
+          SightingServiceGrpc.getServiceDescriptor(),
           PolicyFeedServiceGrpc.getServiceDescriptor(),
           RaftServiceGrpc.getServiceDescriptor(),
           AcquaintanceServiceGrpc.getServiceDescriptor(),
@@ -206,7 +208,7 @@ final class EnrollmentIT {
           }
         }
       }
-      assertThat(refused).isEqualTo(15);
+      assertThat(refused).isEqualTo(16);
     } finally {
       channel.shutdownNow();
     }

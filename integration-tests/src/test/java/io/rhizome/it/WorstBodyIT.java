@@ -45,6 +45,7 @@ import io.rhizome.v1.PolicyServiceGrpc;
 import io.rhizome.v1.PushModelRequest;
 import io.rhizome.v1.ReportServiceGrpc;
 import io.rhizome.v1.RolloutServiceGrpc;
+import io.rhizome.v1.StoreServiceGrpc;
 import io.rhizome.v1.SubmitJobRequest;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -501,6 +502,19 @@ final class WorstBodyIT {
             rows(admin, Needs.OPERATOR, MANIFEST, "", "PushModel"),
             rows(admin, Needs.OPERATOR, SMALL, "", "PauseNode", "CollectGarbage"),
             rows(placement, Needs.OPERATOR, SMALL, spare, "PinModel"),
+            rows(
+                StoreServiceGrpc.getServiceDescriptor(),
+                Needs.OPERATOR,
+                SMALL,
+                "",
+                "ListSignatures",
+                "ReplaceSignatures"),
+            rows(
+                StoreServiceGrpc.getServiceDescriptor(),
+                Needs.OPERATOR,
+                SMALL,
+                spare,
+                "FetchModel"),
             rows(
                 admin,
                 Needs.OPERATOR,

@@ -46,7 +46,7 @@ export function NodeDetails({ selected, mesh }) {
     );
   const modelBadge = ({ name, version, state }) => html`
     <a
-      class="badge ${state === "READY" ? "good" : "muted"}"
+      class="badge ${node.up && state === "READY" ? "good" : "muted"}"
       title=${state.toLowerCase()}
       href=${link("why", { model: name })}
     >
@@ -65,7 +65,8 @@ export function NodeDetails({ selected, mesh }) {
         `,
       )}
       <dl>
-        ${report && reportFacts(node)} ${fact("Address", info.mesh_address)}
+        ${report && reportFacts(node)} ${fact("Address", info.mesh_address || "never seen")}
+        ${info.last_seen_millis > 0 && fact("Last seen", new Date(info.last_seen_millis).toLocaleString())}
         ${fact("Report", node.report_age_millis < 0 ? "none" : `${duration(node.report_age_millis)} old`)}
       </dl>
       ${

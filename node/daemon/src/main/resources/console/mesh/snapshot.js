@@ -39,13 +39,22 @@ function parseNode(entry) {
 
 const isOutdated = (entry) => entry.report_error !== "" && entry.report_age_millis > STALE_MILLIS;
 
+/** Every node reports the absent nodes and their models, which are no fault of its own. */
+function hasOwnFault(status) {
+  const problems = status?.problems ?? [];
+  const ofOthers = problems.filter(({ kind }) => kind === "node-absent" || kind === "model-down");
+  return status?.warnings.length > ofOthers.length;
+}
+
 function health({ info, report, report_error }) {
   if (info.status === "DEAD") return { text: "dead", tone: "bad", symbol: "×" };
+  if (info.status === "ABSENT") return { text: "absent", tone: "bad", symbol: "×" };
   if (info.status === "LEFT") return { text: "left", tone: "muted", symbol: "–" };
   if (info.status === "SUSPECT") return { text: "suspect", tone: "warn", symbol: "?" };
   if (info.labels.paused) return { text: "paused", tone: "muted", symbol: "–" };
+  if (info.labels.drained) return { text: "drained", tone: "muted", symbol: "–" };
   if (report_error) return { text: "no report", tone: "warn", symbol: "?" };
-  if (report?.status?.warnings.length) return { text: "warning", tone: "warn", symbol: "!" };
+  if (hasOwnFault(report?.status)) return { text: "warning", tone: "warn", symbol: "!" };
   return { text: "healthy", tone: "good", symbol: "" };
 }
 

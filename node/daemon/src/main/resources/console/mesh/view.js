@@ -87,14 +87,13 @@ function Overview({ mesh, selected }) {
 }
 
 function Totals({ mesh: { nodes, slowest } }) {
-  const members = nodes.filter((node) => node.info.status !== "LEFT");
-  const alive = members.filter((node) => node.info.status === "ALIVE");
-  const sites = new Set(members.map((node) => node.site));
+  const alive = nodes.filter((node) => node.info.status === "ALIVE");
+  const sites = new Set(nodes.map((node) => node.site));
   const copies = alive.flatMap((node) => node.info.models).filter((model) => model.state === "READY");
   const total = (field) => rate(sum(nodes, (node) => node.report?.[field] ?? 0));
   return html`
     <div class="totals">
-      <${Total} label="Nodes alive" detail="at ${count(sites.size, "site")}">${alive.length} of ${members.length}<//>
+      <${Total} label="Nodes alive" detail="at ${count(sites.size, "site")}">${alive.length} of ${nodes.length}<//>
       <${Total}
         label="Requests served"
         detail="${total("forwarded_per_second")} forwarded · ${total("failed_per_second")} failed"

@@ -19,10 +19,12 @@ async function readPolicy() {
   return { ...policy, status };
 }
 
-function summarise({ version, status: { leader, voters, age_millis } }, mesh) {
-  const leadership = leader ? `led by ${mesh?.byId.get(leader)?.name ?? shortId(leader)}` : "no leader";
+function summarise({ version, status: { role, leader, voters, age_millis } }, mesh) {
+  // A node without a vote is not told who leads.
+  const unled = role === "FOLLOWER" ? "" : ", no leader";
+  const leadership = leader ? `, led by ${mesh?.byId.get(leader)?.name ?? shortId(leader)}` : unled;
   const age = typeof age_millis === "number" ? `confirmed ${duration(age_millis)} ago` : "not confirmed yet";
-  return `Version ${version}, ${age} · ${count(voters.length, "voter")}, ${leadership}`;
+  return `Version ${version}, ${age} · ${count(voters.length, "voter")}${leadership}`;
 }
 
 const findResource = (policy, wanted) => policy.resources.find((each) => resourceName(each) === resourceName(wanted));

@@ -22,6 +22,8 @@ import io.rhizome.node.identity.enrollment.InitialEnrollments;
 import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.members.KnownMembers;
+import io.rhizome.node.members.Sightings;
+import io.rhizome.node.members.SightingsFile;
 import io.rhizome.node.mesh.GossipSiteLinks;
 import io.rhizome.node.mesh.GossipStreams;
 import io.rhizome.node.mesh.Lane;
@@ -67,6 +69,7 @@ final class ClusterWiring {
   final OperatorProofs proofs;
   final Membership membership;
   final KnownMembers members;
+  final SightingsFile sightingsFile;
   final LinkTraffic traffic;
   final MeshChannels channels;
   final PeerCalls peers;
@@ -103,7 +106,10 @@ final class ClusterWiring {
     blocking = BlockingThreads.start(shutdown, "rhizome-blocking");
     proofs = new OperatorProofs(id, enrolled, System::nanoTime);
     membership = new Membership(id, enrolled);
-    members = new KnownMembers(membership, enrolled::current);
+    sightingsFile = new SightingsFile(config.data().resolve("members"));
+    Sightings sightings = new Sightings(membership, enrolled::isNode, System::currentTimeMillis);
+    sightings.restore(sightingsFile.load());
+    members = new KnownMembers(sightings, enrolled::current);
     traffic = new LinkTraffic(siteOf(id), this::siteOf);
     channels =
         shutdown.add(

@@ -21,6 +21,7 @@ import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.identity.enrollment.JoinHandler;
+import io.rhizome.node.members.recall.MembersFeature;
 import io.rhizome.node.mesh.GossipStreams;
 import io.rhizome.node.mesh.MeshServer;
 import io.rhizome.node.mesh.PeerService;
@@ -36,6 +37,7 @@ import io.rhizome.node.runtime.ShutdownSequence;
 import io.rhizome.node.serving.forward.ForwardService;
 import io.rhizome.node.sites.SitesFeature;
 import io.rhizome.node.telemetry.LogFormat;
+import io.rhizome.node.trust.TrustFeature;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -140,6 +142,7 @@ public final class Node implements AutoCloseable {
    */
   private void addFeatures(FeatureContext node) throws IOException {
     add(policy.feature());
+    add(new MembersFeature(node, cluster.sightingsFile));
     SitesFeature sites = add(new SitesFeature(node));
     add(new ModelsFeature(node, sites));
     add(new ConflictsFeature(node));
@@ -149,6 +152,8 @@ public final class Node implements AutoCloseable {
     add(new RolloutFeature(node, placement));
     OverviewFeature overview = add(new OverviewFeature(node, sites, events));
     add(new AdminFeature(node, placement, overview));
+
+    add(new TrustFeature(node, requests.local.source(), cluster.certificates));
     add(new EntriesFeature(node, () -> httpEndpoint().port(), this::isReady));
   }
 
@@ -163,6 +168,7 @@ public final class Node implements AutoCloseable {
             cluster.id,
             cluster.advertisement,
             cluster.membership,
+            cluster.members,
             requests.serving,
             requests.local.executor(),
             this::problems);

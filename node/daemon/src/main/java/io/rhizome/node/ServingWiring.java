@@ -15,6 +15,7 @@ import io.rhizome.node.ingress.Ingress;
 import io.rhizome.node.memory.InFlightBytes;
 import io.rhizome.node.mesh.Lane;
 import io.rhizome.node.mesh.RelayRule;
+import io.rhizome.node.models.AbsentHolders;
 import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.Models;
@@ -99,6 +100,7 @@ final class ServingWiring {
             new Serving.Dependencies(
                 cluster.id,
                 cluster.membership,
+                new AbsentHolders(cluster.members.sightings()),
                 local.models(),
                 local.executor(),
                 forwarder,
@@ -143,7 +145,6 @@ final class ServingWiring {
             new Metrics.Sources(
                 serving.counters(),
                 serving::load,
-                cluster.membership,
                 gossip::stats,
                 ProcessMemory::rssBytes,
                 local.executor()::gpus,

@@ -2,6 +2,7 @@
 package io.rhizome.node.admin;
 
 import io.rhizome.node.api.NamedModels;
+import io.rhizome.node.api.grpc.MethodPermissions;
 import io.rhizome.node.api.grpc.PublicService;
 import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.feature.Feature;
@@ -27,6 +28,7 @@ public final class AdminFeature implements Feature {
             node.models(),
             new NamedModels(node.models(), node.names(), node.serving().missing()),
             node.membership(),
+            node.members(),
             node.status(),
             new RouteExplainer(node.serving(), node.names(), node.id(), region, node.loops()),
             new LoadSurvey(node.forwarder()),
@@ -43,7 +45,10 @@ public final class AdminFeature implements Feature {
 
   @Override
   public List<PublicService> publicServices() {
-    return List.of(PublicService.of(service, AdminService.PERMISSIONS).blockingOn(node.blocking()));
+    return List.of(
+        PublicService.of(service, AdminService.PERMISSIONS).blockingOn(node.blocking()),
+        PublicService.of(new StoreService(node.models()), MethodPermissions.forOperators())
+            .blockingOn(node.blocking()));
   }
 
   @Override

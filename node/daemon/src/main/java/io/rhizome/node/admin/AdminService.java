@@ -9,7 +9,6 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.Caller;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.NamedModels;
@@ -18,7 +17,7 @@ import io.rhizome.node.api.grpc.MethodPermissions;
 import io.rhizome.node.api.grpc.ModelResponses;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.identity.OperatorProofs;
-import io.rhizome.node.mesh.PeerPaths;
+import io.rhizome.node.members.KnownMembers;
 import io.rhizome.node.models.LoadProgress;
 import io.rhizome.node.models.ModelException;
 import io.rhizome.node.models.Models;
@@ -27,8 +26,7 @@ import io.rhizome.node.placement.PushWarnings;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.LoadSurvey;
 import io.rhizome.node.serving.NodeLoad;
-import io.rhizome.node.serving.forward.GpuMessages;
-import io.rhizome.scheduler.Load;
+
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.v1.AdminServiceGrpc;
@@ -46,9 +44,8 @@ import io.rhizome.v1.ListNodesRequest;
 import io.rhizome.v1.ListNodesResponse;
 import io.rhizome.v1.LoadModelProgress;
 import io.rhizome.v1.LoadModelRequest;
-import io.rhizome.v1.ModelHeld;
-import io.rhizome.v1.ModelInfo;
 import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.NodeOverview;
 import io.rhizome.v1.PauseNodeRequest;
 import io.rhizome.v1.PauseNodeResponse;
 import io.rhizome.v1.PushModelRequest;
@@ -64,10 +61,9 @@ import io.rhizome.v1.UnloadModelResponse;
 import io.rhizome.v1.VerifyModelsRequest;
 import io.rhizome.v1.VerifyModelsResponse;
 import java.io.IOException;
-import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -94,6 +90,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final Models models;
   private final NamedModels named;
   private final Supplier<MembershipView> membership;
+  private final KnownMembers members;
   private final Supplier<StatusResponse> status;
   private final RouteExplainer explainer;
   private final LoadSurvey loads;
@@ -107,6 +104,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       Models models,
       NamedModels named,
       Supplier<MembershipView> membership,
+      KnownMembers members,
       Supplier<StatusResponse> status,
       RouteExplainer explainer,
       LoadSurvey loads,
@@ -119,6 +117,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     this.models = models;
     this.named = named;
     this.membership = membership;
+    this.members = members;
     this.status = status;
     this.explainer = explainer;
     this.loads = loads;
@@ -156,54 +155,15 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             .ask(request.getWithLoad() ? peers : List.of())
             .thenAccept(
                 known -> {
+                  Map<NodeId, NodeLoad> all = new HashMap<>(known);
+                  all.put(view.self(), ownLoad.get());
                   ListNodesResponse.Builder response = ListNodesResponse.newBuilder();
-                  for (Member member : view.members().values()) {
-                    boolean self = member.id().equals(view.self());
-                    NodeLoad load = self ? ownLoad.get() : known.get(member.id());
-                    response.addNodes(describe(view, member, self, load));
-                  }
+                  MeshListings.nodes(membership.get(), members, all).stream()
+                      .filter(info -> request.getWithUnseen() || !info.getApiAddress().isEmpty())
+                      .forEach(response::addNodes);
                   observer.onNext(response.build());
                   observer.onCompleted();
                 });
-  }
-
-  private static NodeInfo describe(
-      MembershipView view, Member member, boolean self, @Nullable NodeLoad known) {
-    NodeInfo.Builder info =
-        NodeInfo.newBuilder()
-            .setNodeId(member.id().toString())
-            .setStatus(member.status().name())
-            .setIncarnation(member.incarnation())
-            .setMeshAddress(member.state().mesh().toString())
-            .setApiAddress(member.state().api().toString())
-            .putAllLabels(member.state().labels())
-            .setRttMicros(
-                member.rttNanos() < 0 ? -1 : TimeUnit.NANOSECONDS.toMicros(member.rttNanos()))
-            .addAllRelays(PeerPaths.relayNames(view, member.id()))
-            .setSelf(self);
-    if (member.status().usable()) {
-      PeerPaths.relays(view, member).stream()
-          .findFirst()
-          .filter(relay -> !relay.equals(view.self()))
-          .ifPresent(relay -> info.setVia(PeerPaths.nameOf(view, relay)));
-    }
-    if (known != null) {
-      Load load = known.load();
-      info.setInFlight(load.inFlight())
-          .setLimit(load.limit())
-          .setQueueMicros(TimeUnit.NANOSECONDS.toMicros(load.queueNanos()))
-          .setServiceMicros(TimeUnit.NANOSECONDS.toMicros(load.serviceNanos()))
-          .addAllGpus(GpuMessages.toMessages(known.gpus()));
-    }
-    for (Residency held : member.state().models()) {
-      info.addModels(
-          ModelHeld.newBuilder()
-              .setName(held.model())
-              .setVersion(held.version())
-              .setManifestId(held.manifest())
-              .setState(held.state().name()));
-    }
-    return info.build();
   }
 
   @Override
@@ -214,10 +174,12 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
         overview.of(
             view,
             request.getWaitForAll(),
-            member -> describe(view, member, member.id().equals(view.self()), null)),
+            MeshListings.nodes(view, members, Map.of())),
         response -> response,
         observer);
   }
+
+
 
   @Override
   public void explain(ExplainRequest request, StreamObserver<ExplainResponse> observer) {
@@ -253,34 +215,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   @Override
   public void listModels(ListModelsRequest request, StreamObserver<ListModelsResponse> observer) {
-    SortedMap<Residency, ModelInfo.Builder> found =
-        new TreeMap<>(
-            Comparator.comparing(Residency::model)
-                .thenComparing(Residency::version)
-                .thenComparing(Residency::manifest));
-    for (Member member : membership.get().members().values()) {
-      if (!member.status().usable()) {
-        continue;
-      }
-      for (Residency held : member.state().models()) {
-        ModelInfo.Builder info =
-            found.computeIfAbsent(
-                held,
-                model ->
-                    ModelInfo.newBuilder()
-                        .setName(model.model())
-                        .setVersion(model.version())
-                        .setManifestId(model.manifest()));
-        if (held.state() == Residency.State.READY) {
-          info.addReadyOn(member.id().toString());
-        } else {
-          info.addStoredOn(member.id().toString());
-        }
-      }
-    }
-    ListModelsResponse.Builder response = ListModelsResponse.newBuilder();
-    found.values().forEach(response::addModels);
-    observer.onNext(response.build());
+    observer.onNext(MeshListings.models(members));
     observer.onCompleted();
   }
 

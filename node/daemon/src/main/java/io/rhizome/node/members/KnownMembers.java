@@ -1,41 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.members;
 
-import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.enrollment.Enrollments;
 import io.rhizome.node.keys.Roster;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Lists every admitted node, present or absent. Thread-safe; does not block. */
 public final class KnownMembers {
-
-  private final Supplier<MembershipView> membership;
+  private final Sightings sightings;
   private final Supplier<Enrollments> enrollments;
 
-  public KnownMembers(Supplier<MembershipView> membership, Supplier<Enrollments> enrollments) {
-    this.membership = membership;
+  public KnownMembers(Sightings sightings, Supplier<Enrollments> enrollments) {
+    this.sightings = sightings;
     this.enrollments = enrollments;
   }
 
   /** All admitted nodes, this one included, ordered by id. */
   public List<KnownMember> all() {
-    MembershipView view = membership.get();
+    SortedMap<NodeId, Sighting> seen = sightings.current();
     return enrollments.get().nodes().stream()
-        .map(
-            entry ->
-                view.member(entry.id())
-                    .map(
-                        seen ->
-                            new KnownMember(
-                                seen.id(),
-                                seen.status().usable(),
-                                0,
-                                seen.state().labels(),
-                                seen.state().models()))
-                    .orElseGet(() -> neverSeen(entry)))
+        .map(entry -> describe(entry, seen.get(entry.id())))
         .toList();
   }
 
@@ -44,9 +33,32 @@ public final class KnownMembers {
     return all().stream().filter(member -> !member.present()).toList();
   }
 
-  private static KnownMember neverSeen(Roster.Entry entry) {
-    SortedMap<String, String> labels = new TreeMap<>(entry.labels());
+  /** Counts the admitted nodes with that status. */
+  public long count(Presence status) {
+    SortedMap<NodeId, Sighting> seen = sightings.current();
+    return enrollments.get().nodes().stream()
+        .map(entry -> seen.get(entry.id()))
+        .filter(last -> status == (last == null ? Presence.ABSENT : last.presence()))
+        .count();
+  }
+
+  /** The details of the members that have been seen. */
+  public Sightings sightings() {
+    return sightings;
+  }
+
+  private static KnownMember describe(Roster.Entry entry, @Nullable Sighting last) {
+    SortedMap<String, String> labels = new TreeMap<>();
     labels.put("name", entry.name());
-    return new KnownMember(entry.id(), false, 0, labels, List.of());
+    if (last != null) {
+      labels.putAll(last.state().labels());
+    }
+    labels.putAll(entry.labels());
+    if (last == null) {
+      return new KnownMember(entry.id(), false, 0, labels, List.of());
+    }
+    return last.presence().isPresent()
+        ? new KnownMember(entry.id(), true, 0, labels, last.state().models())
+        : new KnownMember(entry.id(), false, last.seenMillis(), labels, last.allModels());
   }
 }

@@ -14,6 +14,7 @@ import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
 import io.rhizome.mesh.v1.RaftServiceGrpc;
 import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
 import io.rhizome.mesh.v1.RollupServiceGrpc;
+import io.rhizome.mesh.v1.SightingServiceGrpc;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -53,7 +54,7 @@ public final class BackgroundTraffic {
   /** A kind of background traffic, with the services or methods that belong to it. */
   @SuppressWarnings("ImmutableEnumChecker") // The lists are unmodifiable.
   public enum Kind {
-    GOSSIP(GossipServiceGrpc.SERVICE_NAME),
+    GOSSIP(GossipServiceGrpc.SERVICE_NAME, SightingServiceGrpc.SERVICE_NAME),
     POLICY(PolicyFeedServiceGrpc.SERVICE_NAME, AcquaintanceServiceGrpc.SERVICE_NAME),
     VOTES(RaftServiceGrpc.SERVICE_NAME),
     PLACEMENT(PlacementPeerServiceGrpc.SERVICE_NAME),

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.models;
 
-import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
-import java.util.function.Supplier;
+import io.rhizome.node.members.Sighting;
+import io.rhizome.node.members.Sightings;
 import java.util.stream.Stream;
 
 /**
- * Knows which models the dead and departed nodes had, for as long as the membership remembers those
- * nodes. Thread-safe; does not block.
+ * Knows which models the absent nodes had, until those nodes return or are retired. A node that is
+ * starting counts as absent for the models that it has not advertised again. Thread-safe; does not
+ * block.
  */
 public final class AbsentHolders {
-  private final Supplier<MembershipView> membership;
+  private final Sightings sightings;
 
   /**
    * A model that an absent node had when it was last seen.
@@ -21,22 +22,17 @@ public final class AbsentHolders {
    */
   public record Holding(NodeId node, String site, Residency model) {}
 
-  public AbsentHolders(Supplier<MembershipView> membership) {
-    this.membership = membership;
+  public AbsentHolders(Sightings sightings) {
+    this.sightings = sightings;
   }
 
   /** Returns the models that absent nodes served or stored, those of their engines included. */
   public Stream<Holding> all() {
-    return membership.get().members().values().stream()
-        .filter(member -> !member.status().usable())
-        .flatMap(
-            member ->
-                member.state().models().stream()
-                    .map(
-                        held ->
-                            new Holding(
-                                member.id(),
-                                member.state().labels().getOrDefault("site", ""),
-                                held)));
+    return sightings.current().values().stream().flatMap(AbsentHolders::holdings);
+  }
+
+  private static Stream<Holding> holdings(Sighting last) {
+    String site = last.state().labels().getOrDefault("site", "");
+    return last.modelsAway().stream().map(held -> new Holding(last.id(), site, held));
   }
 }

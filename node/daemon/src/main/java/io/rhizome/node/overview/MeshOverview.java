@@ -2,6 +2,9 @@
 package io.rhizome.node.overview;
 
 import com.google.protobuf.ByteString;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.coordinate.Coordinate;
@@ -32,27 +35,29 @@ public final class MeshOverview {
   }
 
   /**
-   * Describes all members with their latest reports.
+   * Describes the given nodes with their latest reports.
    *
    * @param waitForAll true to wait for slow nodes, and to ask those behind metered links
    */
   public CompletableFuture<GetOverviewResponse> of(
-      MembershipView view, boolean waitForAll, Function<Member, NodeInfo> info) {
+      MembershipView view, boolean waitForAll, List<NodeInfo> nodes) {
     return live.refresh(waitForAll)
         .completeOnTimeout(
             null, waitForAll ? WAIT_FOR_ALL_MILLIS : WAIT_MILLIS, TimeUnit.MILLISECONDS)
-        .thenApply(refreshed -> describe(view, live.latest(), info));
+        .thenApply(refreshed -> describe(view, live.latest(), nodes));
   }
 
   private static GetOverviewResponse describe(
-      MembershipView view, LiveReport latest, Function<Member, NodeInfo> info) {
+      MembershipView view, LiveReport latest, List<NodeInfo> nodes) {
     Map<ByteString, LiveNode> byId = new HashMap<>();
     latest.getNodesList().forEach(node -> byId.put(node.getId(), node));
     GetOverviewResponse.Builder response = GetOverviewResponse.newBuilder();
-    for (Member member : view.members().values()) {
-      NodeOverview.Builder node = describe(member).setInfo(info.apply(member));
-      LiveNode last = byId.get(ByteString.copyFrom(member.id().bytes()));
-      if (last != null && member.status().usable()) {
+    for (NodeInfo info : nodes) {
+NodeId id = NodeId.parse(info.getNodeId());
+Member member = view.members().get(id);
+NodeOverview.Builder node = describe(id, info, member == null ? null : member.coordinate());
+LiveNode last = byId.get(ByteString.copyFrom(id.bytes()));
+if (last != null && member != null && member.status().usable()) {
         node.setReportError(last.getError());
         if (last.hasActivity()) {
           node.setReport(last.getActivity()).setReportAgeMillis(last.getAgeMillis());
@@ -66,14 +71,13 @@ public final class MeshOverview {
     return response.build();
   }
 
-  private static NodeOverview.Builder describe(Member member) {
-    Map<String, String> labels = member.state().labels();
+  private static NodeOverview.Builder describe(NodeId id, NodeInfo info, @Nullable Coordinate coordinate) { Map<String, String> labels = info.getLabelsMap();
     NodeOverview.Builder node =
         NodeOverview.newBuilder()
-            .setName(labels.getOrDefault("name", member.id().shortName()))
+            .setInfo(info).setName(labels.getOrDefault("name", id.shortName()))
             .setSite(labels.getOrDefault("site", ""))
             .setReportAgeMillis(-1);
-    Coordinate coordinate = member.coordinate();
+    
     if (coordinate != null) {
       for (int i = 0; i < Coordinate.DIMENSIONS; i++) {
         node.addCoordinateMicros(Math.round(coordinate.component(i) * MICROS_PER_SECOND));

@@ -6,6 +6,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cluster.Membership;
 import io.rhizome.node.cluster.NodeAdvertisement;
 import io.rhizome.node.executor.local.LocalExecutor;
+import io.rhizome.node.members.KnownMembers;
 import io.rhizome.node.mesh.PeerPaths;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.runtime.ProcessMemory;
@@ -24,6 +25,7 @@ public final class NodeStatus {
   private final NodeId id;
   private final NodeAdvertisement advertisement;
   private final Membership membership;
+  private final KnownMembers members;
   private final Serving serving;
   private final LocalExecutor executor;
   private final Supplier<List<Problem>> problems;
@@ -32,12 +34,14 @@ public final class NodeStatus {
       NodeId id,
       NodeAdvertisement advertisement,
       Membership membership,
+      KnownMembers members,
       Serving serving,
       LocalExecutor executor,
       Supplier<List<Problem>> problems) {
     this.id = id;
     this.advertisement = advertisement;
     this.membership = membership;
+    this.members = members;
     this.serving = serving;
     this.executor = executor;
     this.problems = problems;
@@ -58,7 +62,7 @@ public final class NodeStatus {
         .setApiAddress(advertisement.api().toString())
         .addAllRelays(PeerPaths.relayNames(view, id))
         .setMembersUsable((int) usable)
-        .setMembersKnown(view.members().size())
+        .setMembersKnown(members.all().size())
         .setInFlight(load.inFlight())
         .setLimit(load.limit())
         .setQueueMicros(TimeUnit.NANOSECONDS.toMicros(load.queueNanos()))

@@ -108,6 +108,7 @@ public final class Serving {
    * The components that serving depends on.
    *
    * @param membership the current gossip membership
+   * @param absent the models of the nodes that are away
    * @param models this node's models
    * @param forwarder sends requests to peers
    * @param onUnreachable called, on any thread, with each peer that could not be reached
@@ -119,6 +120,7 @@ public final class Serving {
   public record Dependencies(
       NodeId self,
       Supplier<MembershipView> membership,
+      AbsentHolders absent,
       ReadyModels models,
       Executor executor,
       Forwarder forwarder,
@@ -171,7 +173,7 @@ public final class Serving {
             clock.getAsLong());
     this.payloads = new RouterPayloads(self, routing, peers, clock);
     this.membership = dependencies.membership();
-    this.missing = new MissingModels(membership, new AbsentHolders(membership));
+    this.missing = new MissingModels(membership, dependencies.absent());
     this.engineNames =
         new EngineNames(dependencies.engines(), dependencies.forwarder(), missing.absent());
     this.engineDetails =

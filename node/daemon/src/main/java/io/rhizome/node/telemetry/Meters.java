@@ -9,7 +9,6 @@ import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.rhizome.gossip.Member;
 import io.rhizome.gossip.transport.GossipStats;
 import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.node.serving.stats.ModelCounters;
@@ -41,7 +40,6 @@ final class Meters {
     bindRejections();
     bindLoad();
 
-    bindMembership();
     bindGossip();
     bindSpans();
 
@@ -100,21 +98,6 @@ final class Meters {
 
   private long waiting() {
     return sources.counters().models().values().stream().mapToLong(ModelCounters::pending).sum();
-  }
-
-  private void bindMembership() {
-    for (Member.Status status : Member.Status.values()) {
-      Gauge.builder("rhizome.members", () -> members(status))
-          .description("Members of the mesh as this node sees them, itself included, by status")
-          .tags("status", lower(status))
-          .register(registry);
-    }
-  }
-
-  private long members(Member.Status status) {
-    return sources.membership().get().members().values().stream()
-        .filter(member -> member.status() == status)
-        .count();
   }
 
   private void bindGossip() {

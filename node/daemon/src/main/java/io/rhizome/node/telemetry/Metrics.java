@@ -2,7 +2,6 @@
 package io.rhizome.node.telemetry;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.transport.GossipStats;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.serving.stats.RequestCounters;
@@ -27,7 +26,6 @@ public final class Metrics {
    *
    * @param counters request outcomes
    * @param load this node's load
-   * @param membership the membership view
    * @param gossip gossip transport statistics
    * @param rssBytes resident memory of the process
    * @param gpus this machine's GPUs
@@ -37,7 +35,6 @@ public final class Metrics {
   public record Sources(
       RequestCounters counters,
       Supplier<Load> load,
-      Supplier<MembershipView> membership,
       Supplier<GossipStats> gossip,
       LongSupplier rssBytes,
       Supplier<List<Gpu>> gpus,

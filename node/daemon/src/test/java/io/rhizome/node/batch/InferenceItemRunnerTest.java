@@ -20,7 +20,6 @@ import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.Executor.Cancellable;
-import io.rhizome.node.executor.Executor.Inference;
 import io.rhizome.node.executor.Executor.Responses;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.ingress.Ingress;
@@ -30,7 +29,9 @@ import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.site.ItemRunner.Later;
+import io.rhizome.node.members.Sightings;
 import io.rhizome.node.memory.InFlightBytes;
+import io.rhizome.node.models.AbsentHolders;
 import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.ModelUse;
@@ -118,6 +119,7 @@ class InferenceItemRunnerTest {
         new Serving.Dependencies(
             SELF,
             InferenceItemRunnerTest::alone,
+            new AbsentHolders(new Sightings(InferenceItemRunnerTest::alone, node -> true, () -> 0)),
             nothing,
             nothing,
             nothing,

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.access.TestPolicy;
 import io.rhizome.node.api.NamedModels;
+import io.rhizome.node.members.Sightings;
 import io.rhizome.node.models.ModelException.Code;
 import io.rhizome.node.serving.names.ModelNames;
 import io.rhizome.scheduler.Holders;
@@ -55,7 +56,9 @@ class NamedModelsTest {
             models,
             ModelNames.watching(
                 policy.store(), model -> model.equals("prod") ? holdersOfProd : Holders.NONE),
-            new MissingModels(members::view, new AbsentHolders(members::view)));
+            new MissingModels(
+                members::view,
+                new AbsentHolders(new Sightings(members::view, node -> true, () -> 0))));
   }
 
   @AfterEach

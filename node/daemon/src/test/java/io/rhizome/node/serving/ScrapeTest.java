@@ -75,7 +75,6 @@ class ScrapeTest {
         .contains("rhizome_request_duration_seconds_count{from=\"peer\"} 0\n")
         .contains("rhizome_in_flight 2.0\n")
         .contains("rhizome_in_flight_limit 8.0\n")
-        .contains("rhizome_members{status=\"alive\"} 2.0\n")
         .contains("rhizome_models{state=\"ready\"} 0.0\n")
         .contains("rhizome_gossip_packets_total{direction=\"in\"} 1.0\n")
         .contains("rhizome_gossip_dropped_total{reason=\"replayed\"} 8.0\n")
@@ -99,7 +98,6 @@ class ScrapeTest {
         new Metrics.Sources(
             mesh.serving.counters(),
             () -> new Load(2, 8, 0, 1_000),
-            mesh::membership,
             () -> new GossipStats(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, new SwimCounters(1, 2, 3, 4, 5)),
             () -> 1L << 40,
             () -> List.of(new Gpu("GPU-1", "NVIDIA L4", 8L << 30, 1 << 30, 37)),

@@ -20,7 +20,9 @@ import io.rhizome.node.executor.Executor.Inference;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.members.Sightings;
 import io.rhizome.node.memory.InFlightBytes;
+import io.rhizome.node.models.AbsentHolders;
 import io.rhizome.node.models.ModelUse;
 import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.models.ReadyModels;
@@ -141,6 +143,7 @@ final class ServingFixture {
             new Serving.Dependencies(
                 SELF,
                 this::membership,
+                new AbsentHolders(new Sightings(this::membership, node -> true, () -> 0)),
                 models,
                 new FakeExecutor(),
                 new Wires(),

@@ -33,7 +33,9 @@ import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.identity.OperatorProofs;
 import io.rhizome.node.identity.enrollment.Enrollments;
 import io.rhizome.node.ingress.Ingress;
+import io.rhizome.node.members.Sightings;
 import io.rhizome.node.memory.InFlightBytes;
+import io.rhizome.node.models.AbsentHolders;
 import io.rhizome.node.models.ManifestResolver;
 import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.ModelUse;
@@ -157,6 +159,7 @@ final class RestFixture implements AutoCloseable {
             new Serving.Dependencies(
                 SELF,
                 none::membership,
+                new AbsentHolders(new Sightings(none::membership, node -> true, () -> 0)),
                 none,
                 executor,
                 none,
