@@ -3,7 +3,9 @@ package io.rhizome.node.cli;
 
 import io.rhizome.node.cli.access.CertifyCommand;
 import io.rhizome.node.cli.access.KeyCommand;
+import io.rhizome.node.cli.access.OperatorCommand;
 import io.rhizome.node.cli.access.ReplaceKeyCommand;
+import io.rhizome.node.cli.access.RetireCommand;
 import io.rhizome.node.cli.access.RevokeCommand;
 import io.rhizome.node.cli.access.RotateKeyCommand;
 import io.rhizome.node.cli.access.TokenCommand;
@@ -71,7 +73,9 @@ public final class Main implements Runnable {
           InitCommand.class,
           TokenCommand.class,
           JoinCommand.class,
+          RetireCommand.class,
           RevokeCommand.class,
+          OperatorCommand.class,
           ReplaceKeyCommand.class,
           RotateKeyCommand.class,
           CertifyCommand.class,

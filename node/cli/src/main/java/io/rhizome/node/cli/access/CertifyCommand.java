@@ -3,6 +3,8 @@ package io.rhizome.node.cli.access;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.cli.options.NodeAnswer;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.PolicyNames;
@@ -18,6 +20,8 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.StatusRequest;
+import io.rhizome.v1.StatusResponse;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -26,6 +30,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -73,19 +78,36 @@ public final class CertifyCommand implements Callable<Integer> {
               + "new ca.pem.")
   boolean newAuthority;
 
+  @Option(
+      names = "--due",
+      description =
+          "Renew only the certificates that expire within 60 days or lack their node's address, and keep their hosts. Made for a daily timer.")
+  boolean due;
+
   @Override
   public Integer call() throws IOException {
+    if (due && (newAuthority || !hosts.isEmpty() || !names.isEmpty())) {
+      throw new ConfigException(
+          "--due finds the nodes and hosts itself; omit NODE, --host and --new-authority");
+    }
     Path directory = policy.node.operator.file().resolveSibling("");
     requireAuthority(directory.resolve(MeshAuthority.KEY_FILE));
     try (PolicyView view = policy.open()) {
-      List<NodeInfo> up = view.nodes().stream().filter(NodeChoice::isUp).toList();
-      List<Resource> chosen = chosen(view, up);
+      List<NodeInfo> up = view.requireNodes().stream().filter(NodeChoice::isUp).toList();
+      Map<NodeId, Set<String>> renewed = due ? findDue(view, up) : Map.of();
+      List<Resource> chosen =
+          due
+              ? renewed.keySet().stream()
+                  .flatMap(id -> view.find(EnrollmentKind.NODE.key(id)).stream())
+                  .toList()
+              : chosen(view, up);
       MeshAuthority authority = MeshAuthority.loadOrCreate(directory);
       List<Change> changes = new ArrayList<>();
       SortedMap<String, Set<String>> certified = new TreeMap<>();
       for (Resource node : chosen) {
         Roster.Entry entry = EntryBody.parse(node.key(), node.body());
-        Set<String> known = hosts(entry, up);
+        Set<String> known =
+            hosts(entry, up, renewed.getOrDefault(entry.id(), new LinkedHashSet<>(hosts)));
         NodeCertificate made =
             new NodeCertificate(entry.id(), authority.certify(entry.key(), known, Instant.now()));
         ResourceKey key = NodeCertificate.key(entry.id());
@@ -98,6 +120,25 @@ public final class CertifyCommand implements Callable<Integer> {
       print(certified, directory.resolve(MeshAuthority.CERTIFICATE_FILE));
       return 0;
     }
+  }
+
+  private Map<NodeId, Set<String>> findDue(PolicyView view, List<NodeInfo> up) {
+    List<StatusResponse> statuses = new ArrayList<>();
+    for (NodeAnswer<StatusResponse> answer :
+        NodeAnswer.askEach(
+            policy.node,
+            up,
+            (client, node) -> client.admin().status(StatusRequest.getDefaultInstance()))) {
+      StatusResponse status = answer.value();
+      if (status == null) {
+        spec.commandLine()
+            .getErr()
+            .println(answer.name() + " was not checked: " + answer.failure());
+      } else {
+        statuses.add(status);
+      }
+    }
+    return DueCertificates.find(view.snapshot(), statuses, Instant.now());
   }
 
   private void requireAuthority(Path key) {
@@ -120,7 +161,10 @@ public final class CertifyCommand implements Callable<Integer> {
     }
     certified.forEach(
         (name, known) -> out.println("certified " + name + " for " + String.join(", ", known)));
-    out.println("clients verify them with " + authority);
+    out.println(
+        due && certified.isEmpty()
+            ? "no certificate is due"
+            : "clients verify them with " + authority);
   }
 
   private List<Resource> chosen(PolicyView view, List<NodeInfo> up) {
@@ -132,7 +176,7 @@ public final class CertifyCommand implements Callable<Integer> {
     return wanted.stream().map(name -> known.enrolled(EnrollmentKind.NODE, name)).toList();
   }
 
-  private Set<String> hosts(Roster.Entry node, List<NodeInfo> up) {
+  private Set<String> hosts(Roster.Entry node, List<NodeInfo> up, Set<String> further) {
     Set<String> all = new LinkedHashSet<>();
     for (NodeInfo info : up) {
       if (info.getNodeId().equals(node.id().toString())) {
@@ -140,8 +184,8 @@ public final class CertifyCommand implements Callable<Integer> {
         all.add(Endpoint.parse(info.getMeshAddress()).host());
       }
     }
-    all.addAll(hosts);
-    if (all.isEmpty()) {
+    all.addAll(further);
+    if (all.isEmpty() && !due) {
       throw new ConfigException(
           "node '%s' is not up, so its address is not known: name it with --host"
               .formatted(node.name()));

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.CommittedLine;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.identity.NodeCertificate;
 import io.rhizome.node.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.identity.enrollment.EntryBody;
-import io.rhizome.node.identity.enrollment.RevokedBody;
+import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
-import io.rhizome.text.ConfigException;
+import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,7 +28,10 @@ import picocli.CommandLine.Spec;
 /** {@code rhizome revoke}: revokes a node's or operator's key and rotates the mesh key. */
 @Command(
     name = "revoke",
-    description = "Permanently revoke a node or an operator, and rotate the mesh key.")
+    description = {
+      "Permanently revoke a node or an operator, and rotate the mesh key.",
+      "Names the models and keys that this affects. `retire` moves a node's models first."
+    })
 public final class RevokeCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
@@ -46,37 +50,57 @@ public final class RevokeCommand implements Callable<Integer> {
       description = "The reason, shown by rhizome audit.")
   String reason = "";
 
+  @Option(
+      names = "--dry-run",
+      description = "Name what the revocation affects, and revoke nothing.")
+  boolean dryRun;
+
   @Override
   public Integer call() throws IOException {
     EnrollmentKind kind = operator ? EnrollmentKind.OPERATOR : EnrollmentKind.NODE;
+    Identity own = policy.node.operator.load();
     try (PolicyView view = policy.open()) {
       PolicyNames names = new PolicyNames(view);
       Resource entry = names.enrolled(kind, name);
-      RevokedBody revoked;
-      try {
-        String admitted = EntryBody.parse(entry.key(), entry.body()).name();
-        revoked = RevokedBody.of(names.name(entry.key()), admitted, reason);
-      } catch (IllegalArgumentException e) {
-        throw new ConfigException(String.valueOf(e.getMessage()), e);
-      }
-      List<Change> changes = new ArrayList<>();
-      changes.add(Change.delete(entry.key(), entry.version()));
-      changes.add(
-          Change.put(
-              EnrollmentKind.REVOKED.key(entry.key().name()), revoked.text(), Change.ABSENT));
-      view.find(new ResourceKey(NodeCertificate.KIND, entry.key().name()))
-          .ifPresent(issued -> changes.add(Change.delete(issued.key(), issued.version())));
-      view.propose(changes);
-      // Rotate after the revocation commits, or the revoked node would receive the new key.
-      long version = RotateKeyCommand.rotate(view);
-      CommittedLine.print(
-          entry.key(),
-          names.text(entry.key()),
-          "revoked",
-          version,
-          policy.json,
-          spec.commandLine().getOut());
+      String id = entry.key().name();
+      List<Change> changes = Revocation.changes(view, entry, names.name(entry.key()), reason);
+      List<NodeInfo> nodes = view.nodes();
+      Supplier<List<String>> survey =
+          () ->
+              operator
+                  ? RevocationEffects.ofOperator(
+                      id, view, names, MeshSignatures.ask(policy.node, own, nodes))
+                  : RevocationEffects.ofNode(id, nodes);
+      // A leaked key must not wait for slow nodes, but a revoked key cannot ask them.
+      boolean asksFirst = dryRun || id.equals(own.nodeId().toString());
+      List<String> effects = asksFirst ? survey.get() : List.of();
+      long version = dryRun ? view.snapshot().version() : commit(view, nodes, id, changes);
+      print(entry.key(), names.text(entry.key()), version, asksFirst ? effects : survey.get());
       return 0;
     }
+  }
+
+  private long commit(PolicyView view, List<NodeInfo> nodes, String id, List<Change> changes)
+      throws IOException {
+    if (operator) {
+      return Revocation.ofOperator(view, changes);
+    }
+    Revocation.avoid(policy.node, nodes, id);
+    try (PolicyView elsewhere = policy.open()) {
+      return Revocation.ofNode(elsewhere, changes);
+    }
+  }
+
+  private void print(ResourceKey key, String text, long version, List<String> effects) {
+    PrintWriter out = spec.commandLine().getOut();
+    String effect = dryRun ? "would be revoked" : "revoked";
+    if (policy.json) {
+      ObjectNode json = CommittedLine.json(key, effect, version);
+      effects.forEach(json.putArray("affects")::add);
+      out.println(Json.document(json));
+      return;
+    }
+    CommittedLine.print(key, text, effect, version, false, out);
+    effects.forEach(out::println);
   }
 }

@@ -25,7 +25,7 @@ public final class RotateKeyCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     try (PolicyView view = policy.open()) {
-      long version = rotate(view);
+      long version = view.propose(List.of(rotation(view)));
       CommittedLine.print(
           EnrollmentKind.MESH_KEY.only(),
           "rotated",
@@ -36,9 +36,9 @@ public final class RotateKeyCommand implements Callable<Integer> {
     }
   }
 
-  /** Commits a new random mesh key and returns the policy version. */
-  static long rotate(PolicyView view) {
+  /** Returns the change to a new random mesh key. */
+  static Change rotation(PolicyView view) {
     ResourceKey key = EnrollmentKind.MESH_KEY.only();
-    return view.propose(List.of(Change.put(key, MeshKeyBody.random(), view.version(key))));
+    return Change.put(key, MeshKeyBody.random(), view.version(key));
   }
 }

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.mesh;
 
+import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.Table;
 import io.rhizome.v1.BackgroundUse;
 import io.rhizome.v1.NodeInventory;
 import io.rhizome.v1.NodeOverview;
 import io.rhizome.v1.SiteLink;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -81,6 +83,31 @@ final class InventoryTables {
       }
     }
     return table;
+  }
+
+  /** Says which nodes the tables lack, and why. */
+  static List<String> gaps(List<NodeOverview> nodes, boolean links) {
+    List<String> gaps = new ArrayList<>();
+    for (NodeOverview node : nodes) {
+      if (!node.getReport().hasInventory()) {
+        gaps.add("no report from " + node.getName() + ": " + whyMissing(node));
+      }
+    }
+    if (links
+        && gaps.isEmpty()
+        && nodes.stream().allMatch(node -> node.getReport().getInventory().getLinksCount() == 0)) {
+      gaps.add("no node reports a link to another site yet");
+    }
+    return gaps;
+  }
+
+  private static String whyMissing(NodeOverview node) {
+    if (!NodeChoice.isUp(node.getInfo())) {
+      return "the node is away";
+    }
+    return node.getReportError().isEmpty()
+        ? "it has not answered yet; try again"
+        : node.getReportError();
   }
 
   private static String total(SiteLink link, ToDoubleFunction<BackgroundUse> part, String format) {

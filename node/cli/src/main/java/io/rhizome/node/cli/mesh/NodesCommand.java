@@ -14,6 +14,8 @@ import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.NodeOverview;
 import java.io.PrintWriter;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -21,6 +23,7 @@ import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,6 +36,7 @@ import picocli.CommandLine.Spec;
     name = "nodes",
     description = "List the members of the mesh as one node sees them.",
     footer = {
+      "Every admitted node is listed until `rhizome retire` removes it.",
       "RTT: round-trip time from that node. LOAD: requests in flight / workers.",
       "A node that can only dial out shows the relay on the way to it, or is marked dial-out.",
       "WAIT: expected queue delay. RUN: typical service time.",
@@ -62,7 +66,10 @@ public final class NodesCommand implements Callable<Integer> {
         return 0;
       }
       ListNodesResponse nodes =
-          client.admin().listNodes(ListNodesRequest.newBuilder().setWithLoad(true).build());
+          client
+              .admin()
+              .listNodes(
+                  ListNodesRequest.newBuilder().setWithLoad(true).setWithUnseen(true).build());
       PrintWriter out = spec.commandLine().getOut();
       if (json) {
         out.println(Json.document(Json.of(nodes)));
@@ -85,7 +92,7 @@ public final class NodesCommand implements Callable<Integer> {
                 List.of(
                     NodeChoice.name(info) + (info.getSelf() ? " *" : ""),
                     NodeChoice.shortId(info.getNodeId()),
-                    status(info),
+                    statusWithTime(info),
                     info.getLabelsOrDefault("site", ""),
                     rtt(info),
                     info.getApiAddress(),
@@ -115,6 +122,7 @@ public final class NodesCommand implements Callable<Integer> {
     if (links) {
       InventoryTables.links(nodes).print(out);
     }
+    InventoryTables.gaps(nodes, links).forEach(spec.commandLine().getErr()::println);
   }
 
   /** Builds a row, with {@code gpus} as the second to last cell unless it is null. */
@@ -133,8 +141,24 @@ public final class NodesCommand implements Callable<Integer> {
   }
 
   static String status(NodeInfo info) {
-    boolean paused = info.getStatus().equals("ALIVE") && info.containsLabels("paused");
-    return paused ? "paused" : info.getStatus().toLowerCase(Locale.ROOT);
+    return Stream.of("paused", "drained")
+        .filter(label -> info.getStatus().equals("ALIVE") && info.containsLabels(label))
+        .findFirst()
+        .orElse(info.getStatus().toLowerCase(Locale.ROOT));
+  }
+
+  /** The status, with the time when a node that is away was last seen. */
+  private static String statusWithTime(NodeInfo info) {
+    if (NodeChoice.isUp(info)) {
+      return status(info);
+    }
+    long seen = info.getLastSeenMillis();
+    if (seen == 0) {
+      return status(info) + (info.getApiAddress().isEmpty() ? ", never seen" : "");
+    }
+    return status(info)
+        + ", last seen "
+        + Instant.ofEpochMilli(seen).truncatedTo(ChronoUnit.SECONDS);
   }
 
   private static String held(ModelHeld held) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import io.rhizome.node.cli.access.ModelSignCommand;
 import io.rhizome.node.cli.options.CommandGroup;
 import picocli.CommandLine.Command;
 
@@ -17,6 +18,7 @@ import picocli.CommandLine.Command;
       ModelLoadCommand.class,
       ModelUnloadCommand.class,
       ModelRemoveCommand.class,
+      ModelSignCommand.class,
       ModelVerifyCommand.class,
       ModelGarbageCommand.class
     })

@@ -58,20 +58,37 @@ final class ModelListCommand implements Callable<Integer> {
           }
         }
       }
-      Table table =
-          new Table("MODEL", "VERSION", "MANIFEST", "READY ON", "EVICTED ON", "STORED ON");
+
+      boolean anyAbsent =
+          models.getModelsList().stream().anyMatch(model -> model.getAbsentOnCount() > 0);
+      List<String> columns =
+          List.of(
+              "MODEL",
+              "VERSION",
+              "MANIFEST",
+              "READY ON",
+              "EVICTED ON",
+              "STORED ON",
+              "ABSENT HOLDERS");
+      int shown = columns.size() - (anyAbsent ? 0 : 1);
+      Table table = new Table(columns.subList(0, shown).toArray(String[]::new));
       for (ModelInfo model : models.getModelsList()) {
         String id = model.getManifestId();
         Map<Boolean, List<String>> stored =
             model.getStoredOnList().stream()
                 .collect(Collectors.partitioningBy(evicted.getOrDefault(id, Set.of())::contains));
-        table.row(
-            model.getName(),
-            Long.toString(model.getVersion()),
-            id.substring(0, Math.min(SHORT_DIGEST, id.length())),
-            names(model.getReadyOnList(), names),
-            names(stored.getOrDefault(true, List.of()), names),
-            names(stored.getOrDefault(false, List.of()), names));
+        List<String> cells =
+            List.of(
+                model.getName(),
+                Long.toString(model.getVersion()),
+                id.substring(0, Math.min(SHORT_DIGEST, id.length())),
+                model.getReadyOnCount() + model.getStoredOnCount() == 0
+                    ? "(down)"
+                    : names(model.getReadyOnList(), names),
+                names(stored.getOrDefault(true, List.of()), names),
+                names(stored.getOrDefault(false, List.of()), names),
+                names(model.getAbsentOnList(), names));
+        table.row(cells.subList(0, shown).toArray(String[]::new));
       }
       table.print(out);
       return 0;

@@ -6,10 +6,7 @@ import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodesChoice;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.keys.Identity;
-import io.rhizome.text.ConfigException;
-import io.rhizome.text.Durations;
 import io.rhizome.v1.DrainNodeRequest;
-import io.rhizome.v1.DrainNodeResponse;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
@@ -27,7 +24,6 @@ import picocli.CommandLine.Spec;
       "Each copy serves until its replacement is warm. The node stays drained after a restart."
     })
 public final class DrainCommand implements Callable<Integer> {
-  private static final long POLL_MILLIS = 500;
 
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodesChoice target = new NodesChoice();
@@ -43,12 +39,7 @@ public final class DrainCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    Duration limit =
-        Durations.parse(timeout)
-            .orElseThrow(
-                () ->
-                    new ConfigException(
-                        "--timeout takes a duration such as 30s or 5m, not '" + timeout + "'"));
+    Duration limit = NodeDrain.parseTimeout(timeout);
     Identity operator = target.node.operator.load();
     return target.onEach(
         spec.commandLine().getErr(),
@@ -62,24 +53,15 @@ public final class DrainCommand implements Callable<Integer> {
 
   private int drain(NodeClient client, Identity operator, Duration limit, Consumer<String> print)
       throws StatusException, InterruptedException {
-    DrainNodeRequest request = DrainNodeRequest.newBuilder().setDraining(!undo).build();
-    DrainNodeResponse left = client.placement(operator).drainNode(request);
     if (undo) {
+      client.placement(operator).drainNode(DrainNodeRequest.getDefaultInstance());
       print.accept(client.address() + " takes copies again");
       return 0;
     }
-    left.getMovingList().forEach(copy -> print.accept("moving " + copy));
-    long began = System.nanoTime();
-    while (left.getMovingCount() > 0
-        && Duration.ofNanos(System.nanoTime() - began).compareTo(limit) < 0) {
-      Thread.sleep(POLL_MILLIS);
-      left = client.placement(operator).drainNode(request);
-    }
-    left.getStayingList().forEach(print);
-    left.getMovingList()
-        .forEach(
-            copy -> print.accept(copy + " has not moved yet; `rhizome placement plan` says why"));
-    boolean empty = left.getMovingCount() + left.getStayingCount() == 0;
+    NodeDrain.Left left = new NodeDrain(client, operator, print).run(false, limit);
+    left.staying().forEach(print);
+    left.unmoved().forEach(print);
+    boolean empty = left.staying().isEmpty() && left.unmoved().isEmpty();
     print.accept(
         empty
             ? "drained " + client.address()

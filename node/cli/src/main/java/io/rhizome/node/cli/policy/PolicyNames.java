@@ -13,6 +13,7 @@ import io.rhizome.node.resources.Kind;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Suggestions;
 import io.rhizome.v1.NodeInfo;
+import java.security.PublicKey;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -73,6 +75,22 @@ public final class PolicyNames {
       case REVOKED -> RevokedBody.parse(key, body).name();
       case TOKEN, MESH_KEY, FOUNDING -> "";
     };
+  }
+
+  /** The public keys of the operators by id, with the revoked ones that the history still has. */
+  public Map<String, PublicKey> operatorKeys() {
+    Map<String, PublicKey> keys = new TreeMap<>();
+    BiConsumer<ResourceKey, @Nullable String> add =
+        (key, body) -> {
+          if (body != null && key.kind().equals(EnrollmentKind.OPERATOR.text())) {
+            keys.put(key.name(), EntryBody.parse(key, body).key());
+          }
+        };
+    view.image().records().stream()
+        .flatMap(record -> record.changes().stream())
+        .forEach(change -> add.accept(change.key(), change.body()));
+    view.snapshot().resources().values().forEach(each -> add.accept(each.key(), each.body()));
+    return keys;
   }
 
   /** The newest name of a key; its id if it has none. */

@@ -1,24 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.options.NodeAnswer;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
-import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.PolicyStatusResponse;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -33,41 +29,42 @@ record PolicyStatuses(
     PolicyStatusResponse here,
     List<NodeInfo> nodes,
     SortedMap<String, PolicyStatusResponse> answers) {
-  private static final int MAX_CONCURRENCY = 16;
 
   /** Queries the connected node, then each of its peers. */
   static PolicyStatuses ask(NodeOption node, NodeClient client) {
-    PolicyStatusResponse here =
-        client.policyStatus().policyStatus(PolicyStatusRequest.getDefaultInstance());
+    PolicyStatusResponse here = status(client);
     List<NodeInfo> nodes = client.nodes();
-    SortedMap<String, PolicyStatusResponse> answers = new ConcurrentSkipListMap<>();
-    ExecutorService threads = Executors.newFixedThreadPool(MAX_CONCURRENCY);
-    try {
-      CompletableFuture.allOf(
-              nodes.stream()
-                  .map(
-                      info ->
-                          CompletableFuture.runAsync(
-                              () ->
-                                  (info.getSelf() ? Optional.of(here) : ask(node, info))
-                                      .ifPresent(status -> answers.put(info.getNodeId(), status)),
-                              threads))
-                  .toArray(CompletableFuture<?>[]::new))
-          .join();
-    } finally {
-      threads.shutdownNow();
+    SortedMap<String, PolicyStatusResponse> answers = new TreeMap<>();
+    nodes.stream().filter(NodeInfo::getSelf).forEach(self -> answers.put(self.getNodeId(), here));
+    List<NodeInfo> peers = nodes.stream().filter(info -> !info.getSelf()).toList();
+    for (NodeAnswer<PolicyStatusResponse> answer :
+        NodeAnswer.askEach(node, peers, (peer, info) -> status(peer))) {
+      PolicyStatusResponse status = answer.value();
+      if (status != null) {
+        answers.put(answer.node().getNodeId(), status);
+      }
     }
-    return new PolicyStatuses(here, nodes, answers);
+    return new PolicyStatuses(withLeader(here, answers.values()), nodes, answers);
   }
 
-  private static Optional<PolicyStatusResponse> ask(NodeOption node, NodeInfo info) {
-    try (NodeClient peer = node.connectTo(info)) {
-      return Optional.of(
-          peer.policyStatus().policyStatus(PolicyStatusRequest.getDefaultInstance()));
-    } catch (StatusRuntimeException | ConfigException e) {
-      // A missing entry is reported as "no answer".
-      return Optional.empty();
-    }
+  /** Adds the leader and term that the voters report, because a follower knows neither. */
+  static PolicyStatusResponse withLeader(
+      PolicyStatusResponse here, Collection<PolicyStatusResponse> answers) {
+    return answers.stream()
+        .filter(
+            other ->
+                here.getLeader().isEmpty()
+                    && other.getEpoch() == here.getEpoch()
+                    && other.getRole().equals("LEADER"))
+        .max(Comparator.comparingLong(PolicyStatusResponse::getTerm))
+        .map(
+            leader ->
+                here.toBuilder().setLeader(leader.getLeader()).setTerm(leader.getTerm()).build())
+        .orElse(here);
+  }
+
+  private static PolicyStatusResponse status(NodeClient client) {
+    return client.policyStatus().policyStatus(PolicyStatusRequest.getDefaultInstance());
   }
 
   /** Returns the highest policy version reported. */

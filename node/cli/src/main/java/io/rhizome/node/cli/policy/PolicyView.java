@@ -27,6 +27,7 @@ import io.rhizome.v1.GetPolicyRequest;
 import io.rhizome.v1.ListNodesRequest;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PolicyStatusRequest;
+import io.rhizome.v1.PolicyStatusResponse;
 import io.rhizome.v1.ProposeRequest;
 import io.rhizome.v1.RolloutInfo;
 import java.io.ByteArrayOutputStream;
@@ -38,15 +39,19 @@ import java.util.Optional;
 public final class PolicyView implements AutoCloseable {
   private final NodeClient client;
   private final Identity operator;
-  private final String mesh;
+  private final PolicyStatusResponse status;
   private final PolicyImage image;
   private final BackOff founding;
 
   private PolicyView(
-      NodeClient client, Identity operator, String mesh, PolicyImage image, BackOff founding) {
+      NodeClient client,
+      Identity operator,
+      PolicyStatusResponse status,
+      PolicyImage image,
+      BackOff founding) {
     this.client = client;
     this.operator = operator;
-    this.mesh = mesh;
+    this.status = status;
     this.image = image;
     this.founding = founding;
   }
@@ -59,16 +64,13 @@ public final class PolicyView implements AutoCloseable {
   static PolicyView read(NodeOption node, Identity operator, BackOff founding) {
     NodeClient client = node.connect();
     try {
-      String mesh =
-          client
-              .policyWithProof(operator)
-              .policyStatus(PolicyStatusRequest.getDefaultInstance())
-              .getMesh();
+      PolicyStatusResponse status =
+          client.policyWithProof(operator).policyStatus(PolicyStatusRequest.getDefaultInstance());
       var parts = client.policyWithProof(operator).getPolicy(GetPolicyRequest.getDefaultInstance());
       ByteArrayOutputStream image = new ByteArrayOutputStream();
       parts.forEachRemaining(part -> image.writeBytes(part.getPart().toByteArray()));
       return new PolicyView(
-          client, operator, mesh, PolicyCodec.image(image.toByteArray()), founding);
+          client, operator, status, PolicyCodec.image(image.toByteArray()), founding);
     } catch (RuntimeException e) {
       client.close();
       throw e;
@@ -77,7 +79,12 @@ public final class PolicyView implements AutoCloseable {
 
   /** Returns the mesh id. */
   public String mesh() {
-    return mesh;
+    return status.getMesh();
+  }
+
+  /** Returns the epoch, which is above 0 after a {@code policy recover}. */
+  public long epoch() {
+    return status.getEpoch();
   }
 
   PolicyImage image() {
@@ -119,6 +126,11 @@ public final class PolicyView implements AutoCloseable {
     return client.rollouts().getRolloutsList();
   }
 
+  /** Returns the known nodes and their models. Throws if the call fails. */
+  public List<NodeInfo> requireNodes() {
+    return client.nodes();
+  }
+
   /** See {@link NodeClient#address(NodeInfo)}. */
   public NodeAddress address(NodeInfo self) {
     return client.address(self);
@@ -140,7 +152,7 @@ public final class PolicyView implements AutoCloseable {
             operator,
             Proof.By.OPERATOR,
             ProposalId.random(new SecureRandom()),
-            mesh,
+            mesh(),
             snapshot().version(),
             changes);
     return propose(proposal);

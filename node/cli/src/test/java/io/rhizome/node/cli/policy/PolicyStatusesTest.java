@@ -55,6 +55,21 @@ class PolicyStatusesTest {
   }
 
   @Test
+  void aFollowerNamesTheLeaderOfTheHighestTerm() {
+    PolicyStatusResponse follower = PolicyStatusResponse.newBuilder().setRole("FOLLOWER").build();
+    PolicyStatusResponse.Builder leader = PolicyStatusResponse.newBuilder().setRole("LEADER");
+    List<PolicyStatusResponse> answers =
+        List.of(
+            follower,
+            leader.setLeader("new").setTerm(4).build(),
+            leader.setLeader("deposed").setTerm(3).build());
+
+    assertThat(PolicyStatuses.withLeader(follower, answers))
+        .isEqualTo(follower.toBuilder().setLeader("new").setTerm(4).build());
+    assertThat(PolicyStatuses.withLeader(follower, List.of(follower))).isEqualTo(follower);
+  }
+
+  @Test
   void isSilentIfVotesAreSpreadOrThereIsOneSite() {
     assertThat(risk("a1 a2 b1 c1", "a1 b1 c1")).isEmpty();
     assertThat(risk("a1 a2 b1 b2 c1", "a1 a2 b1 b2 c1")).isEmpty();

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.access;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.identity.NodeCertificate;
+import io.rhizome.node.identity.PortCertificate;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.keys.HostNames;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.v1.StatusResponse;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Finds the nodes whose certificates from the mesh's CA need renewal. */
+final class DueCertificates {
+  private DueCertificates() {}
+
+  /**
+   * Returns the due nodes, each with the hosts that its present certificate names.
+   *
+   * @param statuses those of the nodes that are up. The certificates that {@code init} wrote are
+   *     not in policy, and only a node knows whether its address has changed
+   */
+  static SortedMap<NodeId, Set<String>> find(
+      PolicySnapshot policy, List<StatusResponse> statuses, Instant now) {
+    SortedMap<NodeId, Set<String>> due = new TreeMap<>();
+    for (StatusResponse status : statuses) {
+      // Nodes of all releases name this remedy, and none does for an operator's own certificate.
+      if (status.getWarningsList().stream()
+          .anyMatch(text -> text.contains(PortCertificate.RENEWAL_COMMAND))) {
+        due.put(NodeId.parse(status.getNodeId()), Set.of());
+      }
+    }
+    for (Resource issued : policy.list(NodeCertificate.KIND).values()) {
+      NodeId id = NodeId.parse(issued.key().name());
+      X509Certificate certificate = NodeCertificate.parse(id, issued.body()).decode();
+      if (due.containsKey(id) || PortCertificate.isDue(certificate, now)) {
+        due.put(id, HostNames.hostsIn(certificate, id));
+      }
+    }
+    due.keySet().removeIf(id -> !policy.resources().containsKey(EnrollmentKind.NODE.key(id)));
+    return due;
+  }
+}

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.access;
+
+import io.rhizome.node.cli.options.CommandGroup;
+import picocli.CommandLine.Command;
+
+/** {@code rhizome operator ...}. */
+@Command(
+    name = "operator",
+    description = "Add and list operators. `rhizome revoke NAME --operator` removes one.",
+    subcommands = {OperatorAddCommand.class, OperatorListCommand.class})
+public final class OperatorCommand extends CommandGroup {}

@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.access;
+
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.options.NodeAnswer;
+import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.placement.NodeDrain;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.v1.FetchModelRequest;
+import io.rhizome.v1.LoadModelRequest;
+import io.rhizome.v1.ModelHeld;
+import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.PauseNodeRequest;
+import io.rhizome.v1.PolicyStatusRequest;
+import io.rhizome.v1.StatusRequest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The steps that free the mesh from a node before it is revoked. Each can be repeated. */
+final class Retirement {
+  private static final long POLL_MILLIS = 500;
+
+  /** The nodes that are asked to take one copy, before the copy counts as lost. */
+  private static final int MAX_HEIRS = 8;
+
+  /** The wait for gossip to spread a change, and for running requests. */
+  private static final Duration SETTLE_LIMIT = Duration.ofSeconds(30);
+
+  /** The wait for a vote to move. It covers the replacement of another voter that is away. */
+  private static final Duration VOTE_LIMIT = Duration.ofSeconds(90);
+
+  private final NodeOption entry;
+  private final Identity operator;
+  private final String id;
+  private final Duration limit;
+  private final Consumer<String> print;
+  private @Nullable NodeInfo drained;
+
+  Retirement(NodeOption entry, String id, Duration limit, Consumer<String> print)
+      throws IOException {
+    this.entry = entry;
+    this.operator = entry.operator.load();
+    this.id = id;
+    this.limit = limit;
+    this.print = print;
+  }
+
+  /** True if the node was up, and has been drained. */
+  boolean hasDrained() {
+    return drained != null;
+  }
+
+  /** Drains the node, and gives its last copies to others. Returns what could not be moved. */
+  List<String> moveModels() throws StatusException, InterruptedException {
+    Optional<LastCopies> before = lastCopies();
+    if (before.isEmpty()) {
+      return List.of();
+    }
+    NodeInfo node = before.get().node();
+    List<String> losses = new ArrayList<>();
+    if (NodeChoice.isUp(node)) {
+      try (NodeClient client = entry.connectTo(node)) {
+        losses.addAll(new NodeDrain(client, operator, print).run(true, limit).unmoved());
+      }
+      drained = node;
+      lastCopies()
+          .ifPresent(copies -> copies.served().forEach(held -> handOver(held, true, losses)));
+      lastCopies().stream()
+          .flatMap(copies -> copies.held().stream().filter(held -> !copies.served().contains(held)))
+          .forEach(held -> handOver(held, false, losses));
+    } else {
+      losses.addAll(RevocationEffects.ofNode(id, before.get().all()));
+    }
+    return losses;
+  }
+
+  /** Has another node fetch a version, and load it if it is served. */
+  private void handOver(ModelHeld held, boolean load, List<String> losses) {
+    String what = LastCopies.describe(held);
+    if (LastCopies.isOfEngine(held)) {
+      losses.add(what + " cannot move: attach an engine that has it to another node");
+      return;
+    }
+    List<String> refusals = new ArrayList<>();
+    for (NodeInfo heir :
+        lastCopies().stream()
+            .flatMap(copies -> copies.heirs(held).stream())
+            .limit(MAX_HEIRS)
+            .toList()) {
+      print.accept(
+          "%s %s on %s".formatted(load ? "loading" : "storing", what, NodeChoice.name(heir)));
+      NodeAnswer<String> answer =
+          NodeAnswer.ask(
+              entry, heir, (client, node) -> load ? load(client, held) : fetch(client, held));
+      if (held.getManifestId().equals(answer.value())) {
+        await(
+            SETTLE_LIMIT,
+            () ->
+                lastCopies()
+                    .filter(now -> (load ? now.served() : now.held()).contains(held))
+                    .isEmpty());
+        return;
+      }
+      refusals.add(
+          answer.name()
+              + ": "
+              + (answer.value() == null
+                  ? answer.failure()
+                  : "it has another model under that number"));
+    }
+    losses.add(
+        what
+            + " cannot move: "
+            + (refusals.isEmpty() ? "no other node takes copies" : String.join("; ", refusals)));
+  }
+
+  private String load(NodeClient client, ModelHeld held) throws StatusException {
+    var steps =
+        client
+            .adminWithProof(operator)
+            .loadModel(
+                LoadModelRequest.newBuilder()
+                    .setName(held.getName())
+                    .setVersion(held.getVersion())
+                    .build());
+    String manifest = "";
+    try {
+      while (steps.hasNext()) {
+        manifest = steps.read().getManifestId();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw Status.CANCELLED.withCause(e).asException();
+    }
+    return manifest;
+  }
+
+  private String fetch(NodeClient client, ModelHeld held) throws StatusException {
+    return client
+        .store(operator)
+        .fetchModel(
+            FetchModelRequest.newBuilder()
+                .setName(held.getName())
+                .setVersion(held.getVersion())
+                .build())
+        .getManifestId();
+  }
+
+  /**
+   * Waits for the leader to move the vote of a drained node. A leader of an earlier release does
+   * that only after the revocation. Returns whether policy stays writable without the node.
+   */
+  boolean moveVote() {
+    if (hasDrained() && voters().contains(id)) {
+      print.accept("moving its vote");
+      await(Collections.min(List.of(limit, VOTE_LIMIT)), () -> !voters().contains(id));
+    }
+    List<String> voters = voters();
+    long others =
+        nodes().stream()
+            .filter(
+                node ->
+                    NodeChoice.isUp(node)
+                        && !node.getNodeId().equals(id)
+                        && voters.contains(node.getNodeId()))
+            .count();
+    return others > voters.size() / 2;
+  }
+
+  /** Stops requests to the node, and waits for those that run: the revocation cuts them off. */
+  void pause() throws StatusException {
+    NodeInfo node = drained;
+    if (node == null) {
+      return;
+    }
+    try (NodeClient client = entry.connectTo(node)) {
+      client
+          .adminWithProof(operator)
+          .pauseNode(PauseNodeRequest.newBuilder().setPaused(true).build());
+      await(
+          SETTLE_LIMIT,
+          () ->
+              lastCopies().filter(now -> !now.node().containsLabels("paused")).isEmpty()
+                  && client.admin().status(StatusRequest.getDefaultInstance()).getInFlight() == 0);
+    }
+  }
+
+  private List<String> voters() {
+    try (NodeClient client = entry.connect()) {
+      return client
+          .policyStatus()
+          .policyStatus(PolicyStatusRequest.getDefaultInstance())
+          .getVotersList();
+    }
+  }
+
+  private List<NodeInfo> nodes() {
+    try (NodeClient client = entry.connect()) {
+      return client.nodes();
+    }
+  }
+
+  /** The node's copies as the entry node knows them now; empty if the node was never seen. */
+  private Optional<LastCopies> lastCopies() {
+    List<NodeInfo> all = nodes();
+    return all.stream()
+        .filter(node -> node.getNodeId().equals(id))
+        .findFirst()
+        .map(node -> new LastCopies(node, all));
+  }
+
+  /** Waits until a condition holds or the time is up. */
+  private static void await(Duration most, BooleanSupplier condition) {
+    long began = System.nanoTime();
+    while (!condition.getAsBoolean()
+        && Duration.ofNanos(System.nanoTime() - began).compareTo(most) < 0) {
+      try {
+        Thread.sleep(POLL_MILLIS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw Status.CANCELLED.withCause(e).asRuntimeException();
+      }
+    }
+  }
+}

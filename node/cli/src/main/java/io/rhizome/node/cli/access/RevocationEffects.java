@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.access;
+
+import io.rhizome.node.access.ApiKey;
+import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.policy.PolicyLines;
+import io.rhizome.node.cli.policy.PolicyNames;
+import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.v1.NodeInfo;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Names what a revocation affects, one sentence for each thing. */
+final class RevocationEffects {
+  /** The kinds that let somebody in, and stay valid when their author is revoked. */
+  private static final List<String> GRANTS =
+      List.of(
+          EnrollmentKind.OPERATOR.text(),
+          EnrollmentKind.NODE.text(),
+          EnrollmentKind.TOKEN.text(),
+          ApiKey.KIND);
+
+  private RevocationEffects() {}
+
+  static List<String> ofNode(String id, List<NodeInfo> nodes) {
+    return nodes.stream()
+        .filter(node -> node.getNodeId().equals(id))
+        .flatMap(node -> new LastCopies(node, nodes).held().stream())
+        .map(held -> LastCopies.describe(held) + " has no other holder that is up")
+        .toList();
+  }
+
+  static List<String> ofOperator(
+      String id, PolicyView view, PolicyNames names, MeshSignatures signatures) {
+    List<String> effects = new ArrayList<>();
+    signatures
+        .holders(each -> MeshSignatures.signer(each).equals(id))
+        .forEach(
+            (model, nodes) ->
+                effects.add(
+                    "%s on %s has this key's signature"
+                        .formatted(model, String.join(", ", nodes))));
+    if (!effects.isEmpty()) {
+      effects.add(
+          "such models keep running, but no node loads them again: remove those that you distrust, then run `rhizome model sign --signed-by %s`"
+              .formatted(NodeChoice.shortId(id)));
+    }
+    signatures
+        .silent()
+        .forEach(
+            (node, why) ->
+                effects.add("the signatures on %s are unknown: %s".formatted(node, why)));
+    for (String kind : GRANTS) {
+      view.snapshot().list(kind).values().stream()
+          .filter(grant -> grant.author().endsWith(":" + id) && !grant.key().name().equals(id))
+          .forEach(
+              grant ->
+                  effects.add(
+                      "%s/%s was created with this key at %s, and stays valid"
+                          .formatted(
+                              kind,
+                              names.name(grant.key()),
+                              PolicyLines.formatTime(grant.stampMillis()))));
+    }
+    if (view.epoch() > 0) {
+      effects.add(
+          "if this key signed the last `policy recover`, nodes that join cannot verify that: repeat it with another key");
+    }
+    return effects;
+  }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.identity.NodeCertificate;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.v1.StatusResponse;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DueCertificatesTest {
+  private static final Instant ISSUED = Instant.parse("2027-01-01T00:00:00Z");
+  private static final Set<String> HOSTS = Set.of("a.example", "10.0.0.7", "fd00::7");
+
+  @TempDir Path dir;
+  private final SortedMap<ResourceKey, Resource> policy = new TreeMap<>();
+  private Identity node;
+
+  @BeforeEach
+  void admitANode() throws IOException {
+    node = Identity.loadOrCreate(dir.resolve("node.key"));
+    put(EnrollmentKind.NODE.key(node.nodeId()), "{}");
+  }
+
+  private void put(ResourceKey key, String body) {
+    policy.put(key, new Resource(key, 1, body, "test", 0));
+  }
+
+  private Map<NodeId, Set<String>> dueAfter(int days, String... warnings) {
+    StatusResponse status =
+        StatusResponse.newBuilder()
+            .setNodeId(node.nodeId().toString())
+            .addAllWarnings(List.of(warnings))
+            .build();
+    return DueCertificates.find(
+        new PolicySnapshot(1, policy), List.of(status), ISSUED.plus(Duration.ofDays(days)));
+  }
+
+  @Test
+  void aCertificateIsDueInItsLastSixtyDaysAndKeepsItsHosts() throws IOException {
+    String pem = MeshAuthority.loadOrCreate(dir).certify(node.publicKey(), HOSTS, ISSUED);
+    put(NodeCertificate.key(node.nodeId()), new NodeCertificate(node.nodeId(), pem).body());
+
+    assertThat(dueAfter(763)).isEmpty();
+    assertThat(dueAfter(764)).isEqualTo(Map.of(node.nodeId(), HOSTS));
+    assertThat(dueAfter(2_000)).containsOnlyKeys(node.nodeId());
+  }
+
+  @Test
+  void aCertificateOutsidePolicyIsDueIfItsNodeAsksForANewOne() {
+    assertThat(dueAfter(0)).isEmpty();
+    assertThat(dueAfter(0, "the certificate that clients see expired; renew own.pem")).isEmpty();
+    assertThat(dueAfter(0, "an operator makes a new one with: rhizome certify abcdefgh"))
+        .containsOnlyKeys(node.nodeId());
+  }
+}
