@@ -61,7 +61,6 @@ final class GuardTableIT {
               "POST /v1/jobs/\\{id}/(cancel|retry)",
               "grpc\\.(health|reflection)\\..*",
               "rhizome\\.v1\\.(Admin|CommandRelay|Engine|Entry|Placement|Policy|Report|Rollout)Service/.*",
-
               "rhizome\\.v1\\.StoreService/.*",
               "rhizome\\.v1\\.JobService/(GetUpload|ListJobs|ReadResults|(Get|Watch|Cancel|Retry)Job)",
               "inference\\.GRPCInferenceService/Server(Live|Ready|Metadata)",

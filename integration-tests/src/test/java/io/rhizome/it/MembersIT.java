@@ -148,8 +148,7 @@ class MembersIT {
     underLoad(
         4,
         () ->
-            assertThat(mesh.operate(1, "retire", "node-1").out())
-                .contains("Node/node-1 retired"));
+            assertThat(mesh.operate(1, "retire", "node-1").out()).contains("Node/node-1 retired"));
 
     awaitOutput(4, "2 usable of 2", "status");
     assertThat(mesh.operate(4, "model", "ls").out())

@@ -26,7 +26,6 @@ import io.rhizome.node.placement.PushWarnings;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.serving.LoadSurvey;
 import io.rhizome.node.serving.NodeLoad;
-
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.v1.AdminServiceGrpc;
@@ -44,8 +43,6 @@ import io.rhizome.v1.ListNodesRequest;
 import io.rhizome.v1.ListNodesResponse;
 import io.rhizome.v1.LoadModelProgress;
 import io.rhizome.v1.LoadModelRequest;
-import io.rhizome.v1.NodeInfo;
-import io.rhizome.v1.NodeOverview;
 import io.rhizome.v1.PauseNodeRequest;
 import io.rhizome.v1.PauseNodeResponse;
 import io.rhizome.v1.PushModelRequest;
@@ -65,7 +62,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -171,15 +167,10 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       GetOverviewRequest request, StreamObserver<GetOverviewResponse> observer) {
     MembershipView view = membership.get();
     ModelResponses.answer(
-        overview.of(
-            view,
-            request.getWaitForAll(),
-            MeshListings.nodes(view, members, Map.of())),
+        overview.of(view, request.getWaitForAll(), MeshListings.nodes(view, members, Map.of())),
         response -> response,
         observer);
   }
-
-
 
   @Override
   public void explain(ExplainRequest request, StreamObserver<ExplainResponse> observer) {

@@ -2,11 +2,9 @@
 package io.rhizome.node.overview;
 
 import com.google.protobuf.ByteString;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.coordinate.Coordinate;
 import io.rhizome.mesh.v1.LiveNode;
 import io.rhizome.mesh.v1.LiveReport;
@@ -17,10 +15,11 @@ import io.rhizome.v1.NodeOverview;
 import io.rhizome.v1.Report;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Makes the overview that {@code top} and the console show. Thread-safe; does not block. */
 public final class MeshOverview {
@@ -53,11 +52,11 @@ public final class MeshOverview {
     latest.getNodesList().forEach(node -> byId.put(node.getId(), node));
     GetOverviewResponse.Builder response = GetOverviewResponse.newBuilder();
     for (NodeInfo info : nodes) {
-NodeId id = NodeId.parse(info.getNodeId());
-Member member = view.members().get(id);
-NodeOverview.Builder node = describe(id, info, member == null ? null : member.coordinate());
-LiveNode last = byId.get(ByteString.copyFrom(id.bytes()));
-if (last != null && member != null && member.status().usable()) {
+      NodeId id = NodeId.parse(info.getNodeId());
+      Member member = view.members().get(id);
+      NodeOverview.Builder node = describe(id, info, member == null ? null : member.coordinate());
+      LiveNode last = byId.get(ByteString.copyFrom(id.bytes()));
+      if (last != null && member != null && member.status().usable()) {
         node.setReportError(last.getError());
         if (last.hasActivity()) {
           node.setReport(last.getActivity()).setReportAgeMillis(last.getAgeMillis());
@@ -71,13 +70,16 @@ if (last != null && member != null && member.status().usable()) {
     return response.build();
   }
 
-  private static NodeOverview.Builder describe(NodeId id, NodeInfo info, @Nullable Coordinate coordinate) { Map<String, String> labels = info.getLabelsMap();
+  private static NodeOverview.Builder describe(
+      NodeId id, NodeInfo info, @Nullable Coordinate coordinate) {
+    Map<String, String> labels = info.getLabelsMap();
     NodeOverview.Builder node =
         NodeOverview.newBuilder()
-            .setInfo(info).setName(labels.getOrDefault("name", id.shortName()))
+            .setInfo(info)
+            .setName(labels.getOrDefault("name", id.shortName()))
             .setSite(labels.getOrDefault("site", ""))
             .setReportAgeMillis(-1);
-    
+
     if (coordinate != null) {
       for (int i = 0; i < Coordinate.DIMENSIONS; i++) {
         node.addCoordinateMicros(Math.round(coordinate.component(i) * MICROS_PER_SECOND));

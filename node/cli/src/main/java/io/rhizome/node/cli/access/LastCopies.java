@@ -4,7 +4,6 @@ package io.rhizome.node.cli.access;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.engines.call.EngineResidency;
-
 import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.NodeInfo;
 import java.util.Comparator;
@@ -43,7 +42,8 @@ record LastCopies(NodeInfo node, List<NodeInfo> all) {
 
   static boolean isOfEngine(ModelHeld held) {
     return EngineResidency.isEngineModel(
-        new Residency(held.getName(), held.getVersion(), held.getManifestId(), Residency.State.STORED));
+        new Residency(
+            held.getName(), held.getVersion(), held.getManifestId(), Residency.State.STORED));
   }
 
   static String describe(ModelHeld held) {
