@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.executor.steps;
+
+import java.awt.image.BufferedImage;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import javax.imageio.IIOImage;
+import javax.imageio.ImageIO;
+import javax.imageio.ImageWriteParam;
+import javax.imageio.ImageWriter;
+import javax.imageio.stream.MemoryCacheImageOutputStream;
+
+/** An image as a detector sees it, for cutting out boxes and comparing frames. Immutable. */
+public final class UprightImage {
+  /** A larger image is reduced while it is decoded. A frame of 2,560 by 1,440 pixels fits. */
+  private static final long MAX_DECODED_BYTES = 12 << 20;
+
+  private static final float JPEG_QUALITY = 0.9f;
+
+  /** The colours of the reduced image as 0xRRGGBB, in the order in which they were stored. */
+  private final int[] stored;
+
+  private final Orientation orientation;
+  private final int step;
+  private final int width;
+  private final int height;
+
+  private UprightImage(Pixels pixels, Orientation orientation, int step) {
+    this.orientation = orientation;
+    this.step = step;
+    width = orientation.swapsSides() ? pixels.height() : pixels.width();
+    height = orientation.swapsSides() ? pixels.width() : pixels.height();
+    stored = new int[width * height];
+    float[][] row = new float[3][pixels.width()];
+    for (int y = 0; y < pixels.height(); y++) {
+      pixels.readRow(y, row);
+      for (int x = 0; x < pixels.width(); x++) {
+        stored[y * pixels.width() + x] =
+            (int) row[0][x] << 16 | (int) row[1][x] << 8 | (int) row[2][x];
+      }
+    }
+  }
+
+  /** Decodes a PNG, JPEG or WebP. Blocks. */
+  public static UprightImage decode(ByteBuffer file) throws ImageException {
+    EncodedImage image = EncodedImage.parse(file);
+    // Gray pixels take as much memory here as coloured ones.
+    int step = image.stepWithin(MAX_DECODED_BYTES * Math.min(3, image.pixelBytes()) / 3);
+    return new UprightImage(Pixels.decode(image, step, true), image.orientation(), step);
+  }
+
+  /**
+   * Returns a box as a JPEG of at least one pixel. The edges are in pixels of the original, and are
+   * moved into the image if they lie outside.
+   */
+  public byte[] crop(int xmin, int ymin, int xmax, int ymax) throws IOException {
+    int left = clamp(xmin / step, 0, width - 1);
+    int top = clamp(ymin / step, 0, height - 1);
+    int right = clamp(xmax / step, left + 1, width);
+    int bottom = clamp(ymax / step, top + 1, height);
+    BufferedImage box = new BufferedImage(right - left, bottom - top, BufferedImage.TYPE_INT_RGB);
+    int[] row = new int[box.getWidth()];
+    for (int y = top; y < bottom; y++) {
+      for (int x = left; x < right; x++) {
+        row[x - left] = colour(x, y);
+      }
+      box.getRaster().setDataElements(0, y - top, row.length, 1, row);
+    }
+    return toJpeg(box);
+  }
+
+  /** Returns the mean brightness, 0 to 255, of each cell of a square grid, row by row. */
+  public int[] brightness(int cellsPerSide) {
+    int[] sums = new int[cellsPerSide * cellsPerSide];
+    int[] samples = new int[sums.length];
+    for (int y = 0; y < height; y++) {
+      for (int x = 0; x < width; x++) {
+        int cell = y * cellsPerSide / height * cellsPerSide + x * cellsPerSide / width;
+        int colour = colour(x, y);
+        sums[cell] += (colour >> 16) + (colour >> 8 & 0xff) + (colour & 0xff);
+        samples[cell] += 3;
+      }
+    }
+    Arrays.setAll(sums, cell -> sums[cell] / Math.max(1, samples[cell]));
+    return sums;
+  }
+
+  private int colour(int x, int y) {
+    int pixel = y * width + x;
+    return stored[orientation.value() == 1 ? pixel : orientation.savedPixel(pixel, height, width)];
+  }
+
+  private static int clamp(int value, int least, int most) {
+    return Math.max(least, Math.min(most, value));
+  }
+
+  private static byte[] toJpeg(BufferedImage image) throws IOException {
+    ImageWriter writer = ImageIO.getImageWritersByFormatName("jpeg").next();
+    ByteArrayOutputStream file = new ByteArrayOutputStream();
+    try (MemoryCacheImageOutputStream out = new MemoryCacheImageOutputStream(file)) {
+      ImageWriteParam quality = writer.getDefaultWriteParam();
+      quality.setCompressionMode(ImageWriteParam.MODE_EXPLICIT);
+      quality.setCompressionQuality(JPEG_QUALITY);
+      writer.setOutput(out);
+      writer.write(null, new IIOImage(image, null, null), quality);
+    } finally {
+      writer.dispose();
+    }
+    return file.toByteArray();
+  }
+}
