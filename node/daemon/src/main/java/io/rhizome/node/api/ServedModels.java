@@ -51,6 +51,9 @@ import java.util.stream.Stream;
  * non-blocking.
  */
 public final class ServedModels {
+  /** The output that a pipeline adds to those of its first step. */
+  public static final String PIPELINE_RESULT = "pipeline_result";
+
   private static final List<String> EXTENSIONS =
       List.of("binary_tensor_data", "model_configuration", "model_repository", "statistics");
 
@@ -64,6 +67,7 @@ public final class ServedModels {
   private final RequestCounters counters;
   private final String serverVersion;
   private volatile EngineIndex engineIndex = new EngineIndex(-1, Map.of());
+  private volatile Map<String, String> firstSteps = Map.of();
 
   /** The models of engines by name, at one version of the membership. */
   private record EngineIndex(long version, Map<String, Residency> models) {}
@@ -97,9 +101,25 @@ public final class ServedModels {
         .build();
   }
 
+  /** Sets the first model of each pipeline that is called like a model, which describes it. */
+  public void setFirstSteps(Map<String, String> byPipeline) {
+    firstSteps = byPipeline;
+  }
+
+  /** Returns the model that describes a name: its own, or the first step of its pipeline. */
+  private Target described(String name, String version) throws MalformedException {
+    Target wanted = names.described(name, RequestHead.parseVersion(version));
+    String first = firstSteps.get(wanted.model());
+    return first == null ? wanted : names.described(first, 0);
+  }
+
+  private boolean isPipeline(String name) {
+    return firstSteps.containsKey(names.current(name, 0).model());
+  }
+
   /** Returns whether a usable node serves the model. */
   public boolean isReady(String name, String version) throws MalformedException {
-    Target wanted = names.described(name, RequestHead.parseVersion(version));
+    Target wanted = described(name, version);
     return readyVersions(wanted.model()).stream()
         .anyMatch(v -> wanted.version() == 0 || v == wanted.version());
   }
@@ -127,7 +147,22 @@ public final class ServedModels {
   /** Returns a model's metadata; fails with a {@link ModelException}. */
   public CompletableFuture<ModelMetadataResponse> metadata(String name, String version)
       throws MalformedException {
-    return metadata(names.described(name, RequestHead.parseVersion(version)));
+    CompletableFuture<ModelMetadataResponse> model = metadata(described(name, version));
+    return isPipeline(name) ? model.thenApply(first -> asPipeline(name, first)) : model;
+  }
+
+  private static ModelMetadataResponse asPipeline(String name, ModelMetadataResponse first) {
+    return first.toBuilder()
+        .setName(name)
+        .setPlatform("pipeline")
+        .clearVersions()
+        .addVersions("1")
+        .addOutputs(
+            ModelMetadataResponse.TensorMetadata.newBuilder()
+                .setName(PIPELINE_RESULT)
+                .setDatatype(Datatype.BYTES.name())
+                .addShape(1))
+        .build();
   }
 
   /** Returns a resolved target's metadata; fails with a {@link ModelException}. */
@@ -212,8 +247,11 @@ public final class ServedModels {
   /** Returns a model's configuration in Triton's format; fails with a {@link ModelException}. */
   public CompletableFuture<ModelConfig> config(String name, String version)
       throws MalformedException {
-    Target wanted = names.described(name, RequestHead.parseVersion(version));
-    return manifests.find(wanted.model(), wanted.version()).thenApply(ServedModels::configOf);
+    Target wanted = described(name, version);
+    return manifests
+        .find(wanted.model(), wanted.version())
+        .thenApply(ServedModels::configOf)
+        .thenApply(config -> isPipeline(name) ? config.toBuilder().setName(name).build() : config);
   }
 
   private static ModelConfig configOf(Manifest manifest) {

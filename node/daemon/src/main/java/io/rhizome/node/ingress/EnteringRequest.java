@@ -88,7 +88,7 @@ final class EnteringRequest {
           if (usesTokens) {
             parts.access().requireTokens(caller.tenant());
           }
-          if (sender instanceof Sender.Client) {
+          if (!(sender instanceof Sender.JobItem) && calledAs().isEmpty()) {
             permit = parts.access().admit(caller);
           }
           next.run(target);
@@ -101,7 +101,27 @@ final class EnteringRequest {
       hints = RequestHints.of(client.priority(), client.affinity());
     } else if (sender instanceof Sender.JobItem item) {
       caller = new Caller(item.tenant(), item.origin(), null);
+    } else if (sender instanceof Sender.Step step) {
+      caller = step.caller();
+      hints = step.hints();
     }
+  }
+
+  /** Returns the name of the called pipeline whose step this request is, or an empty one. */
+  String calledAs() {
+    return sender instanceof Sender.Step step ? step.calledAs() : "";
+  }
+
+  /** Returns the sender of the steps of the pipeline that this request calls. */
+  Sender.Step steps() {
+    return new Sender.Step(caller, hints, target.names().get(0), trace());
+  }
+
+  /**
+   * Returns the target as policy sees it: the name of a called pipeline is an alias of its steps.
+   */
+  private Target governedTarget() {
+    return target.orAlias(calledAs());
   }
 
   private void resolve(IngressBody.Name asked) throws RefusedException, AccessException {
@@ -121,7 +141,7 @@ final class EnteringRequest {
                         "policy does not give the name '%s' to version %d"
                             .formatted(asked.model(), asked.version())));
     try {
-      parts.access().requireModel(caller.tenant(), target.names());
+      parts.access().requireModel(caller.tenant(), governedTarget().names());
     } catch (AccessException e) {
       parts.serving().counters().addFailed(ErrorCode.of(e.reason()));
       throw e;
@@ -228,13 +248,16 @@ final class EnteringRequest {
   }
 
   private Request request(int bytes) {
-    Request request = hints.request(target, bytes, caller);
+    Request request = hints.request(governedTarget(), bytes, caller);
     return sender instanceof Sender.JobItem item
         ? request.withPath(request.path().withTried(item.avoided().apply(request)))
         : request;
   }
 
   private @Nullable TraceContext trace() {
+    if (sender instanceof Sender.Step step) {
+      return step.trace();
+    }
     return sender instanceof Sender.Client client ? client.trace() : null;
   }
 }

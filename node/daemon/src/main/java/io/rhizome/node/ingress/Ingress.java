@@ -26,6 +26,7 @@ import io.rhizome.node.serving.reply.Reply;
 import io.rhizome.node.serving.reply.StreamReply;
 import io.rhizome.scheduler.prompts.Prompt;
 import java.util.Iterator;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +51,7 @@ public final class Ingress {
 
   private final Dependencies parts;
   private final OpenInferenceRequests openInference;
+  private volatile Map<String, ? extends ComposedModel> composed = Map.of();
 
   /**
    * The dependencies of the ingress.
@@ -70,6 +72,11 @@ public final class Ingress {
   public Ingress(Dependencies parts) {
     this.parts = parts;
     this.openInference = new OpenInferenceRequests(parts);
+  }
+
+  /** Sets the composed models by name. The map must not change afterwards. */
+  public void setComposedModels(Map<String, ? extends ComposedModel> byName) {
+    composed = byName;
   }
 
   /**
@@ -108,13 +115,30 @@ public final class Ingress {
     request.admit(
         false,
         target -> {
-          if (body.needsMetadata()) {
+          ComposedModel pipeline = composed.get(target.model());
+          if (pipeline != null && target.version() <= 1 && request.calledAs().isEmpty()) {
+            compose(request, body, pipeline, reply);
+          } else if (body.needsMetadata()) {
             request.after(metadataFor(request, body), send);
           } else {
             send.run(ModelMetadataResponse.getDefaultInstance());
           }
         });
     return request.call::cancel;
+  }
+
+  private void compose(EnteringRequest request, TensorBody body, ComposedModel model, Reply reply)
+      throws MalformedException {
+    request.after(
+        body.needsMetadata()
+            ? parts.served().metadata(request.target().model(), "")
+            : CompletableFuture.completedFuture(ModelMetadataResponse.getDefaultInstance()),
+        metadata -> {
+          byte[] message = body.encode(request.target(), metadata);
+          Reply permitted = new PermittedReply(reply, request.handOver());
+          request.call.set(
+              model.serve(request.steps(), message, request.deadlineNanos(), permitted));
+        });
   }
 
   /** Finds the metadata of the request's version, or moves it to a version that fits the body. */

@@ -2,6 +2,7 @@
 package io.rhizome.node.ingress;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.access.Caller;
 import io.rhizome.node.access.ClientCredentials;
 import io.rhizome.node.serving.TraceContext;
 import io.rhizome.scheduler.Request;
@@ -23,6 +24,16 @@ public sealed interface Sender {
       @Nullable String priority,
       @Nullable String affinity,
       @Nullable TraceContext trace)
+      implements Sender {}
+
+  /**
+   * A step of a pipeline.
+   *
+   * @param calledAs the pipeline's name if a request to it has passed the tenant's limits already.
+   *     Policy's rules for that name also hold for the step, which can reach no further pipeline.
+   *     Empty if the input comes from a source; the step then counts toward the limits.
+   */
+  record Step(Caller caller, RequestHints hints, String calledAs, @Nullable TraceContext trace)
       implements Sender {}
 
   /**

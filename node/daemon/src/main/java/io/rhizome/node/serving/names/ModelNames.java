@@ -72,6 +72,11 @@ public final class ModelNames {
       this(model, version, "");
     }
 
+    /** Returns this target under another name, unless it has an alias or the name is empty. */
+    public Target orAlias(String name) {
+      return alias.isEmpty() && !name.isEmpty() ? new Target(model, version, name) : this;
+    }
+
     /** See {@link Request#names}. */
     public List<String> names() {
       return entering(0).names();
