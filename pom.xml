@@ -55,6 +55,7 @@
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <jackson.version>2.21.8</jackson.version>
     <preact.version>10.28.0</preact.version>
+    <hivemq.version>1.4.2</hivemq.version>
     <htm.version>3.1.1</htm.version>
     <jsdiff.version>4.0.4</jsdiff.version>
     <jmdns.version>3.6.5</jmdns.version>
@@ -294,6 +295,18 @@
         <groupId>org.mvnpm</groupId>
         <artifactId>diff</artifactId>
         <version>${jsdiff.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.hivemq</groupId>
+        <artifactId>hivemq-mqtt-client</artifactId>
+        <version>${hivemq.version}</version>
+        <exclusions>
+          <!-- In Netty 4.2 this artifact gathers all codecs. gRPC brings the one that the client needs. -->
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-codec</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.jmdns</groupId>

@@ -29,6 +29,7 @@ import io.rhizome.node.mesh.Relays;
 import io.rhizome.node.models.transfer.ModelsFeature;
 import io.rhizome.node.overview.NodeStatus;
 import io.rhizome.node.overview.OverviewFeature;
+import io.rhizome.node.pipelines.PipelinesFeature;
 import io.rhizome.node.placement.PlacementFeature;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.rollout.RolloutFeature;
@@ -150,6 +151,7 @@ public final class Node implements AutoCloseable {
     add(new JobsFeature(node, cluster.peerHost()));
     PlacementFeature placement = add(new PlacementFeature(node, sites));
     add(new RolloutFeature(node, placement));
+    add(new PipelinesFeature(node));
     OverviewFeature overview = add(new OverviewFeature(node, sites, events));
     add(new AdminFeature(node, placement, overview));
 

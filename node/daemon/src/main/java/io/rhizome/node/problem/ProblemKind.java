@@ -29,6 +29,10 @@ public enum ProblemKind {
   JOBS_UNAVAILABLE(Severity.WARNING),
   TRACES_WAITING(Severity.WARNING),
 
+  PIPELINE_DOWN(Severity.CRITICAL),
+  PIPELINE_BEHIND(Severity.WARNING),
+  PIPELINE_ESCALATION(Severity.WARNING),
+  PIPELINE_SINK(Severity.WARNING),
   DRIFT(Severity.WARNING);
 
   private final Severity severity;

@@ -21,7 +21,9 @@ public enum Kind {
   /** A physical location of nodes. */
   SITE("Site"),
   /** The replacement of a model version, in waves of sites. */
-  ROLLOUT("Rollout");
+  ROLLOUT("Rollout"),
+  /** A source, the models that run on it, and the sinks of their results. */
+  PIPELINE("Pipeline");
 
   private final String text;
 

@@ -21,6 +21,7 @@ final class SemanticChecks {
       case PLACEMENT -> placement(spec);
       case ROUTE -> route(spec);
       case ROLLOUT -> rollout(spec);
+      case PIPELINE -> PipelineChecks.check(spec);
       case TENANT, MESH, SITE -> Optional.empty();
     };
   }

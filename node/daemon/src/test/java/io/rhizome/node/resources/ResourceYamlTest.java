@@ -75,6 +75,14 @@ class ResourceYamlTest {
       kind: Rollout
       name: digits
       spec: {from: 3, to: 4, waves: [{sites: [berlin]}]}
+      ---
+      kind: Pipeline
+      name: door
+      spec:
+        site: berlin
+        source: {rtsp: "rtsp://camera/1", username: admin, passwordSecret: door-camera}
+        steps: [{model: digits, keep: {labels: [7]}}]
+        sinks: [{mqtt: "mqtt://broker", topic: door, changes: true}]
       """;
 
   @Test

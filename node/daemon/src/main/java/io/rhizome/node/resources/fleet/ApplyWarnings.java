@@ -6,6 +6,7 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.resources.CanonicalJson;
 import io.rhizome.node.resources.Kind;
+import io.rhizome.node.resources.PipelineSpec;
 import io.rhizome.node.resources.PlacementSpec;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.node.resources.RolloutSpec;
@@ -94,6 +95,8 @@ public final class ApplyWarnings {
           switch (kind) {
             case MODEL -> model(key.name(), spec, fleet);
             case PLACEMENT -> PlacementWarnings.of(PlacementSpec.of(spec), fleet).stream();
+            case PIPELINE ->
+                PipelineWarnings.of(PipelineSpec.read(key.name(), spec), fleet).stream();
             case ROUTE -> RouteWarnings.of(spec, fleet).stream();
             case TENANT ->
                 Fleet.texts(spec.path("models")).stream()

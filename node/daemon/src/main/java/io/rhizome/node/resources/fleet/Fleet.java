@@ -97,8 +97,15 @@ final class Fleet {
         .filter(Glob.compile(pattern).asMatchPredicate());
   }
 
-  /** Warns of a name or pattern that matches no model. A lone {@code *} is meant for later ones. */
+  /** Warns of a name or pattern that matches neither a model nor a pipeline. */
   Stream<String> unknownModel(String field, String pattern) {
+    return specs(Kind.PIPELINE).keySet().stream().anyMatch(Glob.compile(pattern).asMatchPredicate())
+        ? Stream.empty()
+        : unknownOwnModel(field, pattern);
+  }
+
+  /** Warns of a name or pattern that matches no model. A lone {@code *} is meant for later ones. */
+  Stream<String> unknownOwnModel(String field, String pattern) {
     return pattern.equals("*") || namesLike(pattern).findAny().isPresent()
         ? Stream.empty()
         : Stream.of(

@@ -16,7 +16,7 @@ final class PlacementWarnings {
 
   static List<String> of(PlacementSpec spec, Fleet fleet) {
     List<String> warnings = new ArrayList<>();
-    fleet.unknownModel("spec.model", spec.model()).forEach(warnings::add);
+    fleet.unknownOwnModel("spec.model", spec.model()).forEach(warnings::add);
     List<FleetNode> selected = fleet.nodes;
     if (!spec.nodes().isEmpty()) {
       LabelExpression selector = LabelExpression.parse(spec.nodes());

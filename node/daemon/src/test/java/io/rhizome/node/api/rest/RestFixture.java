@@ -42,6 +42,7 @@ import io.rhizome.node.models.ModelUse;
 import io.rhizome.node.models.ReadyModel;
 import io.rhizome.node.models.ReadyModels;
 import io.rhizome.node.overview.ReportEndpoints;
+import io.rhizome.node.pipelines.PipelineEndpoints;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.quorum.PolicyEndpoints;
 import io.rhizome.node.rollout.RolloutEndpoints;
@@ -217,6 +218,12 @@ final class RestFixture implements AutoCloseable {
               proofs,
               List.of(
                   routes -> new JobEndpoints(routes, tenantJobs, blocking).add(),
+                  routes ->
+                      new PipelineEndpoints(
+                              routes,
+                              CompletableFuture::new,
+                              (name, viewer) -> new CompletableFuture<>())
+                          .add(),
                   routes -> new AdminEndpoints(routes, proofs).add(),
                   routes ->
                       new ReportEndpoints(routes, () -> CompletableFuture.completedFuture(METRICS))

@@ -42,6 +42,12 @@ final class ApplyWarningsTest {
       Route r models: m, minSecurityLevel: 3       | no node may run 'm'
       Route r models: m, tiers: [edge] & Site paris tier: edge, region: eu & Route s models: m, residencyZones: [eu] | no node may run 'm'
       Tenant t models: [mm]                        | no node has a model 'mm'; did you mean 'm'?
+      Pipeline p steps: [{model: mm}]              | no node has a model 'mm'
+      Pipeline m steps: [{model: m}]               | hides the model
+      Pipeline p steps: [{model: m}], source: {file: a} | set spec.site
+      Pipeline p steps: [{model: m}], source: {file: a}, site: pariss | did you mean 'paris'?
+      Pipeline p steps: [{model: m}], source: {file: a}, site: paris, nodes: rack = a | selects no node
+      Pipeline p steps: [{model: m}], source: {file: a}, site: paris, tenant: t | there is no tenant 't'
       Mesh mesh voters: 5                          | the number of nodes is 3
       """)
   void warnsOfWhatCannotWorkAsMeant(String applied, String warning) {

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.pipelines;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.PipelineClaims;
+import io.rhizome.mesh.v1.PipelineClaims.Claim;
+import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
+import io.rhizome.node.feature.FeatureContext;
+import io.rhizome.node.mesh.PeerCalls;
+import io.rhizome.node.pipelines.sinks.SinkQueues;
+import io.rhizome.node.pipelines.steps.CalledPipeline;
+import io.rhizome.node.policy.ParsedResources;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.resources.Kind;
+import io.rhizome.node.resources.PipelineSpec;
+import io.rhizome.node.runtime.RoundDriver;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps this node's pipelines in line with policy, and exchanges their claims once a second. All
+ * changes happen on one thread. Thread-safe; only {@link #close} blocks.
+ */
+final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(PipelineDriver.class);
+  private static final JsonMapper JSON = JsonMapper.builder().build();
+  private static final String KIND = Kind.PIPELINE.text();
+  private static final Duration CLAIM_LIMIT = Duration.ofSeconds(2);
+
+  private final FeatureContext node;
+  private final PipelineSites sites;
+  private final RunFactory factory;
+  private final RoundDriver rounds = new RoundDriver("pipelines", this);
+  private final ParsedResources<Optional<PipelineSpec>> parsed =
+      new ParsedResources<>(KIND, PipelineDriver::parse);
+  private final AtomicBoolean policyChanged = new AtomicBoolean();
+  private volatile SortedMap<String, LocalPipeline> pipelines = new TreeMap<>();
+  private volatile boolean everUsed;
+  private volatile boolean stopping;
+
+  PipelineDriver(FeatureContext node, PipelineSites sites) {
+    this.node = node;
+    this.sites = sites;
+    this.factory = new RunFactory(node);
+  }
+
+  /** Begins to follow policy. A node that has never had a pipeline starts no thread. */
+  void start() {
+    everUsed = Files.exists(factory.queueDirectory());
+    var unused =
+        PolicyWatcher.ofKinds(
+            node.policy(),
+            KIND::equals,
+            policy -> {
+              if (everUsed || !policy.list(KIND).isEmpty()) {
+                everUsed = true;
+                if (!policyChanged.getAndSet(true)) {
+                  rounds.execute(this::applyPolicy);
+                }
+              }
+            });
+  }
+
+  private static Optional<PipelineSpec> parse(Resource resource) {
+    try {
+      return Optional.of(PipelineSpec.read(resource.key().name(), JSON.readTree(resource.body())));
+    } catch (JsonProcessingException | IllegalArgumentException e) {
+      log.warn("this release cannot run {}: {}", resource.key(), e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  private void applyPolicy() {
+    policyChanged.set(false);
+    if (stopping) {
+      return;
+    }
+    PolicySnapshot policy = node.policy().snapshot();
+    Map<String, Optional<PipelineSpec>> specs = parsed.of(policy);
+    SortedMap<String, LocalPipeline> next = new TreeMap<>();
+    for (LocalPipeline old : pipelines.values()) {
+      if (Optional.of(old.spec).equals(specs.get(old.spec.name()))) {
+        next.put(old.spec.name(), old);
+      } else {
+        old.close();
+      }
+    }
+    specs.values().stream()
+        .flatMap(Optional::stream)
+        .forEach(
+            spec ->
+                next.computeIfAbsent(
+                    spec.name(),
+                    name ->
+                        new LocalPipeline(spec, pipelines.get(name), factory, System.nanoTime())));
+    pipelines = next;
+    offerAsModels();
+    // A node that has no policy yet must keep its queues.
+    if (policy.version() > 0 && Files.exists(factory.queueDirectory())) {
+      try {
+        SinkQueues.deleteOthers(factory.queueDirectory(), specs.keySet());
+      } catch (IOException e) {
+        log.warn("cannot delete the queues of removed pipelines: {}", e.toString());
+      }
+    }
+    rounds.wake();
+  }
+
+  private void offerAsModels() {
+    Map<String, CalledPipeline> called = new HashMap<>();
+    Map<String, String> firstSteps = new HashMap<>();
+    for (LocalPipeline pipeline : pipelines.values()) {
+      PipelineSpec spec = pipeline.spec;
+      if (spec.source() == null) {
+        called.put(spec.name(), factory.called(spec, sites, pipeline.stats));
+        firstSteps.put(spec.name(), spec.steps().get(0).model());
+      }
+    }
+    node.served().setFirstSteps(firstSteps);
+    node.ingress().setComposedModels(called);
+  }
+
+  /** All pipelines that this release can read, by name. */
+  SortedMap<String, LocalPipeline> pipelines() {
+    return pipelines;
+  }
+
+  @Override
+  public boolean hasWork() {
+    return !stopping && !pipelines.isEmpty();
+  }
+
+  @Override
+  public long intervalNanos() {
+    return TimeUnit.SECONDS.toNanos(1);
+  }
+
+  @Override
+  public void runRound() {
+    Map<NodeId, PipelineClaims.Builder> claims = new HashMap<>();
+    for (LocalPipeline pipeline : pipelines.values()) {
+      List<NodeId> candidates =
+          pipeline.spec.source() == null ? List.of() : sites.candidates(pipeline.spec);
+      long now = System.nanoTime();
+      Claim claim =
+          (stopping ? pipeline.release(now) : pipeline.onRound(now, candidates)).orElse(null);
+      for (NodeId peer : candidates) {
+        if (claim != null && !peer.equals(node.id())) {
+          claims
+              .computeIfAbsent(peer, first -> PipelineClaims.newBuilder())
+              .putByPipeline(pipeline.spec.name(), claim);
+        }
+      }
+    }
+    claims.forEach(this::send);
+  }
+
+  /** A lost claim needs no handling: the next round sends another, or the lease ends. */
+  private void send(NodeId peer, PipelineClaims.Builder claims) {
+    var unused =
+        node.peers()
+            .call(
+                peer,
+                PipelinePeerServiceGrpc.getClaimMethod(),
+                claims.build(),
+                PeerCalls.within(CLAIM_LIMIT));
+  }
+
+  void onClaims(NodeId from, PipelineClaims claims) {
+    var unused =
+        rounds.submit(
+            () -> {
+              claims.getByPipelineMap().forEach((name, claim) -> onClaim(from, name, claim));
+              return true;
+            });
+  }
+
+  private void onClaim(NodeId from, String name, Claim claim) {
+    LocalPipeline pipeline = pipelines.get(name);
+    if (pipeline != null
+        && !stopping
+        && (claim == Claim.RELEASED || sites.candidates(pipeline.spec).contains(from))) {
+      pipeline.onClaim(System.nanoTime(), from, claim);
+    }
+  }
+
+  /** Hands this node's pipelines to other nodes. */
+  void drain() {
+    stopping = true;
+    if (everUsed) {
+      rounds.execute(this::runRound);
+    }
+  }
+
+  @Override
+  public void close() {
+    stopping = true;
+    rounds.close();
+    pipelines.values().forEach(LocalPipeline::close);
+  }
+}

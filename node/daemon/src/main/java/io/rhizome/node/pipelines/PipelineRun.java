@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.pipelines;
+
+import io.rhizome.node.api.ApiErrors;
+import io.rhizome.node.pipelines.PipelineStats.Outcome;
+import io.rhizome.node.pipelines.sources.SourceInput;
+import io.rhizome.node.pipelines.sources.StillFrames;
+import io.rhizome.node.pipelines.steps.StepResult;
+import io.rhizome.node.resources.PipelineSpec;
+import io.rhizome.node.runtime.WorkerThread;
+import io.rhizome.node.serving.reply.ErrorCode;
+import io.rhizome.node.serving.reply.ServingError;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes the inputs of a source through the steps to the sinks. Its thread starts their steps, and
+ * finishes them in the order of their arrival: it publishes a result, and only then acknowledges
+ * its input. Thread-safe.
+ */
+final class PipelineRun implements AutoCloseable {
+  /** Errors that blame the input. After any other, a message or a file's frame runs again. */
+  private static final Set<ErrorCode> FINAL =
+      Set.of(
+          ErrorCode.INVALID,
+          ErrorCode.UNSUITABLE,
+          ErrorCode.TOO_LARGE,
+          ErrorCode.MODEL_FAILED,
+          ErrorCode.INTERNAL);
+
+  private static final long FIRST_RETRY_MILLIS = 50;
+  private static final long MAX_RETRY_MILLIS = 2_000;
+
+  private final boolean live;
+  private final @Nullable StillFrames still;
+  private final Function<SourceInput, CompletableFuture<StepResult>> steps;
+  private final ResultPublisher publisher;
+  private final PipelineStats stats;
+  private final WorkerThread thread;
+
+  /** Guarded by this object, whose monitor also announces each change. */
+  private final InputWindow<Task> window;
+
+  private @Nullable StepResult lastResult;
+
+  /** An input, and its steps; null before they start, and for a frame that is skipped. */
+  private static final class Task {
+    final SourceInput input;
+    volatile @Nullable CompletableFuture<StepResult> result;
+
+    Task(SourceInput input) {
+      this.input = input;
+    }
+
+    boolean isDone() {
+      CompletableFuture<StepResult> started = result;
+      return started == null || started.isDone();
+    }
+  }
+
+  /**
+   * Starts a run.
+   *
+   * @param steps starts the steps of an input; does not block, and its result can be cancelled
+   */
+  PipelineRun(
+      PipelineSpec spec,
+      Function<SourceInput, CompletableFuture<StepResult>> steps,
+      ResultPublisher publisher,
+      PipelineStats stats) {
+    this.steps = steps;
+    this.publisher = publisher;
+    this.stats = stats;
+    live = Objects.requireNonNull(spec.source()).isLive();
+    still =
+        spec.source() instanceof PipelineSpec.Video video && video.skipUnchanged()
+            ? new StillFrames()
+            : null;
+    window = new InputWindow<>(spec.concurrency(), live);
+    thread = new WorkerThread("pipeline-" + spec.name(), this::work);
+    thread.start();
+  }
+
+  /** Takes an input. Blocks while the window is full, unless the source is live. */
+  synchronized void offer(SourceInput input) throws InterruptedException {
+    Task task = new Task(input);
+    InputWindow.Offer offer;
+    while ((offer = window.offer(task)) == InputWindow.Offer.REFUSED) {
+      wait();
+    }
+    if (offer == InputWindow.Offer.REPLACED) {
+      stats.count(Outcome.DROPPED);
+    }
+    notifyAll();
+  }
+
+  /** Returns the age of the oldest input that runs, or 0. */
+  synchronized long oldestAgeNanos(long nowNanos) {
+    return window.oldest().map(task -> nowNanos - task.input.arrivedNanos()).orElse(0L);
+  }
+
+  /** False after a defect has ended the run's thread. */
+  boolean isAlive() {
+    return thread.isAlive();
+  }
+
+  private void work() throws InterruptedException {
+    while (true) {
+      Task next;
+      boolean finished;
+      synchronized (this) {
+        while (true) {
+          Optional<Task> done = window.oldest().filter(Task::isDone);
+          finished = done.isPresent();
+          next = done.or(window::start).orElse(null);
+          if (next != null) {
+            break;
+          }
+          wait();
+        }
+        notifyAll();
+      }
+      if (finished) {
+        finish(next);
+      } else if (still == null || !still.isUnchanged(next.input.content())) {
+        var unused = start(next).whenComplete((result, failure) -> wake());
+      }
+    }
+  }
+
+  private synchronized void wake() {
+    notifyAll();
+  }
+
+  private CompletableFuture<StepResult> start(Task task) {
+    CompletableFuture<StepResult> result = steps.apply(task.input);
+    task.result = result;
+    return result;
+  }
+
+  private void finish(Task task) throws InterruptedException {
+    CompletableFuture<StepResult> result = task.result;
+    if (result != null) {
+      publish(task, result);
+    } else {
+      stats.count(Outcome.UNCHANGED);
+      if (lastResult != null) {
+        publisher.publish(task.input, lastResult, true);
+      }
+    }
+    task.input.acknowledge().run();
+    stats.setLag(System.nanoTime() - task.input.arrivedNanos());
+    synchronized (this) {
+      window.removeOldest();
+    }
+  }
+
+  private void publish(Task task, CompletableFuture<StepResult> first) throws InterruptedException {
+    CompletableFuture<StepResult> attempt = first;
+    for (long retryMillis = FIRST_RETRY_MILLIS;
+        ;
+        retryMillis = Math.min(MAX_RETRY_MILLIS, 2 * retryMillis)) {
+      try {
+        StepResult result = attempt.get();
+        stats.onResult(result, System.nanoTime());
+        lastResult = result;
+        publisher.publish(task.input, result, false);
+        return;
+      } catch (ExecutionException e) {
+        ServingError error = ApiErrors.of(Objects.requireNonNull(e.getCause()));
+        boolean blamesInput = FINAL.contains(error.code());
+        // Such an error may quote the input, which only operators may see.
+        stats.onFailure(
+            blamesInput ? "the models refuse the inputs or fail on them" : error.message());
+        if (live || blamesInput) {
+          fail(task, error);
+          return;
+        }
+        Thread.sleep(retryMillis);
+        attempt = start(task);
+      }
+    }
+  }
+
+  private void fail(Task task, ServingError error) throws InterruptedException {
+    stats.count(Outcome.FAILED);
+    lastResult = null;
+    if (still != null) {
+      still.reset();
+    }
+    publisher.publishError(task.input, error);
+  }
+
+  /** Abandons the running inputs, which stay unacknowledged. Blocks. */
+  @Override
+  public void close() {
+    thread.close();
+    List<Task> abandoned;
+    synchronized (this) {
+      abandoned = window.running();
+    }
+    abandoned.stream()
+        .map(task -> task.result)
+        .filter(Objects::nonNull)
+        .forEach(result -> result.cancel(false));
+  }
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.pipelines;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.ingress.Sender;
+import io.rhizome.node.resources.PipelineSpec;
+import io.rhizome.node.routing.PolicyRouting;
+import io.rhizome.node.serving.names.ModelNames;
+import io.rhizome.node.serving.names.ModelNames.Target;
+import io.rhizome.scheduler.Place;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.RouteRules;
+import io.rhizome.scheduler.placement.PlacementNode;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Answers where a pipeline may run, and where its inputs and results may be. Thread-safe. */
+record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing, ModelNames names) {
+
+  /** The usable nodes of a pipeline's site that may become its owner, in rendezvous order. */
+  List<NodeId> candidates(PipelineSpec spec) {
+    return Ownership.candidates(
+        spec.name(),
+        membership.get().members().values().stream()
+            .filter(member -> member.status().usable())
+            .filter(member -> member.state().labels().getOrDefault("site", "").equals(spec.site()))
+            .filter(
+                member ->
+                    spec.selects(
+                        PlacementNode.labels(
+                            member.state().labels(), routing.place(member, member))))
+            .map(Member::id)
+            .toList());
+  }
+
+  /**
+   * Returns the route's rule that keeps a pipeline's frames and results from a node.
+   *
+   * @param used the names of the pipeline and of all models that see its inputs
+   */
+  Optional<String> objectionToShow(Collection<String> used, String tenant, NodeId node) {
+    Member member = membership.get().member(node).orElse(null);
+    Place place = member == null ? Place.UNKNOWN : routing.place(member, member);
+    return used.stream()
+        .map(name -> rules(names.current(name, 0), tenant).closedFor("").objectionToPass(place))
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+
+  /**
+   * Returns a refusal if a step would escape the routes of a called pipeline. A request carries one
+   * alias only, so a step that names an alias cannot carry the pipeline's name too.
+   */
+  Optional<String> objectionToCall(PipelineSpec spec, Sender.Step steps) {
+    String tenant = steps.caller().tenant();
+    RouteRules wanted = rules(new Target(spec.name(), 0, steps.calledAs()), tenant);
+    for (String model : spec.models()) {
+      Target step = names.current(model, 0);
+      RouteRules own = rules(step.orAlias(steps.calledAs()), tenant);
+      RouteRules both = own.and(wanted);
+      if (!both.zones().equals(own.zones())
+          || !both.tiers().equals(own.tiers())
+          || both.minSecurityLevel() != own.minSecurityLevel()
+          || !both.closed().equals(own.closed())) {
+        return Optional.of(
+            "a Route restricts pipeline '%s' more than its step '%s'; add the same Route for that name"
+                .formatted(spec.name(), model));
+      }
+    }
+    return Optional.empty();
+  }
+
+  private RouteRules rules(Target target, String tenant) {
+    return routing.rules(target.entering(0).withClient(new Request.Client(tenant, "", "")));
+  }
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.pipelines;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.node.api.grpc.PublicService;
+import io.rhizome.node.api.rest.RestRoutes;
+import io.rhizome.node.feature.Feature;
+import io.rhizome.node.feature.FeatureContext;
+import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.v1.ListPipelinesRequest;
+import java.util.List;
+
+/** Processes cameras and sensors where they are, as the Pipeline documents of policy ask. */
+public final class PipelinesFeature implements Feature {
+  private static final ListPipelinesRequest ALL = ListPipelinesRequest.getDefaultInstance();
+
+  private final PipelineDriver driver;
+  private final PipelineViews views;
+
+  public PipelinesFeature(FeatureContext node) {
+    PipelineSites sites = new PipelineSites(node.membership(), node.routing(), node.names());
+    driver = node.shutdown().add(new PipelineDriver(node, sites));
+    views = new PipelineViews(node.id(), node.peers(), sites, driver::pipelines);
+  }
+
+  @Override
+  public List<PeerService> peerServices() {
+    return List.of(PeerService.of(new PipelinePeerService(driver, views)));
+  }
+
+  @Override
+  public List<PublicService> publicServices() {
+    return List.of(PublicService.of(new PipelineService(views), PipelineService.PERMISSIONS));
+  }
+
+  @Override
+  public void addRoutes(RestRoutes routes) {
+    new PipelineEndpoints(routes, () -> views.list(ALL), views::frame).add();
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    registry
+        .getPrometheusRegistry()
+        .register(new PipelineMetrics(() -> views.listOwn(ALL).getPipelinesList()));
+  }
+
+  @Override
+  public List<Problem> problems() {
+    return driver.pipelines().values().stream()
+        .flatMap(pipeline -> pipeline.problems().stream())
+        .toList();
+  }
+
+  @Override
+  public void start() {
+    driver.start();
+  }
+
+  @Override
+  public void drain() {
+    driver.drain();
+  }
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.pipelines;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.access.Caller;
+import io.rhizome.node.feature.FeatureContext;
+import io.rhizome.node.ingress.RequestHints;
+import io.rhizome.node.ingress.Sender;
+import io.rhizome.node.pipelines.sinks.SinkQueues;
+import io.rhizome.node.pipelines.sources.InputSource;
+import io.rhizome.node.pipelines.sources.MqttSource;
+import io.rhizome.node.pipelines.sources.SourceInput;
+import io.rhizome.node.pipelines.sources.VideoSource;
+import io.rhizome.node.pipelines.steps.CalledPipeline;
+import io.rhizome.node.pipelines.steps.IngressCalls;
+import io.rhizome.node.pipelines.steps.StepInput;
+import io.rhizome.node.pipelines.steps.StepResult;
+import io.rhizome.node.pipelines.steps.StepRun;
+import io.rhizome.node.queue.HttpPoster;
+import io.rhizome.node.resources.PipelineSpec;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+
+/** Connects the parts of a pipeline to this node. */
+final class RunFactory {
+  private static final Duration WEBHOOK_LIMIT = Duration.ofSeconds(30);
+
+  private final FeatureContext node;
+  private final IngressCalls.Dependencies calls;
+  private final HttpPoster poster = new HttpPoster(WEBHOOK_LIMIT);
+
+  RunFactory(FeatureContext node) {
+    this.node = node;
+    calls =
+        new IngressCalls.Dependencies(
+            node.ingress(),
+            node.serving().inFlightBytes(),
+            node.blocking(),
+            node.config().request().maxBytes());
+  }
+
+  NodeId self() {
+    return node.id();
+  }
+
+  String nodeName() {
+    return node.advertisement().labels().getOrDefault("name", node.id().shortName());
+  }
+
+  /** The directory with a directory of queues for each pipeline. */
+  Path queueDirectory() {
+    return node.config().data().resolve("pipelines");
+  }
+
+  SinkQueues sinks(PipelineSpec spec) {
+    return new SinkQueues(spec, queueDirectory().resolve(spec.name()), node.secrets(), poster);
+  }
+
+  InputSource source(PipelineSpec spec) {
+    String identity = node.enrolled().current().mesh().orElse("") + "/" + spec.name();
+    return spec.source() instanceof PipelineSpec.Subscription topic
+        ? new MqttSource(identity, topic, node.secrets())
+        : new VideoSource(
+            identity,
+            (PipelineSpec.Video) Objects.requireNonNull(spec.source()),
+            node.config().data().resolve("videos").toAbsolutePath(),
+            node.secrets());
+  }
+
+  /** Starts the steps of an input, as requests of the pipeline's tenant from this node's region. */
+  CompletableFuture<StepResult> startSteps(PipelineSpec spec, SourceInput input) {
+    String region = node.enrolled().current().labels(node.id()).getOrDefault("region", "");
+    Sender sender =
+        new Sender.Step(
+            new Caller(spec.tenant(), region, null),
+            new RequestHints(spec.priority(), ""),
+            "",
+            null);
+    long deadlineNanos = System.nanoTime() + node.config().request().defaultTimeout().toNanos();
+    IngressCalls ingress = new IngressCalls(calls, sender, deadlineNanos);
+    List<String> fields =
+        spec.source() instanceof PipelineSpec.Subscription topic ? topic.fields() : List.of();
+    CompletableFuture<StepResult> result =
+        StepRun.start(spec.steps(), new StepInput.Payload(input.content(), fields), ingress);
+    var unused =
+        result.whenComplete(
+            (done, failure) -> {
+              if (failure instanceof CancellationException) {
+                ingress.cancel();
+              }
+            });
+    return result;
+  }
+
+  CalledPipeline called(PipelineSpec spec, PipelineSites sites, PipelineStats stats) {
+    return new CalledPipeline(
+        spec,
+        calls,
+        steps -> sites.objectionToCall(spec, steps),
+        result -> stats.onResult(result, System.nanoTime()));
+  }
+
+  void recordStart(PipelineSpec spec) {
+    node.events()
+        .record(
+            "pipeline-started",
+            spec.name(),
+            spec.site(),
+            "Pipeline %s reads its source at node %s.".formatted(spec.name(), nodeName()));
+  }
+}

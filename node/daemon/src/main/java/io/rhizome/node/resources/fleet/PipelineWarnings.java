@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.resources.fleet;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.resources.Kind;
+import io.rhizome.node.resources.PipelineSpec;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Finds the sites, tenants and models of a {@code Pipeline} that the mesh lacks. */
+final class PipelineWarnings {
+  private PipelineWarnings() {}
+
+  static List<String> of(PipelineSpec spec, Fleet fleet) {
+    List<String> warnings = new ArrayList<>();
+    for (String model : spec.models()) {
+      JsonNode pipeline = fleet.specs(Kind.PIPELINE).get(fleet.modelOf(model));
+      if (spec.source() == null || pipeline == null || pipeline.has("source")) {
+        fleet.unknownOwnModel("spec.steps", model).forEach(warnings::add);
+      }
+    }
+    if (spec.source() == null) {
+      if (fleet.models.names().contains(spec.name())) {
+        warnings.add("it hides the model of the same name from clients");
+      }
+      return warnings;
+    }
+    if (!spec.tenant().isEmpty()) {
+      Fleet.unknown(
+              "spec.tenant: there is no tenant",
+              spec.tenant(),
+              fleet.specs(Kind.TENANT).keySet().stream())
+          .forEach(warnings::add);
+    }
+    List<FleetNode> nodes =
+        fleet.nodes.stream().filter(node -> node.site().equals(spec.site())).toList();
+    if (nodes.isEmpty() && spec.site().isEmpty()) {
+      warnings.add("all nodes have a site, so none will run it; set spec.site");
+    } else if (nodes.isEmpty()) {
+      fleet.unknownSite("spec.site", spec.site()).forEach(warnings::add);
+    } else if (nodes.stream().map(fleet::labels).noneMatch(spec::selects)) {
+      warnings.add("spec.nodes selects no node of the site, so none will run it");
+    }
+    return warnings;
+  }
+}
