@@ -24,6 +24,7 @@ import io.rhizome.node.cli.model.UnpinCommand;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.TerminalWriter;
+import io.rhizome.node.cli.pipeline.PipelineCommand;
 import io.rhizome.node.cli.placement.DrainCommand;
 import io.rhizome.node.cli.placement.PauseCommand;
 import io.rhizome.node.cli.placement.PlacementCommand;
@@ -91,6 +92,7 @@ public final class Main implements Runnable {
           EngineCommand.class,
           PlacementCommand.class,
           RolloutCommand.class,
+          PipelineCommand.class,
           PinCommand.class,
           UnpinCommand.class,
           DrainCommand.class,

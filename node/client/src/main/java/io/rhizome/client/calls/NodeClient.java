@@ -34,11 +34,14 @@ import io.rhizome.v1.ListEnginesRequest;
 import io.rhizome.v1.ListEnginesResponse;
 import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ListNodesRequest;
+import io.rhizome.v1.ListPipelinesRequest;
+import io.rhizome.v1.ListPipelinesResponse;
 import io.rhizome.v1.ListRolloutsRequest;
 import io.rhizome.v1.ListRolloutsResponse;
 import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.ModelInfo;
 import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.PipelineServiceGrpc;
 import io.rhizome.v1.PlacementOverview;
 import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
@@ -47,6 +50,8 @@ import io.rhizome.v1.RolloutServiceGrpc;
 import io.rhizome.v1.StatusRequest;
 import io.rhizome.v1.StatusResponse;
 import io.rhizome.v1.StoreServiceGrpc;
+import io.rhizome.v1.TailPipelineRequest;
+import io.rhizome.v1.TailPipelineResponse;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -337,6 +342,23 @@ public final class NodeClient implements AutoCloseable {
             RolloutServiceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS))
         .listRollouts(ListRolloutsRequest.getDefaultInstance());
+  }
+
+  /** The state of one pipeline, or of all if the name is empty. */
+  public ListPipelinesResponse pipelines(String name) {
+    return pipelineStub().listPipelines(ListPipelinesRequest.newBuilder().setName(name).build());
+  }
+
+  /** A pipeline's results after the cursor of an earlier response, which is empty at first. */
+  public TailPipelineResponse tailPipeline(String name, String cursor) {
+    return pipelineStub()
+        .tailPipeline(TailPipelineRequest.newBuilder().setName(name).setCursor(cursor).build());
+  }
+
+  private PipelineServiceGrpc.PipelineServiceBlockingStub pipelineStub() {
+    return asOperator(
+        PipelineServiceGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS));
   }
 
   /** Returns a stub for one policy status call. */

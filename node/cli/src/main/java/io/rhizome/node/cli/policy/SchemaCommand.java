@@ -15,7 +15,7 @@ public final class SchemaCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "KIND",
-      description = "Model, Placement, Rollout, Route, Tenant, Mesh or Site.")
+      description = "Model, Pipeline, Placement, Rollout, Route, Tenant, Mesh or Site.")
   String kind = "";
 
   @Override
