@@ -82,6 +82,29 @@ install_clients_and_engines() {
   fi
 }
 
+# Installs Mosquitto and MediaMTX for PipelinesIT, which starts its own on loopback. Debian's Mosquitto service is kept
+# from starting, now and at the next boot.
+install_sources() {
+  local guard=/usr/sbin/policy-rc.d guarded=
+  if [ ! -x /usr/sbin/mosquitto ] || ! command -v mosquitto_pub >/dev/null; then
+    if [ ! -e "$guard" ]; then
+      printf '#!/bin/sh\nexit 101\n' >"$guard"
+      chmod +x "$guard"
+      guarded=yes
+    fi
+    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq mosquitto mosquitto-clients openssl; } \
+      >"$work/apt.log" 2>&1 || cat "$work/apt.log" >&2
+    [ -z "$guarded" ] || rm "$guard"
+    if [ -d /run/systemd/system ]; then
+      systemctl disable --now mosquitto || true
+    fi
+  fi
+  export RHIZOME_MEDIAMTX="$work/mediamtx/bin"
+  if command -v micromamba >/dev/null; then
+    micromamba create -y -q -p "$work/mediamtx" -c conda-forge mediamtx=1.17.1 >/dev/null
+  fi
+}
+
 make_base_image() {
   if docker version >/dev/null 2>&1 && ! docker image inspect rhizome-base >/dev/null 2>&1; then
     deploy/base-image rhizome-base >/dev/null
@@ -101,6 +124,7 @@ prepare_tests() {
   preparing=$!
   set +m
   install_clients_and_engines
+  install_sources
   wait "$preparing"
   preparing=
 }

@@ -60,7 +60,7 @@ final class GuardTableIT {
               "POST /v2/repository/(index|models/\\{model}/(un)?load)",
               "POST /v1/jobs/\\{id}/(cancel|retry)",
               "grpc\\.(health|reflection)\\..*",
-              "rhizome\\.v1\\.(Admin|CommandRelay|Engine|Entry|Placement|Policy|Report|Rollout)Service/.*",
+              "rhizome\\.v1\\.(Admin|CommandRelay|Engine|Entry|Pipeline|Placement|Policy|Report|Rollout)Service/.*",
               "rhizome\\.v1\\.StoreService/.*",
               "rhizome\\.v1\\.JobService/(GetUpload|ListJobs|ReadResults|(Get|Watch|Cancel|Retry)Job)",
               "inference\\.GRPCInferenceService/Server(Live|Ready|Metadata)",
@@ -74,6 +74,7 @@ final class GuardTableIT {
   private static final Map<Guard, String> OF_ENGINES =
       Map.of(Guard.TRIAL, "the models of attached engines have no versions to roll out");
 
+  private static final String PIPELINE = "steps";
   private static final String CHAT_BODY =
       "{\"model\":\"chat\",\"max_tokens\":2,\"messages\":[{\"role\":\"user\",\"content\":\"Hi\"}]}";
   private static final WayIn CHATTING =
@@ -158,6 +159,8 @@ final class GuardTableIT {
             WayIn.rest(infer, "image", DETECTOR, Map.of("content-type", "image/png"), "[]"),
             WayIn.rest("POST /v1/vision/detection", "", DETECTOR, WorstBodies.FORM, form),
             WayIn.rest("POST /v1/vision/custom/{model}", "", DETECTOR, WorstBodies.FORM, form),
+            WayIn.rest(infer, "pipeline", PIPELINE, WorstBodies.JSON, json).running(TENSORS),
+            WayIn.restJob("pipeline", PIPELINE, json).running(TENSORS),
             WayIn.restJob("tensors", TENSORS, json),
             WayIn.grpcJob(request))
         .forEach(way -> rows.add(new Row(way, OF_TENSORS)));
@@ -246,6 +249,10 @@ final class GuardTableIT {
         kind: Site
         name: here
         spec: {tier: edge, region: eu, residencyZone: eu}
+        ---
+        kind: Pipeline
+        name: steps
+        spec: {steps: [{model: echo}]}
         ---
         kind: Route
         name: abroad

@@ -53,6 +53,11 @@ record WayIn(String entry, String form, String model, Sender sender) {
                 "POST", path, with(with(own, headers), authorization(key)), body.getBytes(UTF_8)));
   }
 
+  /** Returns this way for a name that stands for another model. */
+  WayIn running(String other) {
+    return new WayIn(entry, form, other, sender);
+  }
+
   static WayIn grpc(ModelInferRequest request) {
     MethodDescriptor<?, ?> method = GRPCInferenceServiceGrpc.getModelInferMethod();
     return new WayIn(

@@ -40,6 +40,7 @@ import io.rhizome.v1.EntryServiceGrpc;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.JobSpec;
+import io.rhizome.v1.PipelineServiceGrpc;
 import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
 import io.rhizome.v1.PushModelRequest;
@@ -253,6 +254,8 @@ final class WorstBodyIT {
         "GET /admin/v1/events",
         "GET /metrics/mesh",
         "GET /admin/v1/jobs",
+        "GET /admin/v1/pipelines",
+        "GET /admin/v1/pipelines/{name}/frame",
         "GET /admin/v1/policy",
         "GET /admin/v1/policy/status",
         "GET /admin/v1/rollouts",
@@ -274,6 +277,7 @@ final class WorstBodyIT {
         .split(" ", -1)[1]
         .replace("{model}", model)
         .replace("{version}", "1")
+        .replace("{name}", "door")
         .replace("{id}", FINISHED_JOB)
         .replace("{file}", "index.html")
         .replace("{path}", "rerank");
@@ -544,6 +548,18 @@ final class WorstBodyIT {
                 "",
                 "GetReports",
                 "ListEvents"),
+            rows(
+                PipelineServiceGrpc.getServiceDescriptor(),
+                Needs.VIEWER,
+                SMALL,
+                "",
+                "ListPipelines"),
+            rows(
+                PipelineServiceGrpc.getServiceDescriptor(),
+                Needs.OPERATOR,
+                SMALL,
+                "",
+                "TailPipeline"),
             rows(policy, Needs.NOTHING, PROPOSAL, "", "Propose"),
             rows(policy, Needs.VIEWER, SMALL, "", "GetPolicy", "PolicyStatus"),
             rows(policy, Needs.OPERATOR, SMALL, "", "Recover"),

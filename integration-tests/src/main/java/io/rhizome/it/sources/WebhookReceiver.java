@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.sources;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/** A webhook on loopback that needs the bearer token {@value #TOKEN}. Thread-safe. */
+public final class WebhookReceiver implements AutoCloseable {
+  public static final String TOKEN = "h00k-t0ken";
+
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  private final HttpServer server;
+  private final Queue<JsonNode> results = new ConcurrentLinkedQueue<>();
+  private volatile boolean away;
+
+  public WebhookReceiver() throws IOException {
+    server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext("/", this::receive);
+    server.start();
+  }
+
+  private void receive(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      JsonNode result = JSON.readTree(exchange.getRequestBody());
+      boolean valid =
+          ("Bearer " + TOKEN).equals(exchange.getRequestHeaders().getFirst("Authorization"))
+              && result
+                  .path("id")
+                  .asText()
+                  .equals(exchange.getRequestHeaders().getFirst("Idempotency-Key"));
+      int status = away ? 503 : valid ? 204 : 401;
+      if (status == 204) {
+        results.add(result);
+      }
+      exchange.sendResponseHeaders(status, -1);
+    }
+  }
+
+  public String url() {
+    return "http://127.0.0.1:" + server.getAddress().getPort() + "/results";
+  }
+
+  /** Makes the webhook answer with 503, or work again. */
+  public void setAway(boolean away) {
+    this.away = away;
+  }
+
+  /** The accepted results, duplicates included. */
+  public List<JsonNode> results() {
+    return List.copyOf(results);
+  }
+
+  @Override
+  public void close() {
+    server.stop(0);
+  }
+}
