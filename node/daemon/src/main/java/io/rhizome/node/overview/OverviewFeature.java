@@ -19,6 +19,7 @@ import io.rhizome.node.sites.SitesFeature;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** Rolls up this node's reports and events with those of its peers, and answers for the mesh. */
 public final class OverviewFeature implements Feature {
@@ -32,6 +33,7 @@ public final class OverviewFeature implements Feature {
   private final RollupPeerService peerService;
   private final MeshReports reports;
   private final MeshOverview overview;
+  private Supplier<CompletableFuture<String>> meshMetrics;
 
   public OverviewFeature(FeatureContext node, SitesFeature sites, PendingEvents events) {
     this.node = node;
@@ -57,6 +59,7 @@ public final class OverviewFeature implements Feature {
     peerService = new RollupPeerService(holders, calls);
     reports = new RolledUpReports(view, holders, own, node.blocking());
     overview = new MeshOverview(live);
+    meshMetrics = new MeshMetrics(reports, node.blocking(), System::nanoTime)::scrape;
   }
 
   private CompletableFuture<LiveReport> ownLiveReport() {
@@ -71,6 +74,12 @@ public final class OverviewFeature implements Feature {
   /** The reports, events and owners of the mesh. */
   public MeshReports reports() {
     return reports;
+  }
+
+  /** Appends a feature's series to {@code /metrics/mesh}. Call it before the routes are added. */
+  public void addMeshMetrics(Supplier<CompletableFuture<String>> more) {
+    Supplier<CompletableFuture<String>> before = meshMetrics;
+    meshMetrics = () -> before.get().thenCombine(more.get(), String::concat);
   }
 
   public MeshOverview overview() {
@@ -91,8 +100,7 @@ public final class OverviewFeature implements Feature {
 
   @Override
   public void addRoutes(RestRoutes routes) {
-    new ReportEndpoints(routes, new MeshMetrics(reports, node.blocking(), System::nanoTime)::scrape)
-        .add();
+    new ReportEndpoints(routes, meshMetrics).add();
   }
 
   @Override

@@ -2,12 +2,14 @@
 package io.rhizome.node.overview;
 
 import io.rhizome.node.feature.FeatureContext;
+import io.rhizome.node.problem.Problem;
 import io.rhizome.node.reports.Latencies;
 import io.rhizome.node.reports.Minutes;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportSum;
 import io.rhizome.node.reports.ReportingNode;
 import io.rhizome.v1.LinkReport;
+import io.rhizome.v1.ProblemInfo;
 import io.rhizome.v1.Report;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -79,11 +81,22 @@ final class OwnMinutes {
 
   /** The reports of the last closed minute, and of those since. */
   synchronized List<Report> recent(long nowMinute) {
+    List<ProblemInfo> problems =
+        node.problems().get().stream()
+            .filter(problem -> !problem.isSeenByAll())
+            .map(Problem::toMessage)
+            .toList();
     List<Report> reports = new ArrayList<>(Stream.ofNullable(lastClosed).toList());
     reports.add(
-        complete(node.serving().counters().minute().peek(node.traffic()::siteOf), openMinute));
+        complete(
+            node.serving()
+                .counters()
+                .minute()
+                .peek(node.traffic()::siteOf)
+                .addAllProblems(problems),
+            openMinute));
     if (nowMinute > openMinute) {
-      reports.add(complete(Report.newBuilder(), nowMinute));
+      reports.add(complete(Report.newBuilder().addAllProblems(problems), nowMinute));
     }
     return reports;
   }

@@ -2,6 +2,7 @@
 package io.rhizome.node.problem;
 
 import io.rhizome.v1.ProblemInfo;
+import java.util.stream.Stream;
 
 /**
  * A fault that lasts until its cause is removed. Create one with {@link ProblemKind#of}.
@@ -31,6 +32,18 @@ public record Problem(
 
   public Key key() {
     return new Key(kind, subject, site);
+  }
+
+  public boolean is(ProblemKind other) {
+    return kind.equals(other.label());
+  }
+
+  /** True if every node derives the problem from its own view, so that no report need carry it. */
+  public boolean isSeenByAll() {
+    return kind.startsWith("site-")
+        || kind.startsWith("rollout-")
+        || Stream.of(ProblemKind.NODE_ABSENT, ProblemKind.MODEL_DOWN, ProblemKind.MODEL_SHORT)
+            .anyMatch(this::is);
   }
 
   public Problem withSeverity(Severity other) {

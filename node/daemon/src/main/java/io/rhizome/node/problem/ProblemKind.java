@@ -6,6 +6,8 @@ import java.util.Locale;
 /** The kinds of problem that this release reports, each with its usual severity. */
 public enum ProblemKind {
   NODE_ABSENT(Severity.WARNING),
+  SITE_ABSENT(Severity.CRITICAL),
+  SITE_CUT_OFF(Severity.CRITICAL),
   NODE_PAUSED(Severity.INFO),
   NODE_REVOKED(Severity.CRITICAL),
 
@@ -28,6 +30,7 @@ public enum ProblemKind {
   CLOCK_WRONG(Severity.WARNING),
   JOBS_UNAVAILABLE(Severity.WARNING),
   TRACES_WAITING(Severity.WARNING),
+  RECEIVER_FAILING(Severity.WARNING),
 
   PIPELINE_DOWN(Severity.CRITICAL),
   PIPELINE_BEHIND(Severity.WARNING),
