@@ -34,6 +34,7 @@ import io.rhizome.it.WorstMessages.Variant;
 import io.rhizome.it.engine.MockEngine;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.v1.AdminServiceGrpc;
+import io.rhizome.v1.AlertServiceGrpc;
 import io.rhizome.v1.CommandRelayServiceGrpc;
 import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.EntryServiceGrpc;
@@ -43,6 +44,7 @@ import io.rhizome.v1.JobSpec;
 import io.rhizome.v1.PipelineServiceGrpc;
 import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
+import io.rhizome.v1.ProblemServiceGrpc;
 import io.rhizome.v1.PushModelRequest;
 import io.rhizome.v1.ReportServiceGrpc;
 import io.rhizome.v1.RolloutServiceGrpc;
@@ -253,6 +255,8 @@ final class WorstBodyIT {
         "GET /admin/v1/reports",
         "GET /admin/v1/events",
         "GET /metrics/mesh",
+        "GET /admin/v1/problems",
+        "GET /admin/v1/alerts",
         "GET /admin/v1/jobs",
         "GET /admin/v1/pipelines",
         "GET /admin/v1/pipelines/{name}/frame",
@@ -560,6 +564,11 @@ final class WorstBodyIT {
                 SMALL,
                 "",
                 "TailPipeline"),
+            rows(
+                ProblemServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "ListProblems"),
+            rows(AlertServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "ListAlerts"),
+            rows(
+                AlertServiceGrpc.getServiceDescriptor(), Needs.OPERATOR, SMALL, "", "TestReceiver"),
             rows(policy, Needs.NOTHING, PROPOSAL, "", "Propose"),
             rows(policy, Needs.VIEWER, SMALL, "", "GetPolicy", "PolicyStatus"),
             rows(policy, Needs.OPERATOR, SMALL, "", "Recover"),

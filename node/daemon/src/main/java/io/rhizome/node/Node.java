@@ -5,6 +5,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.admin.AdminFeature;
+import io.rhizome.node.alerts.AlertsFeature;
 import io.rhizome.node.api.grpc.ApiServer;
 import io.rhizome.node.api.rest.RestServer;
 import io.rhizome.node.batch.JobsFeature;
@@ -14,6 +15,7 @@ import io.rhizome.node.cluster.join.JoinService;
 import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.conflicts.ConflictsFeature;
+import io.rhizome.node.diagnosis.DiagnosisFeature;
 import io.rhizome.node.engines.EnginesFeature;
 import io.rhizome.node.entries.EntriesFeature;
 import io.rhizome.node.events.PendingEvents;
@@ -156,6 +158,8 @@ public final class Node implements AutoCloseable {
     add(new AdminFeature(node, placement, overview));
 
     add(new TrustFeature(node, requests.local.source(), cluster.certificates));
+    DiagnosisFeature diagnosis = add(new DiagnosisFeature(node, sites, overview));
+    add(new AlertsFeature(node, diagnosis, overview.reports()));
     add(new EntriesFeature(node, () -> httpEndpoint().port(), this::isReady));
   }
 

@@ -18,6 +18,12 @@ public enum Kind {
   TENANT("Tenant"),
   /** Rules for the whole mesh. */
   MESH("Mesh"),
+  /** A condition that people are told of. */
+  ALERT("Alert"),
+  /** A server that is told of alerts. */
+  RECEIVER("Receiver"),
+  /** A pause in the messages of alerts. */
+  SILENCE("Silence"),
   /** A physical location of nodes. */
   SITE("Site"),
   /** The replacement of a model version, in waves of sites. */

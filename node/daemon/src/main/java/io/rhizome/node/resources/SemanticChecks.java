@@ -18,6 +18,9 @@ final class SemanticChecks {
     JsonNode spec = document.path("spec");
     return switch (kind) {
       case MODEL -> model(spec);
+      case ALERT -> AlertChecks.alert(spec);
+      case RECEIVER -> AlertChecks.receiver(spec);
+      case SILENCE -> AlertChecks.silence(spec);
       case PLACEMENT -> placement(spec);
       case ROUTE -> route(spec);
       case ROLLOUT -> rollout(spec);

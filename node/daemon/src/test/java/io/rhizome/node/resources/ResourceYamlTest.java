@@ -83,6 +83,18 @@ class ResourceYamlTest {
         source: {rtsp: "rtsp://camera/1", username: admin, passwordSecret: door-camera}
         steps: [{model: digits, keep: {labels: [7]}}]
         sinks: [{mqtt: "mqtt://broker", topic: door, changes: true}]
+      ---
+      kind: Alert
+      name: slow
+      spec: {latency: {percentile: 99.9, above: 500ms}, model: "digits*", window: 10m, for: 0s}
+      ---
+      kind: Receiver
+      name: eu
+      spec: {type: alertmanager, url: "http://alerts.example:9093", tokenSecret: eu, regions: [eu]}
+      ---
+      kind: Silence
+      name: move
+      spec: {site: berlin, until: "2030-01-31T06:00:00+01:00"}
       """;
 
   @Test

@@ -102,6 +102,15 @@ public final class ApplyWarnings {
                 Fleet.texts(spec.path("models")).stream()
                     .flatMap(name -> fleet.unknownModel("spec.models", name));
             case MESH -> mesh(spec, fleet);
+            case ALERT ->
+                Stream.concat(
+                    fleet.unknownModel("spec.model", spec.path("model").asText("*")),
+                    Fleet.texts(spec.path("sites")).stream()
+                        .flatMap(site -> fleet.unknownSite("spec.sites", site)));
+            case RECEIVER ->
+                Fleet.texts(spec.path("regions")).stream()
+                    .flatMap(region -> fleet.unknownRegion("spec.regions", region));
+            case SILENCE -> Stream.empty();
             case SITE -> site(key.name(), spec, fleet);
             case ROLLOUT -> rollout(key.name(), new RolloutSpec(spec), fleet);
           };

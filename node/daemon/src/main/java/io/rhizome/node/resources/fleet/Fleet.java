@@ -118,6 +118,12 @@ final class Fleet {
     return unknown(field + ": no node is at the site", site, nodes.stream().map(FleetNode::site));
   }
 
+  /** Warns of a region in which no node is admitted. */
+  Stream<String> unknownRegion(String field, String region) {
+    return unknown(
+        field + ": no node is in the region", region, places().map(place -> place.region()));
+  }
+
   /** Warns of a value that is not among the known ones, and suggests one of those. */
   static Stream<String> unknown(String fault, String value, Stream<String> known) {
     List<String> values = known.filter(one -> !one.isEmpty()).distinct().sorted().toList();

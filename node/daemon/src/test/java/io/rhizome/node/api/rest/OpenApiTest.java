@@ -10,7 +10,9 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.rhizome.v1.EventAnswer;
 import io.rhizome.v1.ExplainResponse;
 import io.rhizome.v1.GetOverviewResponse;
+import io.rhizome.v1.ListAlertsResponse;
 import io.rhizome.v1.ListJobsResponse;
+import io.rhizome.v1.ListProblemsResponse;
 import io.rhizome.v1.LoadModelProgress;
 import io.rhizome.v1.PolicyStatusResponse;
 import io.rhizome.v1.ReportAnswer;
@@ -63,6 +65,8 @@ class OpenApiTest {
             ReportAnswer.getDescriptor(),
             EventAnswer.getDescriptor(),
             ListJobsResponse.getDescriptor(),
+            ListProblemsResponse.getDescriptor(),
+            ListAlertsResponse.getDescriptor(),
             PolicyStatusResponse.getDescriptor(),
             LoadModelProgress.getDescriptor())
         .forEach(message -> assertFieldsExist(schemas, message));

@@ -14,6 +14,7 @@ import io.rhizome.node.access.Access;
 import io.rhizome.node.access.PortAuthenticator;
 import io.rhizome.node.access.TestPolicy;
 import io.rhizome.node.admin.AdminEndpoints;
+import io.rhizome.node.alerts.AlertService;
 import io.rhizome.node.api.FakeJobs;
 import io.rhizome.node.api.ModelControl;
 import io.rhizome.node.api.ServedModels;
@@ -21,6 +22,7 @@ import io.rhizome.node.api.grpc.AdminChannels;
 import io.rhizome.node.api.openai.LanguageModels;
 import io.rhizome.node.batch.JobEndpoints;
 import io.rhizome.node.batch.TenantJobs;
+import io.rhizome.node.diagnosis.ProblemService;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.executor.Executor;
@@ -62,6 +64,8 @@ import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.TensorSpec;
+import io.rhizome.v1.ListAlertsResponse;
+import io.rhizome.v1.ListProblemsResponse;
 import io.rhizome.v1.ListRolloutsResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -228,6 +232,17 @@ final class RestFixture implements AutoCloseable {
                   routes ->
                       new ReportEndpoints(routes, () -> CompletableFuture.completedFuture(METRICS))
                           .add(),
+                  new ProblemService(
+                          () ->
+                              CompletableFuture.completedFuture(
+                                  ListProblemsResponse.getDefaultInstance()))
+                      ::addRoutes,
+                  new AlertService(
+                          () ->
+                              CompletableFuture.completedFuture(
+                                  ListAlertsResponse.getDefaultInstance()),
+                          receiver -> new CompletableFuture<>())
+                      ::addRoutes,
                   routes ->
                       new PolicyEndpoints(routes, "mesh", policy.store()::image, List::of).add(),
                   routes ->

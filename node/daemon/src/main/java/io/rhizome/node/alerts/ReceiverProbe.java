@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.alerts;
+
+import io.grpc.Status;
+import io.rhizome.mesh.v1.AlertNotice;
+import io.rhizome.node.alerts.rules.AlertPolicy;
+import io.rhizome.node.alerts.rules.AlertReceiver;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.problem.Severity;
+import io.rhizome.v1.AlertInfo;
+import io.rhizome.v1.TestReceiverResponse;
+import java.io.IOException;
+import java.util.List;
+
+/** Sends an operator's test alert, past queue and silences. */
+record ReceiverProbe(AlertOutbox.Sender sender, String nodeName) {
+  /** Blocks. Throws a gRPC status with the reason if the receiver does not take the alert. */
+  TestReceiverResponse send(AlertPolicy policy, String name, long nowMillis) {
+    AlertReceiver receiver =
+        policy
+            .receiver(name)
+            .orElseThrow(
+                () ->
+                    Status.NOT_FOUND
+                        .withDescription(
+                            "there is no such receiver; policy has "
+                                + policy.receivers().stream().map(AlertReceiver::name).toList())
+                        .asRuntimeException());
+    Problem test =
+        new Problem(
+            "test",
+            nodeName,
+            "",
+            Severity.INFO,
+            "an operator tests the receiver " + name,
+            "nothing is wrong",
+            0);
+    AlertInfo.Builder alert =
+        AlertInfo.newBuilder()
+            .setRule("test")
+            .setProblem(test.toMessage())
+            .setSinceMillis(nowMillis);
+    String failure;
+    try {
+      int status =
+          sender.send(
+              receiver,
+              List.of(AlertNotice.newBuilder().setAlert(alert).setTimeMillis(nowMillis).build()));
+      if (status / 100 == 2) {
+        return TestReceiverResponse.newBuilder().setSender(nodeName).build();
+      }
+      failure = "HTTP status " + status;
+    } catch (IOException e) {
+      failure = e.getMessage();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      failure = "the node stops";
+    }
+    throw Status.FAILED_PRECONDITION
+        .withDescription(
+            "receiver %s did not take the test from %s: %s".formatted(name, nodeName, failure))
+        .asRuntimeException();
+  }
+}

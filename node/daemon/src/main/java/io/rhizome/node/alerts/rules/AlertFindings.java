@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.alerts.rules;
+
+import io.rhizome.node.problem.Problem;
+import io.rhizome.v1.AlertInfo;
+import io.rhizome.v1.ModelReport;
+import io.rhizome.v1.Report;
+import io.rhizome.v1.ReportAnswer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/** The conditions that hold in one round, and those that cannot be judged for lack of reports. */
+public final class AlertFindings {
+  /** A condition that holds; {@code seenHere} if this node needs no reports to see it. */
+  record Finding(AlertInfo alert, boolean seenHere) {}
+
+  private final AlertPolicy policy;
+  private final UnaryOperator<String> regionOfSite;
+  private final Predicate<Problem> hidden;
+  private final List<Finding> found = new ArrayList<>();
+  private final Set<String> sitesWithProblemReports = new HashSet<>();
+  private final Map<String, Set<String>> measuredSitesByRule = new HashMap<>();
+
+  /**
+   * Starts a round.
+   *
+   * @param hidden tests whether a problem's node or site is out of reach
+   */
+  public AlertFindings(
+      AlertPolicy policy, UnaryOperator<String> regionOfSite, Predicate<Problem> hidden) {
+    this.policy = policy;
+    this.regionOfSite = regionOfSite;
+    this.hidden = hidden;
+  }
+
+  public void addProblem(Problem problem, boolean seenHere) {
+    for (AlertRule rule : policy.rulesFor(problem)) {
+      rule.check(problem)
+          .ifPresent(
+              fault -> {
+                AlertInfo.Builder alert = alert(rule, fault);
+                found.add(
+                    new Finding(
+                        (fault.site().isEmpty() && fault.isSeenByAll()
+                                ? alert.clearRegion()
+                                : alert)
+                            .build(),
+                        seenHere));
+              });
+    }
+  }
+
+  /** Notes that the reported problems of these sites have been added. */
+  public void addReportingSites(ReportAnswer answer) {
+    answer.getReportsList().forEach(report -> sitesWithProblemReports.add(report.getSite()));
+  }
+
+  /** Checks an objective against one report of its window for each site. */
+  public void addMeasured(AlertRule rule, ReportAnswer answer) {
+    for (Report report : answer.getReportsList()) {
+      measuredSitesByRule
+          .computeIfAbsent(rule.name(), name -> new HashSet<>())
+          .add(report.getSite());
+      for (ModelReport model : report.getModelsList()) {
+        rule.check(model, report.getSite())
+            .ifPresent(fault -> found.add(new Finding(alert(rule, fault).build(), false)));
+      }
+    }
+  }
+
+  private AlertInfo.Builder alert(AlertRule rule, Problem fault) {
+    return AlertInfo.newBuilder()
+        .setRule(rule.name())
+        .setProblem(fault.toMessage())
+        .setRegion(regionOfSite.apply(fault.site()));
+  }
+
+  List<Finding> found() {
+    return found;
+  }
+
+  /** True if an alert that was not found may still hold. */
+  boolean isUnknown(AlertRule rule, AlertInfo alert, boolean seenHere) {
+    Problem problem = Problem.fromMessage(alert.getProblem());
+    if (hidden.test(problem)) {
+      return true;
+    }
+    if (seenHere) {
+      return false;
+    }
+    if (rule.windowMillis() > 0) {
+      return !measuredSitesByRule.getOrDefault(rule.name(), Set.of()).contains(problem.site());
+    }
+    return problem.site().isEmpty()
+        ? sitesWithProblemReports.isEmpty()
+        : !sitesWithProblemReports.contains(problem.site());
+  }
+}

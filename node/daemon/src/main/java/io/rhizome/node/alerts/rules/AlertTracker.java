@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.alerts.rules;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.AlertNotice;
+import io.rhizome.mesh.v1.TrackedAlert;
+import io.rhizome.node.alerts.rules.AlertFindings.Finding;
+import io.rhizome.node.problem.ProblemKind;
+import io.rhizome.scheduler.Rendezvous;
+import io.rhizome.v1.AlertInfo;
+import io.rhizome.v1.ProblemInfo;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * The open alerts of one node, as a state machine. Not thread-safe.
+ *
+ * <pre>
+ * none    -> pending   the condition holds, and this node is one of the alert's owners
+ * pending -> none      the condition ends, or this node is no owner any more
+ * pending -> firing    the condition has held for the rule's time: a notice for each receiver
+ * firing  -> firing    a reminder is due, a silence has ended, or a receiver is new
+ * firing  -> none      the condition has ended, or its rule: a notice for those that were told
+ * </pre>
+ *
+ * <p>Both owners produce every notice; {@link DeliveryLog} keeps the second from sending it again.
+ * A former owner follows its firing alerts to their end, because the new owners may never have seen
+ * them. An alert that cannot be judged stays as it is.
+ */
+public final class AlertTracker {
+  /** Each rank waits this much longer before it sends, as Alertmanager's members do. */
+  static final long RANK_DELAY_MILLIS = 15_000;
+
+  /** A condition must be gone for this long, so that a flapping one is a single alert. */
+  static final long CLEAR_MILLIS = 15_000;
+
+  /** The time that a restarted node takes to see its conditions again. */
+  private static final long RESTART_MILLIS = 60_000;
+
+  private static final int MAX_ALERTS = 1_000;
+
+  /** The outcome of a round: the alerts that changed, and the notices for each receiver. */
+  public record Changes(
+      List<AlertInfo> fired, List<AlertInfo> resolved, Map<String, List<AlertNotice>> notices) {
+    public boolean isEmpty() {
+      return fired.isEmpty() && resolved.isEmpty() && notices.isEmpty();
+    }
+  }
+
+  private final NodeId self;
+  private final Map<Long, TrackedAlert.Builder> alerts = new LinkedHashMap<>();
+
+  /** Creates a tracker with the firing alerts of the node's last run. */
+  public AlertTracker(NodeId self, List<TrackedAlert> saved, long nowMillis) {
+    this.self = self;
+    saved.stream()
+        .filter(tracked -> tracked.getAlert().getFiring())
+        .forEach(
+            tracked ->
+                alerts.put(
+                    idOf(tracked.getAlert()),
+                    tracked.toBuilder().setSeenMillis(nowMillis + RESTART_MILLIS)));
+  }
+
+  /** The identity of an alert, which is the same at all nodes. */
+  public static long idOf(AlertInfo alert) {
+    ProblemInfo problem = alert.getProblem();
+    return Rendezvous.key(
+        String.join(
+            "\n",
+            alert.getRule(),
+            problem.getKind(),
+            problem.getSubject(),
+            problem.getSite(),
+            problem.getSeverity()));
+  }
+
+  public List<TrackedAlert> alerts() {
+    return alerts.values().stream().map(TrackedAlert.Builder::build).toList();
+  }
+
+  /**
+   * Runs one round.
+   *
+   * @param backlogged tests whether notices wait for a receiver, which then gets no reminders
+   */
+  public Changes step(
+      long nowMillis,
+      AlertPolicy policy,
+      AlertOwners owners,
+      AlertFindings findings,
+      Predicate<String> backlogged) {
+    Changes changes = new Changes(new ArrayList<>(), new ArrayList<>(), new TreeMap<>());
+    Set<Long> holding = track(nowMillis, owners, findings);
+    for (long id : List.copyOf(alerts.keySet())) {
+      TrackedAlert.Builder tracked = Objects.requireNonNull(alerts.get(id));
+      AlertInfo alert = tracked.getAlert();
+      Optional<AlertRule> rule = policy.rule(alert.getRule());
+      int rank = owners.rank(self, alert);
+      AlertNotice.Builder notice =
+          AlertNotice.newBuilder()
+              .setTimeMillis(nowMillis)
+              .setDelayMillis(rank * RANK_DELAY_MILLIS);
+      if (!alert.getFiring()) {
+        if (!holding.contains(id) || rank >= AlertOwners.OWNERS) {
+          alerts.remove(id);
+        } else if (nowMillis - alert.getSinceMillis() >= rule.orElseThrow().forMillis()) {
+          changes.fired().add(tracked.setAlert(alert.toBuilder().setFiring(true)).getAlert());
+        }
+      } else if (rule.isPresent()
+          && !holding.contains(id)
+          && findings.isUnknown(rule.get(), alert, tracked.getSeenHere())) {
+        tracked.setSeenMillis(Math.max(nowMillis, tracked.getSeenMillis()));
+      } else if (rule.isEmpty() || nowMillis - tracked.getSeenMillis() >= CLEAR_MILLIS) {
+        alerts.remove(id);
+        changes.resolved().add(alert);
+        tracked
+            .getNotifiedMillisMap()
+            .keySet()
+            .forEach(receiver -> add(changes, receiver, notice.setAlert(alert).setResolved(true)));
+        continue;
+      }
+      if (tracked.getAlert().getFiring() && policy.silenceOf(alert, nowMillis).isEmpty()) {
+        notify(tracked, notice.setAlert(tracked.getAlert()), policy, backlogged, changes);
+      }
+    }
+    return changes;
+  }
+
+  /** Adds and refreshes the alerts whose conditions hold, and returns their ids. */
+  private Set<Long> track(long nowMillis, AlertOwners owners, AlertFindings findings) {
+    Set<Long> holding = new HashSet<>();
+    for (Finding finding : findings.found()) {
+      long id = idOf(finding.alert());
+      TrackedAlert.Builder tracked = alerts.get(id);
+      if (tracked == null
+          && alerts.size() < MAX_ALERTS
+          && owners.rank(self, finding.alert()) < AlertOwners.OWNERS) {
+        tracked =
+            TrackedAlert.newBuilder()
+                .setAlert(finding.alert().toBuilder().setSinceMillis(nowMillis));
+        alerts.put(id, tracked);
+      }
+      if (tracked != null && holding.add(id)) {
+        tracked
+            .setAlert(tracked.getAlert().toBuilder().setProblem(finding.alert().getProblem()))
+            .setSeenMillis(nowMillis)
+            .setSeenHere(finding.seenHere());
+      }
+    }
+    return holding;
+  }
+
+  private static void notify(
+      TrackedAlert.Builder tracked,
+      AlertNotice.Builder notice,
+      AlertPolicy policy,
+      Predicate<String> backlogged,
+      Changes changes) {
+    ProblemInfo problem = tracked.getAlert().getProblem();
+    for (AlertReceiver receiver : policy.receiversOf(tracked.getAlert())) {
+      String name = receiver.name();
+      Long last = tracked.getNotifiedMillisMap().get(name);
+      boolean due =
+          last == null
+              || (notice.getTimeMillis() - last >= receiver.repeatMillis()
+                  && !backlogged.test(name));
+      boolean aboutItself =
+          problem.getKind().equals(ProblemKind.RECEIVER_FAILING.label())
+              && problem.getSubject().equals(name);
+      if (due && !aboutItself) {
+        tracked.putNotifiedMillis(name, notice.getTimeMillis());
+        add(changes, name, notice);
+      }
+    }
+  }
+
+  private static void add(Changes changes, String receiver, AlertNotice.Builder notice) {
+    changes.notices().computeIfAbsent(receiver, name -> new ArrayList<>()).add(notice.build());
+  }
+}
