@@ -38,7 +38,7 @@ final class WanJoinIT {
       WanNode joined = mesh.join(far.addHost());
       await()
           .atMost(SOON)
-          .until(() -> founder.tryToOperate("status", "--on", "node-2").out().startsWith("node"));
+          .until(() -> founder.tryToOperate("status", "--on", "node-2").out().contains("up for"));
 
       assertThat(mesh.rhizome(joined.host(), "status").err()).contains("needs an API key");
 

@@ -9,6 +9,7 @@ import io.rhizome.node.cli.access.RetireCommand;
 import io.rhizome.node.cli.access.RevokeCommand;
 import io.rhizome.node.cli.access.RotateKeyCommand;
 import io.rhizome.node.cli.access.TokenCommand;
+import io.rhizome.node.cli.alert.AlertCommand;
 import io.rhizome.node.cli.connect.ConnectCommand;
 import io.rhizome.node.cli.engine.EngineCommand;
 import io.rhizome.node.cli.infer.ExplainCommand;
@@ -87,6 +88,7 @@ public final class Main implements Runnable {
           StatusCommand.class,
           EventsCommand.class,
           HealthCommand.class,
+          AlertCommand.class,
           ConfigCommand.class,
           ModelCommand.class,
           EngineCommand.class,

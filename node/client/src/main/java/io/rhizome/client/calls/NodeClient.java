@@ -25,6 +25,7 @@ import io.rhizome.node.keys.TlsProfile;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.AdminServiceGrpc;
+import io.rhizome.v1.AlertServiceGrpc;
 import io.rhizome.v1.ChallengeRequest;
 import io.rhizome.v1.ChallengeResponse;
 import io.rhizome.v1.EngineServiceGrpc;
@@ -36,6 +37,8 @@ import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ListNodesRequest;
 import io.rhizome.v1.ListPipelinesRequest;
 import io.rhizome.v1.ListPipelinesResponse;
+import io.rhizome.v1.ListProblemsRequest;
+import io.rhizome.v1.ListProblemsResponse;
 import io.rhizome.v1.ListRolloutsRequest;
 import io.rhizome.v1.ListRolloutsResponse;
 import io.rhizome.v1.ModelHeld;
@@ -45,6 +48,7 @@ import io.rhizome.v1.PipelineServiceGrpc;
 import io.rhizome.v1.PlacementOverview;
 import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.v1.PolicyServiceGrpc;
+import io.rhizome.v1.ProblemServiceGrpc;
 import io.rhizome.v1.ReportServiceGrpc;
 import io.rhizome.v1.RolloutServiceGrpc;
 import io.rhizome.v1.StatusRequest;
@@ -359,6 +363,28 @@ public final class NodeClient implements AutoCloseable {
     return asOperator(
         PipelineServiceGrpc.newBlockingStub(channel)
             .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS));
+  }
+
+  /** What is wrong in the mesh, as the node knows it. */
+  public ListProblemsResponse problems() {
+    return asOperator(
+            ProblemServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS))
+        .listProblems(ListProblemsRequest.getDefaultInstance());
+  }
+
+  /** Returns a stub for one call about alerts, which may wait for other nodes or for a receiver. */
+  public AlertServiceGrpc.AlertServiceBlockingStub alerts() {
+    return asOperator(
+        AlertServiceGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(RELAYED_READ_SECONDS, TimeUnit.SECONDS));
+  }
+
+  /** Returns a stub for one call about alerts with an operator proof. */
+  public AlertServiceGrpc.AlertServiceBlockingStub alertsWithProof(Identity by) {
+    return AlertServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(RELAYED_READ_SECONDS, TimeUnit.SECONDS)
+        .withInterceptors(proof(by));
   }
 
   /** Returns a stub for one policy status call. */

@@ -18,11 +18,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome status}: prints a node's status. */
+/** {@code rhizome status}: prints the problems of the mesh, and a node's status. */
 @Command(
     name = "status",
     description =
-        "Show a node's load, request counts, memory and warnings; or the requests of a site, a region or the mesh.")
+        "Show what is wrong in the mesh, and a node's load, request counts and memory; or the requests of a site, a region or the mesh.")
 public final class StatusCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeChoice node = new NodeChoice();
@@ -36,15 +36,20 @@ public final class StatusCommand implements Callable<Integer> {
   public Integer call() {
     try (NodeClient client = node.connect()) {
       if (reports.isWanted()) {
+        if (!json) {
+          ProblemList.read(client).print(spec.commandLine().getOut());
+        }
         reports.print(client, json, spec.commandLine().getOut());
         return 0;
       }
       StatusResponse status = client.admin().status(StatusRequest.getDefaultInstance());
       PrintWriter out = spec.commandLine().getOut();
+      ProblemList problems = ProblemList.read(client);
       if (json) {
-        out.println(Json.document(Json.of(status)));
+        out.println(Json.document(Json.of(status).set("mesh", problems.toJson())));
         return 0;
       }
+      problems.print(out);
       Table table = new Table("node", status.getName() + " (" + status.getNodeId() + ")");
       table.row("version", status.getVersion());
       table.row("up for", upFor(Duration.ofMillis(status.getUptimeMillis())));
@@ -80,7 +85,11 @@ public final class StatusCommand implements Callable<Integer> {
         table.row("gpu:" + i, gpu.getName() + ", " + GpuText.of(gpu));
       }
       table.row("memory", String.format(Locale.ROOT, "%d MiB", status.getRssBytes() >> 20));
-      status.getWarningsList().forEach(warning -> table.row("warning", warning));
+      table.row("problems", problems.summary());
+      if (problems.isEmpty()) {
+        // A node of an earlier release has warnings only.
+        status.getWarningsList().forEach(warning -> table.row("warning", warning));
+      }
       table.print(out);
       return 0;
     }

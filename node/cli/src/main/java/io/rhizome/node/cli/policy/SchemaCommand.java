@@ -15,7 +15,8 @@ public final class SchemaCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "KIND",
-      description = "Model, Pipeline, Placement, Rollout, Route, Tenant, Mesh or Site.")
+      description =
+          "Alert, Receiver, Silence, Model, Pipeline, Placement, Rollout, Route, Tenant, Mesh or Site.")
   String kind = "";
 
   @Override
