@@ -8,6 +8,11 @@ touch "$work/started"
 dockerd=
 preparing=
 
+apt_install() {
+  { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "$@"; } >"$work/apt.log" 2>&1 ||
+    cat "$work/apt.log" >&2
+}
+
 install_packages() {
   local packages=()
   command -v javac >/dev/null || packages+=(default-jdk-headless)
@@ -25,9 +30,26 @@ install_packages() {
   command -v debootstrap >/dev/null || packages+=(debootstrap)          # the base image of ContainersIT
   docker version >/dev/null 2>&1 || command -v dockerd >/dev/null || packages+=(docker.io)
   if [ ${#packages[@]} -gt 0 ]; then
-    apt-get update -qq
-    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "${packages[@]}" >"$work/apt.log" 2>&1 ||
-      cat "$work/apt.log" >&2
+    apt_install "${packages[@]}"
+  fi
+}
+
+# Installs Debian's Prometheus, promtool and Alertmanager for PrometheusIT, which starts its own on loopback. The
+# packages' services would listen on all addresses, so they are kept from starting, now and at the next boot.
+install_prometheus() {
+  local packages=() guard=/usr/sbin/policy-rc.d guarded=
+  command -v promtool >/dev/null || packages+=(prometheus)
+  command -v prometheus-alertmanager >/dev/null || packages+=(prometheus-alertmanager)
+  [ ${#packages[@]} -gt 0 ] || return 0
+  if [ ! -e "$guard" ]; then
+    printf '#!/bin/sh\nexit 101\n' >"$guard"
+    chmod +x "$guard"
+    guarded=yes
+  fi
+  apt_install --no-install-recommends "${packages[@]}"
+  [ -z "$guarded" ] || rm "$guard"
+  if [ -d /run/systemd/system ]; then
+    systemctl disable --now "${packages[@]}" || true
   fi
 }
 
@@ -141,3 +163,4 @@ test_totals() {
 nodes_before=$(running_nodes 2>/dev/null)
 trap leave_nothing EXIT
 install_packages
+install_prometheus

@@ -1,5 +1,19 @@
-# Scrapes the five nodes of `deploy/demo --stay`. Each node reports only its own metrics, so list all nodes.
+# Scrapes the five nodes of `deploy/demo --stay`.
+rule_files:
+  - rules.yml
+# alerting:
+#   alertmanagers:
+#     - static_configs: [{targets: [127.0.0.1:9093]}]
 scrape_configs:
+  # Any one node answers for all sites and regions. List a second one, so that the figures outlast the first.
+  - job_name: rhizome-mesh
+    metrics_path: /metrics/mesh
+    scrape_interval: 30s
+    static_configs:
+      - targets:
+          - 127.0.0.1:8000
+          - 127.0.0.1:8010
+  # Each node reports only its own metrics here, so list all nodes.
   - job_name: rhizome
     scrape_interval: 5s
     # Nodes on non-loopback addresses require TLS and an API key (ca.pem is from `rhizome init --hosts`):
