@@ -4,6 +4,7 @@ package io.rhizome.node.mesh;
 import io.grpc.MethodDescriptor;
 import io.rhizome.mesh.v1.AcquaintanceServiceGrpc;
 import io.rhizome.mesh.v1.ActivityServiceGrpc;
+import io.rhizome.mesh.v1.AlertPeerServiceGrpc;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.mesh.v1.GossipServiceGrpc;
 import io.rhizome.mesh.v1.JobExchangeGrpc;
@@ -64,7 +65,7 @@ public final class BackgroundTraffic {
     LOAD(ForwardServiceGrpc.getGetLoadMethod().getFullMethodName()),
     OVERVIEW(
         ActivityServiceGrpc.SERVICE_NAME, RollupServiceGrpc.getGetLiveMethod().getFullMethodName()),
-    REPORTS(RollupServiceGrpc.SERVICE_NAME),
+    REPORTS(RollupServiceGrpc.SERVICE_NAME, AlertPeerServiceGrpc.SERVICE_NAME),
     KEEPALIVE;
 
     private final List<String> calls;
