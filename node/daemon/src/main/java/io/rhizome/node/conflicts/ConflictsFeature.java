@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.conflicts;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.feature.Feature;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,7 +60,7 @@ public final class ConflictsFeature implements Feature {
     thread.close();
   }
 
-  private static Problem problem(Residency overruled, String chosen) {
+  private static Problem problem(Residency overruled, String chosen, String holder) {
     return ProblemKind.VERSION_CONFLICT.of(
         overruled.model(),
         "",
@@ -69,8 +71,8 @@ public final class ConflictsFeature implements Feature {
                 shortName(chosen),
                 shortName(overruled.manifest())),
         ("push the right one as a new version, and delete the other with"
-                + " `rhizome model rm %s --version %d --on NODE` where `rhizome model ls` lists it")
-            .formatted(overruled.model(), overruled.version()));
+                + " `rhizome model rm %s --version %d --on %s`")
+            .formatted(overruled.model(), overruled.version(), holder));
   }
 
   private static String shortName(String manifest) {
@@ -81,7 +83,10 @@ public final class ConflictsFeature implements Feature {
     /** The latest attempt to replace each overruled manifest. */
     private final Map<String, Attempt> attempts = new HashMap<>();
 
+    /** The overruled copies that this node serves. */
     private List<Residency> overruled = List.of();
+
+    private List<Residency> lastOwn = List.of();
     private long membershipVersion = -1;
     private long round;
 
@@ -96,25 +101,33 @@ public final class ConflictsFeature implements Feature {
     public void runRound() {
       round++;
       MembershipView members = node.membership().get();
-      if (members.version() != membershipVersion) {
-        membershipVersion = members.version();
-        find(members);
-      }
       List<Residency> own = node.models().resident();
-      List<Residency> served =
-          overruled.stream().filter(held -> held.state().isServed() && own.contains(held)).toList();
-      attempts.keySet().retainAll(served.stream().map(Residency::manifest).toList());
-      served.forEach(this::replace);
+      if (members.version() != membershipVersion || !own.equals(lastOwn)) {
+        membershipVersion = members.version();
+        lastOwn = own;
+        find(members, own);
+      }
+      attempts.keySet().retainAll(overruled.stream().map(Residency::manifest).toList());
+      overruled.forEach(this::replace);
     }
 
-    private void find(MembershipView members) {
-      VersionManifests manifests = new VersionManifests(members.models());
-      overruled = members.models().filter(manifests::isOverruled).distinct().toList();
+    private void find(MembershipView members, List<Residency> own) {
+      VersionManifests manifests =
+          new VersionManifests(Stream.concat(members.models(), own.stream()));
+      overruled =
+          own.stream()
+              .filter(held -> held.state().isServed() && manifests.isOverruled(held))
+              .toList();
       Map<String, Problem> byModel = new TreeMap<>();
-      for (Residency held : overruled) {
-        byModel.put(
-            held.model(),
-            problem(held, manifests.manifest(held.model(), held.version()).orElseThrow()));
+      for (Member member : members.members().values()) {
+        // A node that has both manifests advertises only one, so it alone knows of the other.
+        for (Residency held : member.id().equals(members.self()) ? own : member.state().models()) {
+          if (member.status().usable() && manifests.isOverruled(held)) {
+            String holder = member.state().labels().getOrDefault("name", member.id().shortName());
+            String chosen = manifests.manifest(held.model(), held.version()).orElseThrow();
+            byModel.put(held.model(), problem(held, chosen, holder));
+          }
+        }
       }
       byModel.values().stream()
           .filter(found -> !problems.contains(found))

@@ -4,6 +4,7 @@ package io.rhizome.node.models;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.models.ModelException.Code;
+import io.rhizome.node.models.versions.VersionManifests;
 import io.rhizome.store.Digest;
 import io.rhizome.store.DiskReserve;
 import io.rhizome.store.FileModelStore;
@@ -315,7 +316,9 @@ final class Inventory {
     ready = new ReadyIndex(loaded.values());
     if (!now.equals(resident)) {
       resident = List.copyOf(now);
-      advertise.accept(resident);
+      // Gossip has one record for each version number.
+      VersionManifests manifests = new VersionManifests(now.stream());
+      advertise.accept(now.stream().filter(held -> !manifests.isOverruled(held)).toList());
     }
   }
 }

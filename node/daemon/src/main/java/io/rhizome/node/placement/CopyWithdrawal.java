@@ -80,12 +80,16 @@ final class CopyWithdrawal {
     if (!policy.hasStandbys(model)) {
       return models.remove(model, version);
     }
-    List<VersionKey> all = keys(held(model, version).stream());
+    List<VersionKey> gone = new ArrayList<>(keys(held(model, version).stream()));
     return models
         .remove(model, version)
         .thenComposeAsync(
-            count ->
-                decline(model, all, copy -> copy.state().isServed(), true).thenApply(done -> count),
+            count -> {
+              // The number stays if only an overruled manifest was deleted.
+              gone.removeAll(keys(held(model, version).stream()));
+              return decline(model, gone, copy -> copy.state().isServed(), true)
+                  .thenApply(done -> count);
+            },
             blocking);
   }
 

@@ -72,6 +72,11 @@ public final class LivePlacementPolicy implements PlacementPolicy, Failover {
             });
   }
 
+  /** False until this node has the mesh's policy, as in the first seconds of a new mesh. */
+  boolean isKnown() {
+    return store.snapshot().version() > 0;
+  }
+
   boolean hasDocuments() {
     return hasDocuments;
   }

@@ -48,7 +48,9 @@ public final class PushWarnings {
               .formatted(model, model));
     }
     Holders held = holders.apply(model);
-    if (rule.isEmpty() && held.all(pushed.getVersion()).stream().allMatch(members.self()::equals)) {
+    if (rule.isEmpty()
+        && policy.isKnown()
+        && held.all(pushed.getVersion()).stream().allMatch(members.self()::equals)) {
       answer.addSingleCopyWarnings(
           "this version has one copy, and is lost with its node; keep a standby of every model with: rhizome placement default");
     }

@@ -3,6 +3,7 @@ package io.rhizome.node.models;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.client.Responses;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -10,6 +11,8 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.executor.Executor;
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.executor.Executor.Inference;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
@@ -125,6 +128,11 @@ public final class Fakes {
       return put(number, Member.Status.ALIVE, number, held);
     }
 
+    /** Adds a peer that serves a model. */
+    Membership server(int number, SignedManifest held) {
+      return put(number, Member.Status.ALIVE, number, Residency.State.READY, held);
+    }
+
     Membership dead(int number, SignedManifest... held) {
       return put(number, Member.Status.DEAD, number, held);
     }
@@ -145,15 +153,21 @@ public final class Fakes {
 
     private Membership put(
         int number, Member.Status status, long rttNanos, SignedManifest... held) {
+      return put(number, status, rttNanos, Residency.State.STORED, held);
+    }
+
+    private Membership put(
+        int number,
+        Member.Status status,
+        long rttNanos,
+        Residency.State heldAs,
+        SignedManifest... held) {
       List<Residency> models =
           Arrays.stream(held)
               .map(
                   m ->
                       new Residency(
-                          m.manifest().name(),
-                          m.manifest().version(),
-                          m.id().toString(),
-                          Residency.State.STORED))
+                          m.manifest().name(), m.manifest().version(), m.id().toString(), heldAs))
               .toList();
       Endpoint address = new Endpoint("127.0.0.1", 1);
       NodeState state = new NodeState(address, address, "", new TreeMap<>(), models);

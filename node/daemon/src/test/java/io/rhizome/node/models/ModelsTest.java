@@ -240,6 +240,25 @@ class ModelsTest {
   }
 
   @Test
+  void servesTheModelThatOverrulesItsOwnAndThenLetsItsOwnBeRemoved() throws Exception {
+    SignedManifest one = signed("digits", 1, "one");
+    SignedManifest other = signed("digits", 1, "other");
+    boolean oneWins = one.id().compareTo(other.id()) > 0;
+    SignedManifest winner = oneWins ? one : other;
+    push(oneWins ? other : one, oneWins ? "other" : "one");
+    membership.server(1, winner);
+    source.holder(1, winner, oneWins ? "one" : "other");
+
+    done(models.replaceOverruled("digits", 1));
+
+    assertThat(models.ready("digits", 1).orElseThrow().id()).isEqualTo(winner.id());
+    assertThat(models.isOnlyPushed(winner.id())).isTrue();
+    assertThat(advertised).last().isEqualTo(List.of(residency(winner, Residency.State.READY)));
+    assertThat(done(models.remove("digits", 1))).isEqualTo(1);
+    assertThat(models.resident()).containsExactly(residency(winner, Residency.State.READY));
+  }
+
+  @Test
   void refusesTheVersionNumberOfAnAbsentNodesModel() {
     models.setAbsentCopies(() -> Stream.of(residency(digits, Residency.State.READY)));
 
