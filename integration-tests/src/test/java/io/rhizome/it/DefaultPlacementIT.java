@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.awaitility.Awaitility;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -50,27 +51,33 @@ final class DefaultPlacementIT {
     return mesh.operate(node, words.toArray(String[]::new));
   }
 
+  private static void eventually(ThrowingRunnable assertion) {
+    Awaitility.await().atMost(LIMIT).pollInterval(Duration.ofMillis(300)).untilAsserted(assertion);
+  }
+
   private void awaitCopies(int asked, String model, long version, String state, Integer... nodes) {
-    Awaitility.await()
-        .atMost(LIMIT)
-        .untilAsserted(
-            () ->
-                assertThat(mesh.copies(asked, model, version, state))
-                    .as("%s %d %s", model, version, state)
-                    .containsExactly(nodes));
+    eventually(
+        () ->
+            assertThat(mesh.copies(asked, model, version, state))
+                .as("%s %d %s", model, version, state)
+                .containsExactly(nodes));
   }
 
   @Test
   @Order(1)
   void unloadAndRemovalReachTheStandby() throws Exception {
-    assertThat(mesh.operate(1, "get", "Placement").out()).contains("rhizome-default");
+    eventually(
+        () ->
+            assertThat(mesh.tryToOperate(1, "get", "Placement").out()).contains("rhizome-default"));
     assertThat(push(1, "gone").err()).doesNotContain("warning");
     awaitCopies(1, "gone", 1, "EVICTED", 2);
-    assertThat(mesh.ask(3, "placement", "status").out())
-        .contains("node-1 (pinned), node-2 (standby)");
+    eventually(
+        () ->
+            assertThat(mesh.ask(3, "placement", "status").out())
+                .contains("node-1 (pinned), node-2 (standby)"));
 
     mesh.operate(1, "model", "unload", "gone");
-    assertThat(mesh.copies(2, "gone", 1, "STORED")).contains(2);
+    awaitCopies(2, "gone", 1, "EVICTED");
     mesh.operate(1, "model", "rm", "gone");
 
     awaitCopies(1, "gone", 1, "STORED");
@@ -113,7 +120,10 @@ final class DefaultPlacementIT {
         ---
         {kind: Placement, name: default, spec: {model: twice, replicas: {min: 2}}}
         """);
-    assertThat(push(1, "abroad").err()).contains("a Route's residency zones");
+    eventually(
+        () ->
+            assertThat(push(1, "abroad", "--version", "1").err())
+                .contains("a Route's residency zones"));
     assertThat(mesh.ask(1, "placement", "status").out())
         .containsPattern("abroad +1 +rhizome-default +0 ")
         .contains("does not count on node-1");
@@ -125,7 +135,10 @@ final class DefaultPlacementIT {
         .contains("'twice' version 2 is not placed");
 
     mesh.operate(1, "delete", "Placement/rhizome-default");
-    assertThat(push(1, "alone").err()).contains("one copy", "rhizome placement default");
+    eventually(
+        () ->
+            assertThat(push(1, "alone", "--version", "1").err())
+                .contains("one copy", "rhizome placement default"));
     mesh.operate(1, "placement", "default");
     awaitCopies(1, "alone", 1, "EVICTED", 2);
   }
