@@ -42,7 +42,8 @@ final class CopyCounts {
   private Map<String, Integer> shortFor = Map.of();
   private long round;
   private volatile List<Problem> problems = List.of();
-  private volatile Map<MultiGauge, ToIntFunction<Count>> gauges = Map.of();
+  private Map<MultiGauge, ToIntFunction<Count>> gauges = Map.of();
+  private List<Count> shown = List.of();
 
   /**
    * The copies of a model's current version that policy allows.
@@ -73,7 +74,8 @@ final class CopyCounts {
     this.holders = holders;
   }
 
-  void bindTo(MeterRegistry registry) {
+  /** Registers the gauges with the last counts, because the first scrape follows at once. */
+  synchronized void bindTo(MeterRegistry registry) {
     gauges =
         Map.of(
             gauge(registry, "ready", "Loaded copies of a placed model that policy allows"),
@@ -82,6 +84,7 @@ final class CopyCounts {
                 Count::wanted,
             gauge(registry, "standby", "Copies of a placed model that load for the next request"),
                 Count::standby);
+    updateGauges();
   }
 
   private static MultiGauge gauge(MeterRegistry registry, String name, String help) {
@@ -152,7 +155,7 @@ final class CopyCounts {
         .isPresent();
   }
 
-  private void publish(List<Count> counts) {
+  private synchronized void publish(List<Count> counts) {
     Map<String, Integer> before = shortFor;
     shortFor =
         counts.stream()
@@ -164,12 +167,16 @@ final class CopyCounts {
             .filter(count -> shortFor.getOrDefault(count.model(), 0) >= PATIENCE)
             .map(Count::problem)
             .toList();
-    List<Count> shown =
+    shown =
         counts.stream()
             .sorted(
                 Comparator.comparing((Count count) -> !count.isShort()).thenComparing(Count::model))
             .limit(MAX_GAUGES)
             .toList();
+    updateGauges();
+  }
+
+  private void updateGauges() {
     gauges.forEach(
         (gauge, value) ->
             gauge.register(
