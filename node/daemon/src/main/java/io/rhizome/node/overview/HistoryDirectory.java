@@ -6,6 +6,7 @@ import io.rhizome.node.runtime.PrivateDirectory;
 import io.rhizome.store.DurableFiles;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -77,6 +78,9 @@ final class HistoryDirectory implements HistoryDisk, AutoCloseable {
     PrivateDirectory.create(directory);
     try (FileChannel file =
         FileChannel.open(file(hour), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      if (file.size() < offset) {
+        throw new UncheckedIOException(new EOFException(file(hour) + " was shortened or deleted"));
+      }
       file.truncate(offset);
       ByteBuffer rest = ByteBuffer.wrap(bytes);
       while (rest.hasRemaining()) {

@@ -113,7 +113,7 @@ public final class OverviewFeature implements Feature {
                     self.site(),
                     "node %s cannot keep its history on disk: %s"
                         .formatted(self.name(), failure.getMessage()),
-                    "make room in %s, or mend its permissions".formatted(directory)))
+                    "free space on the disk of %s, or mend its permissions".formatted(directory)))
         .toList();
   }
 

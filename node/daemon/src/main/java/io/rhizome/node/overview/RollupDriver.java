@@ -31,6 +31,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,6 +74,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
   private Opened opened() {
     if (opened == null) {
       try {
+        disk.close();
         History history = History.open(disk, History.MAX_BYTES);
         Rollups rollups =
             new Rollups(
@@ -114,8 +116,29 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
       state.rollups().tick(now, owners).forEach(pull -> send(state.rollups(), pull));
       setDiskFailure(state.history().failure().orElse(null));
     } catch (UncheckedIOException e) {
-      setDiskFailure(e.getCause());
+      reopenAfter(e);
     }
+  }
+
+  private <T> CompletableFuture<T> submit(Supplier<T> query) {
+    return thread.submit(
+        () -> {
+          try {
+            return query.get();
+          } catch (UncheckedIOException e) {
+            reopenAfter(e);
+            throw e;
+          }
+        });
+  }
+
+  /**
+   * Starts over from the files, which no longer match their index, for example because an operator
+   * deleted some. Peers then send again what this node lacks.
+   */
+  private void reopenAfter(UncheckedIOException failure) {
+    opened = null;
+    setDiskFailure(failure.getCause());
   }
 
   private void setDiskFailure(@Nullable IOException failure) {
@@ -157,7 +180,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
   }
 
   CompletableFuture<FeedPage> answer(NodeId caller, PullRequest request) {
-    return thread.submit(() -> opened().rollups().onPull(caller, request));
+    return submit(() -> opened().rollups().onPull(caller, request));
   }
 
   /**
@@ -166,7 +189,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
    * @param recent the latest reports of this site's nodes, by minute and id prefix
    */
   CompletableFuture<ReportAnswer> read(HistoryQuery query, Map<Long, Map<Long, Report>> recent) {
-    return thread.submit(
+    return submit(
         () -> {
           Map<Long, Report> live = new HashMap<>();
           recent.forEach(
@@ -180,7 +203,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
   }
 
   CompletableFuture<EventAnswer> read(EventQuery query) {
-    return thread.submit(
+    return submit(
         () -> {
           events.take().forEach(opened().rollups()::addOwn);
           return answers().events(query);

@@ -2,6 +2,7 @@
 package io.rhizome.node.overview;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.mesh.v1.HistoryRecord;
 import io.rhizome.node.reports.Minutes;
@@ -9,6 +10,7 @@ import io.rhizome.node.reports.history.FeedSource;
 import io.rhizome.node.reports.history.History;
 import io.rhizome.v1.Report;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -85,6 +87,18 @@ class HistoryDirectoryTest {
 
     assertThat(history.failure()).isEmpty();
     assertThat(minutesAfterRestart()).containsExactly(0L, 1L);
+  }
+
+  @Test
+  void doesNotWriteBehindTheEndOfADeletedFile() throws IOException {
+    History history = History.open(disk, History.MAX_BYTES);
+    add(history, MINUTE);
+    Files.delete(directory.resolve(HOUR + ".hour"));
+
+    assertThatThrownBy(() -> add(history, MINUTE + 1)).isInstanceOf(UncheckedIOException.class);
+    add(History.open(disk, History.MAX_BYTES), MINUTE + 2);
+
+    assertThat(minutesAfterRestart()).containsExactly(2L);
   }
 
   @Test

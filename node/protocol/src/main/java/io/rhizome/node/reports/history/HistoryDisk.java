@@ -15,6 +15,8 @@ public interface HistoryDisk {
   /**
    * Replaces the end of a file, from {@code offset} on, and forces it to disk. After a failure or a
    * crash, the bytes before the offset are intact, and any part of the new ones may follow.
+   *
+   * @throws java.io.UncheckedIOException if the file ends before the offset, which no retry mends
    */
   void write(long hour, int offset, byte[] bytes) throws IOException;
 
