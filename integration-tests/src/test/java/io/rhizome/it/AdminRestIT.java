@@ -115,6 +115,8 @@ final class AdminRestIT {
         List.of(
             "mesh",
             "explain?model=digits",
+            "reports?live=true",
+            "events",
             "jobs",
             "policy",
             "policy/history",
@@ -162,6 +164,13 @@ final class AdminRestIT {
             assertThat(read("mesh").findParents("succeeded"))
                 .extracting(model -> model.path("name").asText())
                 .contains("llama3.2-3b"));
+    eventually(
+        () -> {
+          JsonNode model =
+              read("reports?live=true&from_millis=1&model=llama3.2-3b").at("/total/models/0");
+          assertThat(model.path("output_tokens").asLong()).isPositive();
+          assertThat(model.at("/first_token/p99_micros").asLong()).isPositive();
+        });
   }
 
   @Test

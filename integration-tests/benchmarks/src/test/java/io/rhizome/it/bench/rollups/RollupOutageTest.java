@@ -155,7 +155,13 @@ class RollupOutageTest {
   @Test
   void theHistoryOfADeadSiteOutlivesOneKeeperAfterAnother() {
     mesh.run(ARRIVAL.plusMinutes(3));
-    List.of("ship-1", "ship-2", "tokyo-1").forEach(mesh::kill);
+    // The only other copy of tokyo's history is at the ship, so the two must not die at once.
+    assertThat(mesh.ownersAt("paris-1").keepersOf("asia"))
+        .extracting(ReportingNode::site)
+        .containsExactly("tokyo", "ship");
+    mesh.kill("tokyo-1");
+    minutes(1);
+    List.of("ship-1", "ship-2").forEach(mesh::kill);
     minutes(1);
     String survivor = mesh.ownersAt("paris-1").regionOrder("eu").get(6).name();
     for (int i = 0; i < 3; i++) {
