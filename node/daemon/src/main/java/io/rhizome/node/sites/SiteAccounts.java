@@ -15,7 +15,6 @@ import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.v1.SiteLink;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.InstantSource;
 import java.time.LocalTime;
 import java.time.YearMonth;
@@ -25,7 +24,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
@@ -34,9 +32,6 @@ import java.util.concurrent.TimeUnit;
  * constructor, {@link #sample} and {@link #save} block.
  */
 public final class SiteAccounts {
-  /** The time that placement gets to copy models before an expected outage. */
-  private static final Duration OUTAGE_LEAD = Duration.ofMinutes(15);
-
   private static final double NANOS_PER_SECOND = 1e9;
 
   private final NodeId self;
@@ -144,19 +139,7 @@ public final class SiteAccounts {
 
   /** The current prices and limits of any site. */
   public SiteFacts facts(String name) {
-    LocalTime now = timeOfDay();
-    Map<String, SiteFacts.Link> links = new TreeMap<>();
-    terms
-        .links(name)
-        .forEach(
-            (to, link) ->
-                links.put(
-                    to,
-                    new SiteFacts.Link(
-                        link.pricePerGb(),
-                        link.remainingBytes(usage.bytes(name, to)),
-                        link.expectsOutage(now, OUTAGE_LEAD))));
-    return new SiteFacts(terms.pricePerHour(name, now), terms.powerBudgetWatts(name), links);
+    return terms.facts(name, timeOfDay(), to -> usage.bytes(name, to));
   }
 
   SiteFacts ownFacts() {
@@ -165,12 +148,7 @@ public final class SiteAccounts {
 
   /** The links of this site that are not open, by the other site. */
   Map<String, LinkState> avoidedLinks() {
-    Map<String, LinkState> states = new TreeMap<>();
-    terms
-        .links(site)
-        .forEach((to, link) -> states.put(to, link.state(timeOfDay(), usage.bytes(site, to))));
-    states.values().removeIf(LinkState.OPEN::equals);
-    return states;
+    return terms.avoidedLinks(site, timeOfDay(), to -> usage.bytes(site, to));
   }
 
   /** Describes the links of this site that carried traffic or that policy describes. */

@@ -4,19 +4,30 @@ package io.rhizome.node.sites;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.rhizome.node.policy.ParsedResources;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.resources.Kind;
 import io.rhizome.node.routing.TimeWindow;
+import io.rhizome.scheduler.LinkState;
+import io.rhizome.scheduler.placement.SiteFacts;
+import java.time.Duration;
 import java.time.LocalTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The prices and limits in the {@code Site} resources of one policy version. Immutable. */
-final class SiteTerms {
+public final class SiteTerms {
+  /** The time that placement gets to copy models before an expected outage. */
+  private static final Duration OUTAGE_LEAD = Duration.ofMinutes(15);
+
   private static final Logger log = LoggerFactory.getLogger(SiteTerms.class);
   private static final JsonMapper JSON = JsonMapper.builder().build();
   private static final Compute UNLIMITED = new Compute(0, List.of(), Double.POSITIVE_INFINITY);
@@ -33,6 +44,35 @@ final class SiteTerms {
 
   SiteTerms(Map<String, Site> sites) {
     sites.forEach(this::addSite);
+  }
+
+  /** Reads the sites of a policy version. */
+  public static SiteTerms of(PolicySnapshot policy) {
+    return new SiteTerms(new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse).of(policy));
+  }
+
+  /** The prices and limits of a site, given this month's bytes on its link to each other site. */
+  public SiteFacts facts(String site, LocalTime now, ToLongFunction<String> monthBytes) {
+    Map<String, SiteFacts.Link> facts = new TreeMap<>();
+    links(site)
+        .forEach(
+            (to, link) ->
+                facts.put(
+                    to,
+                    new SiteFacts.Link(
+                        link.pricePerGb(),
+                        link.remainingBytes(monthBytes.applyAsLong(to)),
+                        link.expectsOutage(now, OUTAGE_LEAD))));
+    return new SiteFacts(pricePerHour(site, now), powerBudgetWatts(site), facts);
+  }
+
+  /** The links of a site that are not open, by the other site. */
+  public Map<String, LinkState> avoidedLinks(
+      String site, LocalTime now, ToLongFunction<String> monthBytes) {
+    Map<String, LinkState> states = new TreeMap<>();
+    links(site).forEach((to, link) -> states.put(to, link.state(now, monthBytes.applyAsLong(to))));
+    states.values().removeIf(LinkState.OPEN::equals);
+    return states;
   }
 
   /** Parses a resource up to the first field that this release cannot read. */
