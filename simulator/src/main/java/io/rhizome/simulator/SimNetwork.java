@@ -32,10 +32,18 @@ public final class SimNetwork {
   private final List<SimHost> numbered = new ArrayList<>();
   private Topology topology;
   private double jitter = DEFAULT_JITTER;
+  private ByteCounter counter = (from, to, bytes) -> {};
   private double loss;
   private double duplicated;
   private double reordered;
   private long reorderNanos;
+
+  /** Counts the packets that hosts send, even if they are then lost. */
+  @FunctionalInterface
+  public interface ByteCounter {
+    /** Called with the numbers of both hosts and the size of the IP packet. */
+    void onPacket(int from, int to, int bytes);
+  }
 
   SimNetwork(VirtualTime time, Random seeds) {
     this.time = time;
@@ -46,6 +54,11 @@ public final class SimNetwork {
   /** Sets the topology. The default is {@link Topology#wide}. */
   public void topology(Topology other) {
     topology = other;
+  }
+
+  /** Sets the counter of packets. */
+  public void countWith(ByteCounter other) {
+    counter = other;
   }
 
   /** Returns the number of a host, which is assigned on first use. */
@@ -242,6 +255,7 @@ public final class SimNetwork {
 
   /** The delay of a datagram or segment, or {@link #LOST}. */
   long delayNanos(SimHost from, SimHost to, int bytes) {
+    counter.onPacket(from.number, to.number, bytes);
     long shared = uplinkNanos(from, to, bytes);
     if (shared == LOST || !carries(from, to) || isLost(from, to)) {
       return LOST;

@@ -82,6 +82,16 @@ public final class Simulation {
     return time.nowNanos();
   }
 
+  /** Returns the clock, for parts that run beside gossip. */
+  public VirtualTime time() {
+    return time;
+  }
+
+  /** Returns the event queue, for parts that run beside gossip. */
+  public EventQueue queue() {
+    return events;
+  }
+
   /** Returns the network, for fault injection. */
   public SimNetwork network() {
     return network;

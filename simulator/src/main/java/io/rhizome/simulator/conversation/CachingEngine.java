@@ -9,18 +9,18 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
 /**
  * An engine that prefills one request at a time, in order of arrival, and skips the blocks in its
  * cache. It evicts the least recently used blocks. Answers are generated side by side.
  */
-final class CachingEngine {
-  private static final long TOKEN_NANOS = 25_000_000;
-
+public final class CachingEngine {
   private final VirtualTime time;
   private final EventQueue events;
   private final double tokensPerSecond;
+  private final long tokenNanos;
   private final int cacheBlocks;
   private final EnginePace pace = new EnginePace();
 
@@ -32,7 +32,19 @@ final class CachingEngine {
 
   private int running;
 
-  CachingEngine(VirtualTime time, EventQueue events, double tokensPerSecond, int cacheTokens) {
+  /**
+   * Creates an engine with an empty cache.
+   *
+   * @param tokensPerSecond the speed of a prefill
+   * @param tokenNanos the time for each token of an answer
+   */
+  public CachingEngine(
+      VirtualTime time,
+      EventQueue events,
+      double tokensPerSecond,
+      long tokenNanos,
+      int cacheTokens) {
+    this.tokenNanos = tokenNanos;
     this.time = time;
     this.events = events;
     this.tokensPerSecond = tokensPerSecond;
@@ -40,8 +52,13 @@ final class CachingEngine {
   }
 
   /** The load as the engine's node estimates it. */
-  Load load() {
+  public Load load() {
     return pace.load(time.nowNanos(), running, prefills.size());
+  }
+
+  /** Returns the number of requests without a first token. */
+  public int waiting() {
+    return prefills.size();
   }
 
   int cachedTokens(TraceRequest request) {
@@ -49,12 +66,16 @@ final class CachingEngine {
     return (int) Math.min(request.inputTokens(), blocks * TraceRequest.BLOCK_TOKENS);
   }
 
-  /** Runs a request. {@code onEnd} receives the number of tokens that were cached. */
-  void run(TraceRequest request, Runnable onFirstToken, IntConsumer onEnd) {
+  /**
+   * Runs a request. {@code onEnd} receives the number of tokens that were cached.
+   *
+   * @return withdraws the request and returns true, unless its prefill has begun
+   */
+  public BooleanSupplier run(TraceRequest request, Runnable onFirstToken, IntConsumer onEnd) {
     long sentNanos = time.nowNanos();
     int position = ++running;
     int ahead = prefills.size();
-    prefills.add(
+    Runnable prefill =
         () -> {
           int cached = cachedTokens(request);
           double seconds = (request.inputTokens() - cached + 1) / tokensPerSecond;
@@ -66,10 +87,18 @@ final class CachingEngine {
                 onFirstToken.run();
                 generate(request, () -> onEnd.accept(cached));
               });
-        });
+        };
+    prefills.add(prefill);
     if (ahead == 0) {
-      prefills.element().run();
+      prefill.run();
     }
+    return () -> withdraw(prefill);
+  }
+
+  private boolean withdraw(Runnable prefill) {
+    boolean withdrawn = !prefill.equals(prefills.peek()) && prefills.remove(prefill);
+    running -= withdrawn ? 1 : 0;
+    return withdrawn;
   }
 
   private void endPrefill(TraceRequest request) {
@@ -89,7 +118,7 @@ final class CachingEngine {
   private void generate(TraceRequest request, Runnable onEnd) {
     long begunNanos = time.nowNanos();
     events.at(
-        begunNanos + request.outputTokens() * TOKEN_NANOS,
+        begunNanos + request.outputTokens() * tokenNanos,
         () -> {
           running--;
           pace.onEnd(begunNanos, time.nowNanos());

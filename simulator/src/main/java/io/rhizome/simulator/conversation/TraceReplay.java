@@ -22,6 +22,8 @@ public final class TraceReplay {
   /** The share of time for which the engines prefill, if nothing is cached. */
   public static final double LOAD = 0.85;
 
+  private static final long TOKEN_NANOS = 25_000_000;
+
   private TraceReplay() {}
 
   /**
@@ -57,7 +59,8 @@ public final class TraceReplay {
     EventQueue events = new EventQueue(time);
     SortedMap<NodeId, EngineNode> mesh = new TreeMap<>();
     for (int i = 0; i < ENGINES; i++) {
-      CachingEngine engine = new CachingEngine(time, events, tokensPerSecond, cacheTokens);
+      CachingEngine engine =
+          new CachingEngine(time, events, tokensPerSecond, TOKEN_NANOS, cacheTokens);
       EngineNode node = new EngineNode(i, engine, time, mesh);
       mesh.put(node.self(), node);
     }

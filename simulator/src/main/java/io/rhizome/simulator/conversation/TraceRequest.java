@@ -15,7 +15,8 @@ public record TraceRequest(long millis, int inputTokens, int outputTokens, List<
   /** The tokens of one block. */
   public static final int BLOCK_TOKENS = 512;
 
-  static final int BYTES_PER_TOKEN = 4;
+  /** The bytes of text that make one token. */
+  public static final int BYTES_PER_TOKEN = 4;
 
   public TraceRequest {
     blocks = List.copyOf(blocks);
@@ -27,7 +28,7 @@ public record TraceRequest(long millis, int inputTokens, int outputTokens, List<
   }
 
   /** Returns the hashes that an entry node would compute. */
-  Prompt prompt() {
+  public Prompt prompt() {
     int bytes = inputTokens * BYTES_PER_TOKEN;
     List<Integer> hashes = new ArrayList<>();
     for (int i = 1; i <= Prompt.hashCount(bytes); i++) {

@@ -96,7 +96,7 @@ final class PlanningExperiment implements SiteNetwork {
           Map<VersionKey, Double> demand = new LinkedHashMap<>();
           replicas.keySet().forEach(key -> demand.put(key, 1.0));
           NodeResources resources =
-              SimModels.resources(MEMORY_SLOTS - replicas.size(), 0, replicas.size());
+              SimModels.resources(MEMORY_SLOTS - replicas.size(), replicas.size());
           Place place = new Place("eu", "site-" + nodes.size() / NODES_PER_SITE, "", "", 0);
           nodes.add(
               new PlacementNode(

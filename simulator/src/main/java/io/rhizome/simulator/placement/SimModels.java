@@ -13,30 +13,40 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The model store and the memory of a simulated node. Operations run one at a time, as in the
  * daemon.
  */
-final class SimModels {
-  static final ModelProfile PROFILE = new ModelProfile("onnx", 20_000_000, 40_000_000, true);
+public final class SimModels {
+  /** The engine of all simulated models. */
+  public static final String ENGINE = "onnx";
+
+  static final ModelProfile PROFILE = new ModelProfile(ENGINE, 20_000_000, 40_000_000, true);
   static final int CORES = 4;
 
   /** The maximum number of versions in a node's store. Gossip enforces its own limit of 512. */
   static final int MAX_STORED = 256;
 
-  private static final long FETCH_NANOS = 500_000_000;
-  private static final long LOAD_NANOS = 100_000_000;
+  /** The costs of each model in the placement experiments. */
+  static final Costs COSTS = new Costs(PROFILE, 500_000_000, 100_000_000);
+
   private static final String DIGEST = "1".repeat(64);
 
   private final Simulation simulation;
   private final PlacementPolicy policy;
-  private final int memorySlots;
+  private final int cores;
+  private final long memoryBytes;
+  private final Function<String, Costs> costs;
+  private final Set<String> pinned = new TreeSet<>();
   private final Consumer<List<Residency>> advertise;
   private final SortedMap<String, Copy> copies = new TreeMap<>();
   private long busyUntilNanos;
@@ -47,37 +57,70 @@ final class SimModels {
     long usedNanos;
   }
 
-  SimModels(
+  /**
+   * The needs of a model.
+   *
+   * @param fetchNanos the time to get the files, if {@link #change} finds none
+   */
+  public record Costs(ModelProfile profile, long fetchNanos, long loadNanos) {}
+
+  /** Creates an empty store. A node without cores has no engine. */
+  public SimModels(
       Simulation simulation,
       PlacementPolicy policy,
-      int memorySlots,
+      int cores,
+      long memoryBytes,
+      Function<String, Costs> costs,
       Consumer<List<Residency>> advertise) {
     this.simulation = simulation;
     this.policy = policy;
-    this.memorySlots = memorySlots;
+    this.cores = cores;
+    this.memoryBytes = memoryBytes;
+    this.costs = costs;
     this.advertise = advertise;
   }
 
-  /** Returns a node's resources. The free and evictable memory is given in numbers of models. */
-  static NodeResources resources(int free, int evictable, int stored) {
+  /** Returns the resources of a node whose models have the {@link #PROFILE}. */
+  static NodeResources resources(int freeSlots, int stored) {
+    return resources(CORES, freeSlots * PROFILE.memoryBytes(), 0, stored);
+  }
+
+  private static NodeResources resources(
+      int cores, long freeBytes, long evictableBytes, int stored) {
+    List<String> engines = cores == 0 ? List.of() : List.of(ENGINE);
     return new NodeResources(
-        CORES,
-        free * PROFILE.memoryBytes(),
-        evictable * PROFILE.memoryBytes(),
-        0,
-        Long.MAX_VALUE,
-        MAX_STORED - stored,
-        List.of(PROFILE.engine()),
-        0,
-        0);
+        cores, freeBytes, evictableBytes, 0, Long.MAX_VALUE, MAX_STORED - stored, engines, 0, 0);
   }
 
   NodeResources resources() {
-    return resources(memorySlots - loaded(), evictable().size(), copies.size());
+    long evictableBytes = evictable().stream().mapToLong(CacheEviction.Idle::bytes).sum();
+    return resources(cores, freeBytes(), evictableBytes, copies.size());
+  }
+
+  ModelProfile profile(String model) {
+    return costs.apply(model).profile();
+  }
+
+  private long freeBytes() {
+    return memoryBytes
+        - copies.keySet().stream()
+            .filter(model -> is(model, Residency.State.READY))
+            .mapToLong(model -> profile(model).memoryBytes())
+            .sum();
+  }
+
+  /** Keeps placement from unloading a model. */
+  public void pin(String model) {
+    pinned.add(model);
+  }
+
+  /** Returns true if placement must not unload the model. */
+  public boolean isPinned(String model) {
+    return pinned.contains(model);
   }
 
   /** Puts files on the disk without serving them. */
-  void store(List<String> models) {
+  public void store(List<String> models) {
     models.forEach(model -> copies.put(model, new Copy()));
     if (copies.size() > MAX_STORED) {
       throw new IllegalStateException("a node stores at most " + MAX_STORED + " versions");
@@ -85,27 +128,32 @@ final class SimModels {
     advertise.accept(resident());
   }
 
-  boolean has(String model) {
+  /** Returns true if the files of a model are on the disk. */
+  public boolean has(String model) {
     return copies.containsKey(model);
   }
 
-  boolean is(String model, Residency.State state) {
+  /** Returns true if there is a copy in this state. */
+  public boolean is(String model, Residency.State state) {
     Copy copy = copies.get(model);
     return copy != null && copy.state == state;
   }
 
-  int loaded() {
+  /** Returns the number of models in memory. */
+  public int loaded() {
     return (int)
         copies.values().stream().filter(copy -> copy.state == Residency.State.READY).count();
   }
 
-  List<Residency> resident() {
+  /** Returns the copies as the node advertises them. */
+  public List<Residency> resident() {
     List<Residency> resident = new ArrayList<>();
     copies.forEach((model, copy) -> resident.add(new Residency(model, 1, DIGEST, copy.state)));
     return resident;
   }
 
-  void countRequest(String model) {
+  /** Counts a request, which makes an eviction less likely. */
+  public void countRequest(String model) {
     Copy copy = Objects.requireNonNull(copies.get(model));
     copy.requests = expectedRequests(copy) + 1;
     copy.usedNanos = simulation.nowNanos();
@@ -117,7 +165,7 @@ final class SimModels {
    * @param sourceReachable checked at the end of a fetch
    * @param ended called with the error, or with null on success
    */
-  void change(
+  public void change(
       String model,
       Residency.State state,
       BooleanSupplier sourceReachable,
@@ -125,8 +173,8 @@ final class SimModels {
     long now = simulation.nowNanos();
     busyUntilNanos =
         Math.max(now, busyUntilNanos)
-            + (has(model) ? 0 : FETCH_NANOS)
-            + (state == Residency.State.READY ? LOAD_NANOS : 0);
+            + (has(model) ? 0 : costs.apply(model).fetchNanos())
+            + (state == Residency.State.READY ? costs.apply(model).loadNanos() : 0);
     simulation.after(
         Duration.ofNanos(busyUntilNanos - now),
         () -> ended.accept(finish(model, state, sourceReachable)));
@@ -140,7 +188,7 @@ final class SimModels {
     if (!has(model) && !sourceReachable.getAsBoolean()) {
       return "no holder is reachable";
     }
-    if (state == Residency.State.READY && !is(model, state) && !makeRoom()) {
+    if (state == Residency.State.READY && !is(model, state) && !makeRoom(model)) {
       return "not enough memory";
     }
     copies.computeIfAbsent(model, fetched -> new Copy()).state = state;
@@ -148,13 +196,10 @@ final class SimModels {
     return null;
   }
 
-  private boolean makeRoom() {
+  private boolean makeRoom(String model) {
     Optional<List<String>> victims =
         CacheEviction.plan(
-            PROFILE.memoryBytes(),
-            (memorySlots - loaded()) * PROFILE.memoryBytes(),
-            evictable(),
-            simulation.nowNanos());
+            profile(model).memoryBytes(), freeBytes(), evictable(), simulation.nowNanos());
     for (String victim : victims.orElse(List.of())) {
       Objects.requireNonNull(copies.get(victim)).state = Residency.State.EVICTED;
     }
@@ -170,8 +215,8 @@ final class SimModels {
             idle.add(
                 new CacheEviction.Idle<>(
                     model,
-                    PROFILE.memoryBytes(),
-                    LOAD_NANOS,
+                    profile(model).memoryBytes(),
+                    costs.apply(model).loadNanos(),
                     expectedRequests(copy),
                     copy.usedNanos));
           }

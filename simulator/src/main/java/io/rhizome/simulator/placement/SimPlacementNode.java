@@ -7,43 +7,26 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
-import io.rhizome.gossip.coordinate.RttEstimate;
 import io.rhizome.scheduler.Place;
-import io.rhizome.scheduler.placement.IntentRunner;
 import io.rhizome.scheduler.placement.Move;
-import io.rhizome.scheduler.placement.MovingRates;
-import io.rhizome.scheduler.placement.NodeReport;
-import io.rhizome.scheduler.placement.PlacementAgent;
-import io.rhizome.scheduler.placement.PlacementTiming;
-import io.rhizome.scheduler.placement.PlacementView;
-import io.rhizome.scheduler.placement.Replica;
-import io.rhizome.scheduler.placement.ShardOwner;
 import io.rhizome.scheduler.placement.SiteFacts;
-import io.rhizome.scheduler.placement.VersionKey;
 import io.rhizome.simulator.SimNode;
 import io.rhizome.simulator.Simulation;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
-/** The simulator's driver of {@link PlacementAgent} and {@link ShardOwner} on one node. */
-final class SimPlacementNode implements PlacementView, IntentRunner.Host {
+/** A node of the placement experiments. */
+final class SimPlacementNode implements SimPlacementDriver.Host {
   final SimNode gossip;
   final String region;
   final SimModels models;
 
   private final SimPlacementMesh mesh;
-  private final IntentRunner runner = new IntentRunner(this);
-  private final PlacementAgent agent;
-  private final ShardOwner owner;
-  private final MovingRates demand;
-  private final MovingRates busy;
-  private final Map<VersionKey, Double> entered = new LinkedHashMap<>();
-  private final Map<VersionKey, Double> ranSeconds = new LinkedHashMap<>();
+  private final SimPlacementDriver driver;
   private boolean hung;
 
   SimPlacementNode(
@@ -58,17 +41,16 @@ final class SimPlacementNode implements PlacementView, IntentRunner.Host {
         new SimModels(
             mesh.simulation,
             mesh.policy,
-            memorySlots,
+            SimModels.CORES,
+            memorySlots * SimModels.PROFILE.memoryBytes(),
+            model -> SimModels.COSTS,
             held -> {
               if (gossip.isRunning()) {
                 gossip.publish(new NodeState(state.mesh(), state.api(), "", labels, held));
               }
             });
-    demand = new MovingRates(mesh.nowNanos());
-    busy = new MovingRates(mesh.nowNanos());
-    agent = new PlacementAgent(this, mesh.policy, this::send, runner);
-    owner = new ShardOwner(this, mesh.policy);
-    mesh.simulation.after(Duration.ofMillis(mesh.random.nextInt(1_000)), this::runRound);
+    driver = new SimPlacementDriver(mesh.simulation, this, models, mesh.policy);
+    driver.start(Duration.ofMillis(mesh.random.nextInt(1_000)));
   }
 
   /** Stops placement on this node. Gossip keeps running. */
@@ -77,77 +59,39 @@ final class SimPlacementNode implements PlacementView, IntentRunner.Host {
   }
 
   void countEntry(String model) {
-    entered.merge(new VersionKey(model, 0), 1.0, Double::sum);
+    driver.countEntry(model);
   }
 
   void countRun(String model, long nanos) {
-    ranSeconds.merge(new VersionKey(model, 1), nanos / 1e9, Double::sum);
-  }
-
-  private void runRound() {
-    if (!gossip.isRunning() || hung) {
-      return;
-    }
-    demand.update(mesh.nowNanos(), entered);
-    busy.update(mesh.nowNanos(), ranSeconds);
-    entered.clear();
-    ranSeconds.clear();
-    owner.onRound(mesh.nowNanos());
-    agent.onRound(mesh.nowNanos());
-    mesh.simulation.after(
-        Duration.ofNanos(PlacementTiming.roundNanos(membership())), this::runRound);
-  }
-
-  private void send(PlacementAgent.Call call) {
-    mesh.node(call.owner())
-        .filter(to -> !to.hung)
-        .ifPresent(
-            to ->
-                mesh.send(
-                    this,
-                    to,
-                    () -> {
-                      ShardOwner.Answer answer =
-                          to.owner.onReport(
-                              mesh.nowNanos(), gossip.id(), call.shards(), call.report());
-                      mesh.send(to, this, () -> agent.onAnswer(mesh.nowNanos(), call, answer));
-                    }));
+    driver.countRun(model, nanos);
   }
 
   @Override
-  public NodeReport measure() {
-    List<Replica> replicas = new ArrayList<>();
-    for (Residency held : models.resident()) {
-      VersionKey key = new VersionKey(held.model(), held.version());
-      double cores = busy.perSecond().getOrDefault(key, 0.0);
-      replicas.add(
-          new Replica(
-              key,
-              Replica.State.of(held.state()),
-              false,
-              SimModels.PROFILE,
-              cores > 0 ? SimTraffic.SERVICE_NANOS / 1e9 : 0,
-              cores,
-              ""));
-    }
-    return NodeReport.of(models.resources(), false, replicas, demand.perSecond());
+  public boolean isPlacing() {
+    return gossip.isRunning() && !hung;
   }
 
   @Override
-  public void begin(Move intent) {
+  public void send(NodeId to, Consumer<SimPlacementDriver> arrival) {
+    mesh.node(to)
+        .filter(peer -> !peer.hung)
+        .ifPresent(peer -> mesh.send(this, peer, () -> arrival.accept(peer.driver)));
+  }
+
+  @Override
+  public double serviceSeconds(String model) {
+    return SimTraffic.SERVICE_NANOS / 1e9;
+  }
+
+  @Override
+  public void move(Move intent, Residency.State state, Consumer<@Nullable String> ended) {
     String model = intent.key().model();
-    Residency.State state =
-        switch (intent.action()) {
-          case LOAD -> Residency.State.READY;
-          case STORE -> Residency.State.EVICTED;
-          case FETCH, UNLOAD -> Residency.State.STORED;
-        };
     models.change(
         model,
         state,
         () -> mesh.reachableFrom(this).anyMatch(peer -> peer.models.has(model)),
         error -> {
-          runner.onEnded(intent, error);
+          ended.accept(error);
           if (error == null && gossip.isRunning() && intent.action() != Move.Action.FETCH) {
             mesh.onMoved(this, intent);
           }
@@ -166,17 +110,7 @@ final class SimPlacementNode implements PlacementView, IntentRunner.Host {
   }
 
   @Override
-  public boolean hasFiles(Residency advertised) {
-    return true;
-  }
-
-  @Override
   public SiteFacts site(String name) {
     return SiteFacts.NONE;
-  }
-
-  @Override
-  public long rttNanos(NodeId one, NodeId other) {
-    return membership().estimate(one, other).map(RttEstimate::rttNanos).orElse(-1L);
   }
 }

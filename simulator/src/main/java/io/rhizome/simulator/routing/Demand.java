@@ -42,10 +42,8 @@ public final class Demand {
     this.gaps = streams.of("arrivals", 0);
     this.entries = streams.of("entries", 0);
     this.works = streams.of("work", 0);
-    this.cumulative = plan.entryWeights().stream().mapToDouble(weight -> weight).toArray();
-    for (int i = 1; i < cumulative.length; i++) {
-      cumulative[i] += cumulative[i - 1];
-    }
+    this.cumulative =
+        RandomStreams.sums(plan.entryWeights().stream().mapToDouble(weight -> weight));
     this.atNanos = fromNanos;
   }
 
@@ -57,21 +55,6 @@ public final class Demand {
       return null;
     }
     double work = serviceNanos * (plan.exponential() ? RandomStreams.exponential(works) : 1);
-    return new Item(count++, drawEntry(), Math.round(atNanos), work);
-  }
-
-  private int drawEntry() {
-    double drawn = entries.nextDouble() * cumulative[cumulative.length - 1];
-    int low = 0;
-    int high = cumulative.length - 1;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (cumulative[middle] > drawn) {
-        high = middle;
-      } else {
-        low = middle + 1;
-      }
-    }
-    return low;
+    return new Item(count++, RandomStreams.pick(entries, cumulative), Math.round(atNanos), work);
   }
 }

@@ -2,7 +2,6 @@
 package io.rhizome.simulator.routing;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.scheduler.Candidates;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Dispatch;
 import io.rhizome.scheduler.DispatchConfig;
@@ -134,7 +133,7 @@ final class SimulatedRequest implements DispatchDriver.Port {
 
   @Override
   public void onFailed(DispatchError error) {
-    end(failure(error));
+    end(HopErrors.failure(error));
   }
 
   private void end(@Nullable Failure failure) {
@@ -147,12 +146,7 @@ final class SimulatedRequest implements DispatchDriver.Port {
     Load load = node.load();
     RouterPayload payload = node.routerPayload(request.model());
     boolean full = failure != null && failure.kind() == Failure.Kind.OVERLOADED;
-    RelayedLoad other =
-        full
-            ? Candidates.elsewhere(request, node.view(), node.random)
-                .map(there -> new RelayedLoad(there.id(), there.load(), there.loadAgeNanos()))
-                .orElse(null)
-            : null;
+    RelayedLoad other = full ? HopErrors.elsewhere(request, node.view(), node.random) : null;
     Report report = new Report(load, node.now() - arrivedNanos, load.queueNanos(), payload, other);
     node.mesh.send(node, from.origin().number, there -> from.ended(failure, report), () -> {});
   }
@@ -185,20 +179,6 @@ final class SimulatedRequest implements DispatchDriver.Port {
     } else {
       node.mesh.reset(node, from.origin(), () -> from.broken(Failure.Kind.BROKEN));
     }
-  }
-
-  private static Failure failure(DispatchError error) {
-    Failure.Kind kind =
-        switch (error.kind()) {
-          case OVERLOADED -> Failure.Kind.OVERLOADED;
-          case FINAL -> Failure.Kind.FINAL;
-          case DEADLINE_EXCEEDED -> Failure.Kind.EXPIRED;
-          case CANCELLED -> Failure.Kind.CANCELLED;
-          case MAY_HAVE_RUN -> Failure.Kind.BROKEN;
-          case NO_HOLDER, UNAVAILABLE, FORBIDDEN ->
-              error.mayHaveRun() ? Failure.Kind.BROKEN : Failure.Kind.REFUSED;
-        };
-    return new Failure(kind, error.message());
   }
 
   /** An attempt on this node's own workers. */

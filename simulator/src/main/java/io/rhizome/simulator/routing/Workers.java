@@ -7,12 +7,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.LongConsumer;
 
 /**
  * A simulated executor with a FIFO queue. All workers have the same speed, which may change during
  * a task.
  */
-final class Workers {
+public final class Workers {
   private final VirtualTime time;
   private final EventQueue queue;
   private final int workers;
@@ -21,7 +22,8 @@ final class Workers {
   private double speed;
   private long movedNanos;
 
-  Workers(VirtualTime time, EventQueue queue, int workers, double speed) {
+  /** Creates idle workers. */
+  public Workers(VirtualTime time, EventQueue queue, int workers, double speed) {
     this.time = time;
     this.queue = queue;
     this.workers = workers;
@@ -49,6 +51,13 @@ final class Workers {
   /** Returns the remaining time of a running task at the current speed. */
   double leftNanos(WorkerTask task) {
     return task.leftNanos / speed - (time.nowNanos() - movedNanos);
+  }
+
+  /** Starts or queues work, and reports the time that it ran. */
+  public void run(double workNanos, LongConsumer ended) {
+    WorkerTask task = new WorkerTask(workNanos);
+    task.end = ended::accept;
+    run(task);
   }
 
   /** Starts or queues a task. */

@@ -3,7 +3,6 @@ package io.rhizome.simulator.swarm;
 
 import static io.rhizome.simulator.swarm.SimulatedSwarm.SECOND;
 
-import io.rhizome.simulator.swarm.SimulatedSwarm.Node;
 import io.rhizome.simulator.swarm.SimulatedSwarm.Site;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -43,7 +42,7 @@ public record SwarmExperiment(int sites, int nodesInASite, int chunks) {
     Site origin = new Site("origin", SOURCE_BITS_PER_SECOND, 10);
     swarm.holder(origin);
     List<Site> others = new ArrayList<>();
-    List<Node> nodes = new ArrayList<>();
+    List<SwarmMember> nodes = new ArrayList<>();
     for (int i = 0; i < sites; i++) {
       long rate = random.nextLong(SOURCE_BITS_PER_SECOND, 4 * SOURCE_BITS_PER_SECOND);
       Site site = new Site("site-" + i, rate, random.nextInt(5, 61));

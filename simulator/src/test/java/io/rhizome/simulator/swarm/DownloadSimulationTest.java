@@ -4,9 +4,8 @@ package io.rhizome.simulator.swarm;
 import static io.rhizome.simulator.swarm.SimulatedSwarm.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.simulator.swarm.SimulatedSwarm.Conduct;
-import io.rhizome.simulator.swarm.SimulatedSwarm.Node;
 import io.rhizome.simulator.swarm.SimulatedSwarm.Site;
+import io.rhizome.simulator.swarm.SwarmMember.Conduct;
 import io.rhizome.store.Chunker;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +35,7 @@ class DownloadSimulationTest {
   void sendsAboutOneCopyAcrossEachUplinkAndBuildsLittleQueue(long seed) {
     SimulatedSwarm swarm = new SimulatedSwarm(seed, CHUNKS);
     swarm.holder(a);
-    List<Node> fetchers = fetch(swarm, a, b, b, c, c);
+    List<SwarmMember> fetchers = fetch(swarm, a, b, b, c, c);
 
     double seconds = swarm.finish();
 
@@ -62,7 +61,7 @@ class DownloadSimulationTest {
     SimulatedSwarm swarm = new SimulatedSwarm(1, 1);
     Site thin = new Site("thin", 64_000, 390);
     swarm.holder(a);
-    Node node = swarm.node(thin).fetch();
+    SwarmMember node = swarm.node(thin).fetch();
 
     assertThat(swarm.finish()).isLessThan(1.15 * lineSeconds(swarm, thin));
 
@@ -76,7 +75,7 @@ class DownloadSimulationTest {
     SimulatedSwarm swarm = new SimulatedSwarm(1, 3);
     Site thin = new Site("thin", 64_000, 390);
     swarm.holder(a);
-    List<Node> fetchers = fetch(swarm, thin, thin);
+    List<SwarmMember> fetchers = fetch(swarm, thin, thin);
 
     swarm.finish();
 
@@ -88,10 +87,10 @@ class DownloadSimulationTest {
   void aWideSourceSendsChunksAgainIfTheOtherSitesAreSlowToPassThemOn() {
     SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
     swarm.holder(new Site("cloud", 10 * WIDE, 5));
-    Node slow = swarm.node(new Site("slow", WIDE / 40, 10)).fetch();
+    SwarmMember slow = swarm.node(new Site("slow", WIDE / 40, 10)).fetch();
     swarm.runUntil(() -> slow.have.cardinality() == CHUNKS / 2);
     long began = swarm.time.nowNanos();
-    Node fast = swarm.node(b).fetch();
+    SwarmMember fast = swarm.node(b).fetch();
 
     swarm.runUntil(() -> fast.complete);
 
@@ -102,8 +101,8 @@ class DownloadSimulationTest {
   @MethodSource("seeds")
   void finishesIfTheSourceDiesOnceEveryChunkHasLeftIt(long seed) {
     SimulatedSwarm swarm = new SimulatedSwarm(seed, CHUNKS);
-    Node source = swarm.holder(a);
-    List<Node> fetchers = fetch(swarm, b, b, c, c);
+    SwarmMember source = swarm.holder(a);
+    List<SwarmMember> fetchers = fetch(swarm, b, b, c, c);
     swarm.runUntil(
         () ->
             fetchers.stream().flatMap(node -> node.have.stream().boxed()).distinct().count()
@@ -120,8 +119,8 @@ class DownloadSimulationTest {
   void aNodeThatRestartsAtHalfFetchesFewChunksTwice(long seed) {
     SimulatedSwarm swarm = new SimulatedSwarm(seed, CHUNKS);
     swarm.holder(a);
-    List<Node> fetchers = fetch(swarm, a, b, b, c, c);
-    Node victim = fetchers.get(1);
+    List<SwarmMember> fetchers = fetch(swarm, a, b, b, c, c);
+    SwarmMember victim = fetchers.get(1);
     swarm.runUntil(() -> victim.have.cardinality() >= CHUNKS / 2);
 
     victim.kill();
@@ -138,8 +137,8 @@ class DownloadSimulationTest {
     swarm.holder(a);
     swarm.holder(b).conduct = Conduct.SENDS_WRONG_BYTES;
     swarm.holder(c).conduct = Conduct.SILENT;
-    Node mortal = swarm.node(c).fetch();
-    List<Node> fetchers = fetch(swarm, b, b, c, c);
+    SwarmMember mortal = swarm.node(c).fetch();
+    List<SwarmMember> fetchers = fetch(swarm, b, b, c, c);
     swarm.events.at(12 * SECOND, mortal::kill);
 
     assertThat(swarm.finish()).isLessThan(60);
@@ -154,7 +153,7 @@ class DownloadSimulationTest {
     SimulatedSwarm swarm = new SimulatedSwarm(seed, CHUNKS);
     swarm.holder(a);
     swarm.node(b).conduct = Conduct.CLAIMS_TO_FETCH;
-    List<Node> fetchers = fetch(swarm, b, b);
+    List<SwarmMember> fetchers = fetch(swarm, b, b);
 
     assertThat(swarm.finish()).isLessThan(80);
     assertThat(fetchers).allMatch(node -> node.complete);
@@ -165,7 +164,7 @@ class DownloadSimulationTest {
   void failsIfOnlyANodeThatClaimsToFetchIsLeft() {
     SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
     swarm.node(b).conduct = Conduct.CLAIMS_TO_FETCH;
-    Node node = swarm.node(b).fetch();
+    SwarmMember node = swarm.node(b).fetch();
 
     assertThat(swarm.finish()).isLessThan(420);
     assertThat(node.failure).isNotEmpty();
@@ -177,7 +176,7 @@ class DownloadSimulationTest {
     SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
     swarm.holder(a);
     swarm.holder(site.equals("b") ? b : c).conduct = conduct;
-    Node node = swarm.node(b).fetch();
+    SwarmMember node = swarm.node(b).fetch();
 
     assertThat(swarm.finish()).isLessThan(seconds);
     assertThat(node.complete).isTrue();
@@ -187,7 +186,7 @@ class DownloadSimulationTest {
   void waitsOutAnOutageAndKeepsItsProgress() {
     SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
     swarm.holder(a);
-    List<Node> fetchers = fetch(swarm, b, b);
+    List<SwarmMember> fetchers = fetch(swarm, b, b);
     swarm.events.at(6 * SECOND, () -> b.cut = true);
     swarm.events.at(50 * SECOND, () -> b.cut = false);
 
@@ -200,8 +199,8 @@ class DownloadSimulationTest {
   @Test
   void failsOnceTheOnlyHolderHasBeenGoneForLong() {
     SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
-    Node source = swarm.holder(a);
-    List<Node> fetchers = fetch(swarm, b, b, c);
+    SwarmMember source = swarm.holder(a);
+    List<SwarmMember> fetchers = fetch(swarm, b, b, c);
     swarm.events.at(5 * SECOND, source::kill);
 
     assertThat(swarm.finish()).isBetween(90.0, 120.0);
@@ -214,7 +213,7 @@ class DownloadSimulationTest {
     SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
     swarm.holder(a);
     swarm.node(b).have.set(1, CHUNKS);
-    Node node = swarm.node(b).fetch();
+    SwarmMember node = swarm.node(b).fetch();
 
     swarm.finish();
 
@@ -226,9 +225,9 @@ class DownloadSimulationTest {
   void usesAPricedLinkOnlyIfNoFreeOneLeadsToAHolder() {
     SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
     a.price = 8;
-    Node dear = swarm.holder(a);
-    Node free = swarm.holder(c);
-    Node node = swarm.node(b).fetch();
+    SwarmMember dear = swarm.holder(a);
+    SwarmMember free = swarm.holder(c);
+    SwarmMember node = swarm.node(b).fetch();
     swarm.runUntil(() -> node.have.cardinality() == CHUNKS / 2);
     assertThat(dear.servedBytes).isZero();
 
@@ -253,7 +252,7 @@ class DownloadSimulationTest {
   void fetchesWholeChunksFromRelease02AndSharesThem() {
     SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
     swarm.holder(a).conduct = Conduct.RELEASE_0_2;
-    List<Node> fetchers = fetch(swarm, c, c);
+    List<SwarmMember> fetchers = fetch(swarm, c, c);
 
     assertThat(swarm.finish()).isLessThan(1.3 * lineSeconds(swarm, a));
 
@@ -265,7 +264,7 @@ class DownloadSimulationTest {
   void obeysTheRateLimit() {
     SimulatedSwarm swarm = new SimulatedSwarm(1, 10);
     swarm.holder(a);
-    Node node = swarm.node(a);
+    SwarmMember node = swarm.node(a);
     node.maxRate = 100_000;
     node.fetch();
 
@@ -278,7 +277,7 @@ class DownloadSimulationTest {
   void manySitesShareTheWorkOfTheSource() {
     SimulatedSwarm swarm = new SimulatedSwarm(1, 100);
     swarm.holder(a);
-    List<Node> fetchers = new ArrayList<>();
+    List<SwarmMember> fetchers = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
       Site site = new Site("s" + i, WIDE, 10 + 5 * i);
       fetchers.addAll(fetch(swarm, site, site, site));
@@ -286,7 +285,8 @@ class DownloadSimulationTest {
 
     double seconds = swarm.finish();
 
-    assertThat(fetchers).allMatch(node -> node.complete && swarm.copies(node.site.in) < 1.1);
+    assertThat(fetchers)
+        .allMatch(node -> node.complete && swarm.copies(swarm.siteOf(node).in) < 1.1);
     assertThat(seconds).isLessThan(1.5 * lineSeconds(swarm, a));
   }
 
@@ -305,7 +305,7 @@ class DownloadSimulationTest {
     assertThat(traces.get(1)).isNotEmpty().isEqualTo(traces.get(0));
   }
 
-  private static List<Node> fetch(SimulatedSwarm swarm, Site... sites) {
+  private static List<SwarmMember> fetch(SimulatedSwarm swarm, Site... sites) {
     return List.of(sites).stream().map(site -> swarm.node(site).fetch()).toList();
   }
 
