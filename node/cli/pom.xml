@@ -29,11 +29,10 @@
       <groupId>io.rhizome</groupId>
       <artifactId>rhizome-node-daemon</artifactId>
     </dependency>
-    <!-- `rhizome sim`: found when it is called, and never by the code of a node. -->
+    <!-- `rhizome sim`: found when it is called. Only the package `simulation` names its classes. -->
     <dependency>
       <groupId>io.rhizome</groupId>
       <artifactId>rhizome-simulator</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>

@@ -17,7 +17,11 @@ public final class ScenarioReader {
    * @throws InputException naming the line, the field and the remedy
    */
   public static AnyScenario read(String file, String text) {
-    YamlDocument yaml = YamlDocument.parse(file, text);
+    return read(YamlDocument.parse(file, text));
+  }
+
+  /** Reads a scenario from a parsed file, whose tree the caller may have changed. */
+  public static AnyScenario read(YamlDocument yaml) {
     if (yaml.root().isEmpty()) {
       throw yaml.refuse("", "the file is empty; it needs nodes and duration, or kind: routing");
     }
@@ -35,9 +39,12 @@ public final class ScenarioReader {
       case "routing" -> {
         return YamlRecords.bind(yaml, ScenarioTypes.MAPPER, RoutingScenario.class);
       }
+      case "mesh" -> {
+        return YamlRecords.bind(yaml, ScenarioTypes.MAPPER, MeshScenario.class);
+      }
       default ->
           throw yaml.refuse(
-              "/kind", "kind: unknown kind '%s'; write routing or gossip".formatted(kind));
+              "/kind", "kind: unknown kind '%s'; write mesh, routing or gossip".formatted(kind));
     }
   }
 

@@ -4,6 +4,7 @@ package io.rhizome.simulator.scenario;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -39,6 +40,8 @@ final class ScenarioTypes {
                   .with(boolean.class, false, ScenarioTypes::flag)
                   .with(Boolean.class, null, ScenarioTypes::flag)
                   .with(Duration.class, null, ScenarioTypes::duration)
+                  .with(DataSize.class, null, DataSize::parse)
+                  .with(Bandwidth.class, null, Bandwidth::parse)
                   .with(Share.class, null, Share::parse)
                   .with(Multiple.class, null, Multiple::parse))
           .build();
@@ -56,6 +59,20 @@ final class ScenarioTypes {
           .build();
 
   private ScenarioTypes() {}
+
+  /** Returns the record that an empty mapping stands for. */
+  static <T> T defaults(Class<T> type) {
+    return MAPPER.convertValue(MAPPER.createObjectNode(), type);
+  }
+
+  /** Returns the record that a mapping of one field stands for. */
+  static <T> T withField(Class<T> type, String field, String value) {
+    try {
+      return MAPPER.treeToValue(MAPPER.createObjectNode().put(field, value), type);
+    } catch (JsonProcessingException e) {
+      throw new IllegalArgumentException(SetupFields.or(e.getCause(), e).getMessage(), e);
+    }
+  }
 
   /** Registers the types that are written as a single scalar. */
   private static final class ScalarModule extends SimpleModule {

@@ -90,6 +90,7 @@ final class CoreRules {
               "io.rhizome.gossip..",
               "io.rhizome.scheduler..",
               "io.rhizome.store..",
+              "io.rhizome.text..",
               "io.rhizome.simulator..");
 
   static final ArchRule SCENARIOS_SEE_THE_SIMULATOR_AND_READ_YAML =

@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.mesh;
+
+import io.rhizome.simulator.data.LatencyMatrix;
+import io.rhizome.simulator.data.Position;
+import io.rhizome.simulator.data.RecordedRequest;
+import io.rhizome.simulator.scenario.MeshScenario;
+import io.rhizome.simulator.scenario.SiteSetup;
+import io.rhizome.simulator.scenario.TierSetup;
+import io.rhizome.text.Excerpt;
+import io.rhizome.text.Suggestions;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The sites and machines of a scenario, and the round trips between them. Immutable. */
+public final class MeshLayout {
+  private static final long LAN_RTT_NANOS = 500_000;
+  private static final int MAX_NAME_CHARS = 63;
+  private static final List<String> DEFAULT_SITES = List.of("a", "b", "c");
+
+  private final List<Location> sites = new ArrayList<>();
+  private final List<Machine> machines = new ArrayList<>();
+  private final SortedMap<String, Location> byName = new TreeMap<>();
+  private final long[][] rttNanos;
+
+  /** A site, with its position in {@link #sites}. */
+  public record Location(int number, SiteSetup setup, TierSetup tier) {
+    /** Returns the site's name. */
+    public String name() {
+      return setup.name();
+    }
+
+    int nodes() {
+      return Objects.requireNonNullElse(setup.nodes(), tier.nodes());
+    }
+
+    long bitsPerSecond() {
+      return Objects.requireNonNullElse(setup.bandwidth(), tier.bandwidth()).bitsPerSecond();
+    }
+  }
+
+  /** A machine, with its position in {@link #machines}. The first of site a is named a-1. */
+  public record Machine(int number, String name, Location site) {
+    String host() {
+      return "n" + number;
+    }
+  }
+
+  MeshLayout(MeshScenario scenario, MeshInputs inputs) {
+    for (SiteSetup setup : setups(scenario, inputs)) {
+      add(new Location(sites.size(), setup, scenario.tier(setup.tier())));
+    }
+    if (machines.isEmpty()) {
+      throw new IllegalArgumentException("sites: no site has a node; set nodes to 1 or more");
+    }
+    for (String tier : scenario.tiers().keySet()) {
+      if (sites.stream().noneMatch(site -> site.setup().tier().equals(tier))) {
+        throw new IllegalArgumentException(
+            "tiers.%s: no site has this tier; add tier: %s to a site, whose default is edge"
+                .formatted(tier, tier));
+      }
+    }
+    rttNanos = new long[sites.size()][sites.size()];
+    for (Location one : sites) {
+      rttNanos[one.number()][one.number()] = LAN_RTT_NANOS;
+      for (Location other : sites.subList(0, one.number())) {
+        double millis = distanceMillis(scenario, inputs.matrix(), one.setup(), other.setup());
+        long uplinks = 2 * one.setup().delay().plus(other.setup().delay()).toNanos();
+        long nanos = Math.round(millis * 1e6 * scenario.latencies().scale()) + uplinks;
+        rttNanos[one.number()][other.number()] = Math.max(LAN_RTT_NANOS, nanos);
+        rttNanos[other.number()][one.number()] = Math.max(LAN_RTT_NANOS, nanos);
+      }
+    }
+  }
+
+  /** Without sites of its own, a scenario has those of its matrix, or else of its trace. */
+  private static List<SiteSetup> setups(MeshScenario scenario, MeshInputs inputs) {
+    List<SiteSetup> given =
+        Stream.concat(scenario.sites().stream(), inputs.places().stream()).toList();
+    if (!given.isEmpty()) {
+      return given;
+    }
+    List<String> names =
+        inputs.matrix() != null
+            ? inputs.matrix().names()
+            : inputs.trace().stream()
+                .map(RecordedRequest::site)
+                .filter(site -> !site.isEmpty())
+                .distinct()
+                .toList();
+    return (names.isEmpty() ? DEFAULT_SITES : names).stream().map(SiteSetup::named).toList();
+  }
+
+  private void add(Location site) {
+    String name = Excerpt.of(site.name());
+    if (byName.put(LatencyMatrix.key(site.name()), site) != null) {
+      throw new IllegalArgumentException("sites: " + name + " appears twice; rename one");
+    }
+    if (Stream.of(site.name(), site.setup().tier(), site.setup().region())
+        .anyMatch(label -> label.length() > MAX_NAME_CHARS)) {
+      throw new IllegalArgumentException(
+          "sites: the name, tier and region of %s may have %d characters each; shorten them"
+              .formatted(name, MAX_NAME_CHARS));
+    }
+    sites.add(site);
+    for (int i = 1; i <= site.nodes(); i++) {
+      machines.add(new Machine(machines.size(), site.name() + "-" + i, site));
+    }
+    if (Math.max(sites.size(), machines.size()) > TierSetup.MAX_NODES) {
+      throw new IllegalArgumentException(
+          "sites: there are more than %d sites or nodes; use fewer".formatted(TierSetup.MAX_NODES));
+    }
+  }
+
+  private static double distanceMillis(
+      MeshScenario scenario, @Nullable LatencyMatrix matrix, SiteSetup one, SiteSetup other) {
+    if (matrix != null) {
+      for (String name : List.of(one.name(), other.name())) {
+        if (!matrix.contains(name)) {
+          throw unknown("sites", "place in the matrix", name, matrix.names());
+        }
+      }
+      double millis = matrix.roundTripMillis(one.name(), other.name());
+      if (Double.isNaN(millis)) {
+        throw new IllegalArgumentException(
+            "latencies: there is no round trip between %s and %s, and no detour; add it"
+                .formatted(Excerpt.of(one.name()), Excerpt.of(other.name())));
+      }
+      return millis;
+    }
+    Position here = one.position();
+    Position there = other.position();
+    if ((here == null) != (there == null)) {
+      throw new IllegalArgumentException(
+          "sites: %s has no position, unlike others; add at: [latitude, longitude]"
+              .formatted(Excerpt.of((here == null ? one : other).name())));
+    }
+    return here == null || there == null
+        ? scenario.latencies().rtt().toNanos() / 1e6
+        : here.roundTripMillis(there);
+  }
+
+  /** Returns the sites, in the scenario's order. */
+  public List<Location> sites() {
+    return Collections.unmodifiableList(sites);
+  }
+
+  /** Returns the machines, site by site. */
+  public List<Machine> machines() {
+    return Collections.unmodifiableList(machines);
+  }
+
+  /** Returns the round trip without jitter and queues. */
+  public long rttNanos(Location one, Location other) {
+    return rttNanos[one.number()][other.number()];
+  }
+
+  /** Returns the nearest site with nodes, which may be the site itself. */
+  Location nearestWithNodes(Location from) {
+    return from.nodes() > 0
+        ? from
+        : sites.stream()
+            .filter(site -> site.nodes() > 0)
+            .min(Comparator.comparingLong(site -> rttNanos(from, site)))
+            .orElseThrow();
+  }
+
+  Optional<Location> find(String name) {
+    return Optional.ofNullable(byName.get(LatencyMatrix.key(name)));
+  }
+
+  /** Returns the site of this name; {@code field} starts the message if there is none. */
+  Location site(String field, String name) {
+    return find(name).orElseThrow(() -> unknown(field, "site", name, siteNames()));
+  }
+
+  /** Returns the sites that names of sites and tiers stand for. */
+  List<Location> selectSites(String field, List<String> names) {
+    return names.stream().flatMap(name -> select(field, "site or tier", name)).distinct().toList();
+  }
+
+  /** Returns the machines that names of nodes, sites and tiers stand for. */
+  List<Machine> selectMachines(String field, List<String> names) {
+    return names.stream().flatMap(name -> machines(field, name).stream()).distinct().toList();
+  }
+
+  private List<Machine> machines(String field, String name) {
+    List<Machine> named = machines.stream().filter(node -> node.name().equals(name)).toList();
+    if (!named.isEmpty() && find(name).isEmpty()) {
+      return named;
+    }
+    List<Location> selected = select(field, "node, site or tier", name).toList();
+    return machines.stream().filter(node -> selected.contains(node.site())).toList();
+  }
+
+  private Stream<Location> select(String field, String what, String name) {
+    List<Location> selected =
+        find(name)
+            .map(List::of)
+            .orElseGet(
+                () -> sites.stream().filter(site -> site.setup().tier().equals(name)).toList());
+    if (selected.isEmpty()) {
+      throw unknown(field, what, name, siteNames());
+    }
+    return selected.stream();
+  }
+
+  private List<String> siteNames() {
+    return sites.stream().map(Location::name).toList();
+  }
+
+  static IllegalArgumentException unknown(
+      String field, String what, String name, List<String> known) {
+    return new IllegalArgumentException(
+        "%s: there is no %s %s; %s"
+            .formatted(
+                field,
+                what,
+                Excerpt.of(name),
+                Suggestions.of(name, known)
+                    .map(near -> "did you mean " + Excerpt.of(near) + "?")
+                    .orElse("add it, or write a name such as " + Excerpt.of(known.get(0)))));
+  }
+}

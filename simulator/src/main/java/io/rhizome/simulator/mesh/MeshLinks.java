@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.mesh;
+
+import io.rhizome.simulator.EventQueue;
+import io.rhizome.simulator.SimNetwork;
+import io.rhizome.simulator.Simulation;
+import io.rhizome.simulator.mesh.MeshLayout.Location;
+import io.rhizome.simulator.mesh.MeshLayout.Machine;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/**
+ * Carries messages between sites as warm TCP connections would, and counts their bytes. Each uplink
+ * sends one message at a time in each direction. Gossip shares the latencies and the faults, but
+ * does not wait behind messages.
+ */
+final class MeshLinks {
+  /** The frames and headers of one call or answer, and the packet that acknowledges it. */
+  private static final int MESSAGE_BYTES = 300;
+
+  /** The share that TLS, TCP and IP add to a large message, with its acknowledgements. */
+  private static final double OVERHEAD = 0.055;
+
+  /** Linux's shortest retransmission time-out, which doubles with each try. */
+  private static final long RETRANSMIT_NANOS = 200_000_000;
+
+  private static final int MAX_TRIES = 9;
+  private static final double LAN_NANOS_PER_BYTE = 0.8;
+  private static final int KINDS = Traffic.values().length;
+
+  private final Simulation simulation;
+  private final MeshLayout layout;
+  private final SplittableRandom random;
+  private final double jitter;
+  private final long[] outFreeNanos;
+  private final long[] inFreeNanos;
+  private final long[][] bytes;
+  private final List<Fault> faults = new ArrayList<>();
+
+  /** The purpose of a message. */
+  enum Traffic {
+    REQUEST,
+    MODEL,
+    CONTROL
+  }
+
+  /** Loses a share of the packets between two groups of sites, in both directions. */
+  record Fault(BitSet sites, BitSet others, double share) {
+    boolean affects(int one, int other) {
+      return (sites.get(one) && others.get(other)) || (sites.get(other) && others.get(one));
+    }
+  }
+
+  MeshLinks(Simulation simulation, MeshWorld world, SplittableRandom random) {
+    this.simulation = simulation;
+    this.layout = world.layout();
+    this.random = random;
+    this.jitter = world.scenario().latencies().jitter().value();
+    int sites = layout.sites().size();
+    outFreeNanos = new long[sites];
+    inFreeNanos = new long[sites];
+    bytes = new long[sites][sites * KINDS];
+    List<Machine> machines = layout.machines();
+    SimNetwork network = simulation.network();
+    // Hosts are numbered on first use, and must have the numbers of their machines.
+    machines.forEach(machine -> network.number(machine.host()));
+    network.jitter(jitter);
+    network.topology(
+        (one, other) -> layout.rttNanos(machines.get(one).site(), machines.get(other).site()) / 2);
+    network.countWith(
+        (from, to, size) ->
+            count(machines.get(from).site(), machines.get(to).site(), Traffic.CONTROL, size));
+  }
+
+  /** Sends a message, and returns the bytes that it puts on links between sites. */
+  long send(Location from, Location to, Traffic kind, long payloadBytes, Runnable arrive) {
+    long size = MESSAGE_BYTES + Math.round(payloadBytes * (1 + OVERHEAD));
+    if (from.number() == to.number()) {
+      after(delayNanos(from, to) + Math.round(size * LAN_NANOS_PER_BYTE), arrive);
+      return 0;
+    }
+    boolean passes = loss(from, to) < 1;
+    transmit(from, to, kind, size, 0, arrive);
+    return passes ? size : 0;
+  }
+
+  private void transmit(
+      Location from, Location to, Traffic kind, long size, int tries, Runnable arrive) {
+    double loss = loss(from, to);
+    if (loss > 0 && random.nextDouble() < loss) {
+      if (tries + 1 < MAX_TRIES) {
+        after(
+            layout.rttNanos(from, to) + (RETRANSMIT_NANOS << tries),
+            () -> transmit(from, to, kind, size, tries + 1, arrive));
+      }
+      return;
+    }
+    count(from, to, kind, size);
+    long delay = delayNanos(from, to);
+    long begins = Math.max(simulation.nowNanos(), outFreeNanos[from.number()]);
+    long sent = occupy(outFreeNanos, from, size);
+    EventQueue queue = simulation.queue();
+    queue.at(
+        begins + delay,
+        () -> queue.at(Math.max(sent + delay, occupy(inFreeNanos, to, size)), arrive));
+  }
+
+  /** Queues bytes on one direction of an uplink, and returns the time at which they have passed. */
+  private long occupy(long[] freeNanos, Location site, long size) {
+    long begins = Math.max(simulation.nowNanos(), freeNanos[site.number()]);
+    // The bound keeps the backlog of a hopeless link from overflowing.
+    freeNanos[site.number()] = (long) Math.min(1e18, begins + size * 8e9 / site.bitsPerSecond());
+    return freeNanos[site.number()];
+  }
+
+  private long delayNanos(Location from, Location to) {
+    return Math.round(layout.rttNanos(from, to) / 2.0 * (1 + jitter * random.nextDouble()));
+  }
+
+  private void after(long nanos, Runnable action) {
+    simulation.queue().at(simulation.nowNanos() + nanos, action);
+  }
+
+  private double loss(Location from, Location to) {
+    double passing = 1;
+    for (Fault fault : faults) {
+      passing *= fault.affects(from.number(), to.number()) ? 1 - fault.share() : 1;
+    }
+    return 1 - passing;
+  }
+
+  void begin(Fault fault) {
+    faults.add(fault);
+    applyToGossip(fault);
+  }
+
+  void end(Fault fault) {
+    faults.remove(fault);
+    applyToGossip(fault);
+  }
+
+  private void applyToGossip(Fault changed) {
+    for (Machine from : layout.machines()) {
+      for (Machine to : layout.machines()) {
+        int one = from.site().number();
+        int other = to.site().number();
+        if (one != other && changed.affects(one, other)) {
+          simulation.network().loss(from.host(), to.host(), loss(from.site(), to.site()));
+        }
+      }
+    }
+  }
+
+  private void count(Location from, Location to, Traffic kind, long size) {
+    if (from.number() != to.number() && (faults.isEmpty() || loss(from, to) < 1)) {
+      bytes[from.number()][slot(to, kind)] += size;
+    }
+  }
+
+  @SuppressWarnings("EnumOrdinal") // The slots never leave this class.
+  private static int slot(Location to, Traffic kind) {
+    return to.number() * KINDS + kind.ordinal();
+  }
+
+  /** Forgets the traffic so far. */
+  void resetCounts() {
+    Stream.of(bytes).forEach(row -> Arrays.fill(row, 0));
+  }
+
+  /** Returns the traffic in one direction. */
+  LinkTotal total(Location from, Location to, double pricePerGb) {
+    long requests = bytes[from.number()][slot(to, Traffic.REQUEST)];
+    long models = bytes[from.number()][slot(to, Traffic.MODEL)];
+    long control = bytes[from.number()][slot(to, Traffic.CONTROL)];
+    double cost = pricePerGb * (requests + models + control) / 1e9;
+    return new LinkTotal(from.name(), to.name(), requests, models, control, cost);
+  }
+
+  /** Returns the bytes in both directions between a site and a named one, which may not exist. */
+  long exchangedBytes(Location site, String name) {
+    return layout
+        .find(name)
+        .map(other -> total(site, other, 0).bytes() + total(other, site, 0).bytes())
+        .orElse(0L);
+  }
+}

@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.mesh;
+
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Residency;
+import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.scheduler.LinkState;
+import io.rhizome.scheduler.placement.SiteFacts;
+import io.rhizome.simulator.SimNode;
+import io.rhizome.simulator.Simulation;
+import io.rhizome.simulator.mesh.MeshLayout.Location;
+import io.rhizome.simulator.mesh.MeshLayout.Machine;
+import io.rhizome.simulator.placement.SimModels;
+import io.rhizome.simulator.routing.RandomStreams;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.DoubleConsumer;
+
+/**
+ * One run of a mesh scenario. The same world, seed and choices give the same result. A run changes
+ * nothing that it is given, so runs may go in parallel.
+ */
+public final class MeshRun {
+  /** The daemon takes a link below 75 KB/s for thin. */
+  private static final long THIN_BITS_PER_SECOND = 600_000;
+
+  private static final int SEEDS = 3;
+  private static final Duration STEP = Duration.ofSeconds(1);
+  private static final double HOUR_NANOS = 3.6e12;
+
+  final MeshWorld world;
+  final MeshChoices choices;
+  final Simulation simulation;
+  final MeshLinks links;
+
+  private final RandomStreams streams;
+  private final SplittableRandom entries;
+  private final List<Machine> machines;
+  private final SortedMap<NodeId, Machine> byId = new TreeMap<>();
+  private final List<MeshNode> nodes = new ArrayList<>();
+  private final List<List<Machine>> entryMachines = new ArrayList<>();
+  private final SortedMap<String, MeshTransfers> transfers = new TreeMap<>();
+
+  /** The number of faults that keep each machine down. */
+  private final int[] crashes;
+
+  /** The facts of each site, as of the last step. */
+  private List<SiteFacts> facts;
+
+  private final List<Arrivals.Item> arrivals;
+  private final RequestResult[] results;
+  private int ended;
+  private int starts;
+  private double computeCost;
+
+  private MeshRun(MeshWorld world, long seed, MeshChoices choices) {
+    this.world = world;
+    this.choices = choices;
+    simulation = new Simulation(seed, GossipConfig.defaults());
+    simulation.withoutTrace();
+    streams = new RandomStreams(seed);
+    entries = streams.of("entries", 0);
+    links = new MeshLinks(simulation, world, streams.of("links", 0));
+    machines = world.layout().machines();
+    machines.forEach(machine -> byId.put(SimNode.idOf(machine.host()), machine));
+    crashes = new int[machines.size()];
+    facts = readFacts();
+    arrivals = Arrivals.draw(world, streams.of("arrivals", 0));
+    results = new RequestResult[arrivals.size()];
+  }
+
+  /**
+   * Runs the warm-up and the workload, and waits for the last request.
+   *
+   * @param progress is told the share of the virtual time that has passed, once a virtual second
+   * @throws IllegalArgumentException if policy names a router that the choices lack
+   */
+  public static MeshResult run(
+      MeshWorld world, long seed, MeshChoices choices, DoubleConsumer progress) {
+    world.inputs().policy().check(choices.routers());
+    return new MeshRun(world, seed, choices).run(progress);
+  }
+
+  /** Runs with the built-in routers, as the policy documents say. */
+  public static MeshResult run(MeshWorld world, long seed) {
+    return run(world, seed, MeshChoices.BUILT_IN, share -> {});
+  }
+
+  private MeshResult run(DoubleConsumer progress) {
+    startMesh();
+    long startNanos = world.scenario().warmUp().toNanos();
+    long endNanos = startNanos + world.duration().toNanos();
+    Runnable report = () -> progress.accept((double) simulation.nowNanos() / endNanos);
+    advanceTo(startNanos, report);
+    links.resetCounts();
+    computeCost = 0;
+    MeshTimeline.schedule(this);
+    scheduleArrival(0);
+    advanceTo(endNanos, report);
+    while (ended < results.length) {
+      simulation.run(STEP);
+    }
+    return new MeshResult(List.of(results), linkTotals(), computeCost, simulation.events());
+  }
+
+  private void startMesh() {
+    machines.forEach(machine -> nodes.add(create(machine)));
+    nodes.forEach(MeshNode::start);
+    simulation.onEvent(
+        (observer, event) -> {
+          if (event instanceof SwimEvent.Died died) {
+            MeshNode node = node(observer.id());
+            simulation.after(Duration.ZERO, () -> node.onDeath(died.id()));
+          }
+        });
+    world.modelNames().forEach(this::push);
+    MeshLayout layout = world.layout();
+    String via = world.scenario().workload().via();
+    for (Location site : layout.sites()) {
+      Location entry = layout.find(via).orElseGet(() -> layout.nearestWithNodes(site));
+      entryMachines.add(machines.stream().filter(node -> node.site().equals(entry)).toList());
+    }
+  }
+
+  private MeshNode create(Machine machine) {
+    List<Endpoint> seeds =
+        machines.stream()
+            .limit(SEEDS)
+            .filter(seed -> !seed.equals(machine))
+            .map(seed -> Simulation.endpointOf(seed.host()))
+            .toList();
+    return new MeshNode(this, machine, seeds, streams.of("node", starts++));
+  }
+
+  /**
+   * Gives a model to its holders. Without any, the first node stores a model that a Placement
+   * places, and all nodes load another.
+   */
+  private void push(String model) {
+    List<String> holders = world.model(model).holders();
+    MeshNode first = nodes.get(0);
+    if (holders.isEmpty() && first.policy.rule(model).filter(r -> !r.protects()).isPresent()) {
+      first.models.store(List.of(model));
+      return;
+    }
+    for (Machine machine :
+        holders.isEmpty() ? machines : world.layout().selectMachines("models", holders)) {
+      if (machine.site().tier().workers() > 0) {
+        node(machine).models.store(List.of(model));
+        node(machine).loadByHand(model);
+      }
+    }
+  }
+
+  private void advanceTo(long nanos, Runnable afterStep) {
+    while (simulation.nowNanos() < nanos) {
+      long step = Math.min(STEP.toNanos(), nanos - simulation.nowNanos());
+      simulation.run(Duration.ofNanos(step));
+      computeCost += pricePerHour() * step / HOUR_NANOS;
+      facts = readFacts();
+      afterStep.run();
+    }
+  }
+
+  private double pricePerHour() {
+    return facts.stream().mapToDouble(SiteFacts::pricePerHour).sum()
+        + nodes.stream()
+            .filter(node -> node.isRunning() && node.models.loaded() > 0)
+            .mapToDouble(node -> node.machine.site().tier().pricePerHour())
+            .sum();
+  }
+
+  private void scheduleArrival(int number) {
+    if (number < arrivals.size()) {
+      long nanos = world.scenario().warmUp().toNanos() + arrivals.get(number).nanos();
+      simulation.queue().at(nanos, () -> send(number));
+    }
+  }
+
+  /** Sends a request to a random node of its entry site, and to a running one if there is any. */
+  private void send(int number) {
+    Arrivals.Item item = arrivals.get(number);
+    List<Machine> candidates = entryMachines.get(item.site().number());
+    int drawn = entries.nextInt(candidates.size());
+    MeshNode entry = node(candidates.get(drawn));
+    for (int i = 1; i < candidates.size() && !entry.isRunning(); i++) {
+      entry = node(candidates.get((drawn + i) % candidates.size()));
+    }
+    Consumer<RequestResult> keep =
+        result -> {
+          results[number] = result;
+          ended++;
+        };
+    new MeshClient(this, item, entry, keep).send();
+    scheduleArrival(number + 1);
+  }
+
+  private List<LinkTotal> linkTotals() {
+    List<LinkTotal> totals = new ArrayList<>();
+    for (Location from : world.layout().sites()) {
+      for (Location to : world.layout().sites()) {
+        double price = link(from, to).pricePerGb();
+        LinkTotal total = links.total(from, to, price > 0 ? price : from.tier().pricePerGb());
+        if (total.bytes() > 0) {
+          totals.add(total);
+        }
+      }
+    }
+    return List.copyOf(totals);
+  }
+
+  void crash(Machine machine) {
+    if (crashes[machine.number()]++ == 0) {
+      node(machine).crash();
+      transfers.values().forEach(model -> model.onCrash(node(machine).id()));
+    }
+  }
+
+  /** Starts a machine with the files that it had, and loads the models that it served. */
+  void restart(Machine machine) {
+    if (--crashes[machine.number()] > 0) {
+      return;
+    }
+    SimModels before = node(machine).models;
+    MeshNode node = create(machine);
+    nodes.set(machine.number(), node);
+    node.start();
+    node.models.store(before.resident().stream().map(Residency::model).toList());
+    for (Residency held : before.resident()) {
+      if (before.isPinned(held.model())) {
+        node.models.pin(held.model());
+      }
+      node.bring(held.model(), held.state(), error -> {});
+    }
+    transfers.values().forEach(model -> model.onRestart(node.id()));
+  }
+
+  Machine machine(NodeId id) {
+    return Objects.requireNonNull(byId.get(id));
+  }
+
+  MeshNode node(Machine machine) {
+    return nodes.get(machine.number());
+  }
+
+  MeshNode node(NodeId id) {
+    return node(machine(id));
+  }
+
+  MeshTransfers transfers(String model) {
+    return transfers.computeIfAbsent(
+        model, name -> new MeshTransfers(this, name, streams.of(name, 0).nextLong()));
+  }
+
+  LocalTime timeOfDay() {
+    return world.timeOfDay(simulation.nowNanos() - world.scenario().warmUp().toNanos());
+  }
+
+  private List<SiteFacts> readFacts() {
+    SimulatedPolicy policy = world.inputs().policy();
+    return world.layout().sites().stream()
+        .map(site -> policy.site(site.name(), timeOfDay(), to -> links.exchangedBytes(site, to)))
+        .toList();
+  }
+
+  SiteFacts facts(Location site) {
+    return facts.get(site.number());
+  }
+
+  SiteFacts.Link link(Location from, Location to) {
+    return facts(from).links().getOrDefault(to.name(), SiteFacts.Link.FREE);
+  }
+
+  Map<String, LinkState> avoidedLinks(Location site) {
+    SimulatedPolicy policy = world.inputs().policy();
+    return policy.avoidedLinks(site.name(), timeOfDay(), to -> links.exchangedBytes(site, to));
+  }
+
+  /** Returns true if the link is priced, capped or thin. */
+  boolean isMetered(Location one, Location other) {
+    SiteFacts.Link link = link(one, other);
+    return one.number() != other.number()
+        && (link.pricePerGb() > 0
+            || link.remainingBytes() != Long.MAX_VALUE
+            || Math.min(one.bitsPerSecond(), other.bitsPerSecond()) < THIN_BITS_PER_SECOND);
+  }
+}

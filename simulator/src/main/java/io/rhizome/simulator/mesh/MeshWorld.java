@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.mesh;
+
+import io.rhizome.simulator.data.RecordedRequest;
+import io.rhizome.simulator.scenario.MeshScenario;
+import io.rhizome.simulator.scenario.ModelSetup;
+import io.rhizome.simulator.scenario.WorkloadSetup;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** A mesh scenario with its files, checked against each other. Immutable, so runs may share it. */
+public final class MeshWorld {
+  private static final Duration DEFAULT_DURATION = Duration.ofMinutes(5);
+  private static final Duration DEFAULT_DEADLINE = Duration.ofSeconds(10);
+  private static final Duration DEFAULT_ENGINE_DEADLINE = Duration.ofMinutes(2);
+  private static final long DAY_NANOS = Duration.ofDays(1).toNanos();
+
+  private final MeshScenario scenario;
+  private final MeshInputs inputs;
+  private final MeshLayout layout;
+  private final Map<String, ModelSetup> models = new LinkedHashMap<>();
+
+  /**
+   * Resolves all names.
+   *
+   * @throws IllegalArgumentException with a message that starts with the field
+   */
+  public MeshWorld(MeshScenario scenario, MeshInputs inputs) {
+    this.scenario = scenario;
+    this.inputs = inputs;
+    this.layout = new MeshLayout(scenario, inputs);
+    (scenario.models().isEmpty() ? modelsOfTrace() : scenario.models()).forEach(this::add);
+    Arrivals.check(this);
+    MeshTimeline.check(this);
+  }
+
+  private List<ModelSetup> modelsOfTrace() {
+    Map<String, ModelSetup> found = new LinkedHashMap<>();
+    for (RecordedRequest request : inputs.trace()) {
+      found.computeIfAbsent(
+          request.model().isEmpty() ? "model" : request.model(),
+          name ->
+              request.inputTokens() > 0
+                  ? ModelSetup.named(name).withEngine()
+                  : ModelSetup.named(name));
+    }
+    return found.isEmpty() ? List.of(ModelSetup.named("model")) : List.copyOf(found.values());
+  }
+
+  private void add(ModelSetup model) {
+    var unused = layout.selectMachines("models", model.holders());
+    for (String name : model.names()) {
+      if (models.put(name, model) != null) {
+        throw new IllegalArgumentException("models: '" + name + "' appears twice; rename one");
+      }
+    }
+    if (models.size() > ModelSetup.MAX_MODELS) {
+      throw new IllegalArgumentException(
+          "models: there are more than %d; use fewer".formatted(ModelSetup.MAX_MODELS));
+    }
+  }
+
+  /** Returns the scenario as it was written. */
+  public MeshScenario scenario() {
+    return scenario;
+  }
+
+  /** Returns the contents of the scenario's files. */
+  public MeshInputs inputs() {
+    return inputs;
+  }
+
+  /** Returns the sites and machines. */
+  public MeshLayout layout() {
+    return layout;
+  }
+
+  /** Returns the time for which requests arrive. */
+  public Duration duration() {
+    if (scenario.duration() != null) {
+      return scenario.duration();
+    }
+    List<RecordedRequest> trace = inputs.trace();
+    return trace.isEmpty()
+        ? DEFAULT_DURATION
+        : Duration.ofNanos(tracedNanos(trace.get(trace.size() - 1))).plusSeconds(1);
+  }
+
+  long tracedNanos(RecordedRequest request) {
+    return Math.round(request.nanos() / scenario.workload().speed());
+  }
+
+  List<String> modelNames() {
+    return List.copyOf(models.keySet());
+  }
+
+  ModelSetup model(String name) {
+    return model("models", name);
+  }
+
+  /** Returns the model of this name; {@code field} starts the message if there is none. */
+  ModelSetup model(String field, String name) {
+    ModelSetup model = models.get(name);
+    if (model == null) {
+      throw MeshLayout.unknown(field, "model", name, modelNames());
+    }
+    return model;
+  }
+
+  long deadlineNanos(ModelSetup model) {
+    Duration usual = model.engine() == null ? DEFAULT_DEADLINE : DEFAULT_ENGINE_DEADLINE;
+    return Objects.requireNonNullElse(scenario.workload().deadline(), usual).toNanos();
+  }
+
+  /** Returns the time of day in UTC, this long after the warm-up. A short day runs faster. */
+  LocalTime timeOfDay(long nanos) {
+    WorkloadSetup.Day day = scenario.workload().day();
+    long length = day == null ? DAY_NANOS : day.lasts().toNanos();
+    double share = (double) Math.floorMod(nanos, length) / length;
+    return LocalTime.ofNanoOfDay(Math.min(DAY_NANOS - 1, (long) (share * DAY_NANOS)));
+  }
+}

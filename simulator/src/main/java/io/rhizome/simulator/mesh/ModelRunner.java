@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.mesh;
+
+import io.rhizome.scheduler.Failure;
+import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.Request;
+
+/** Runs requests on one node: on its workers, or on the engine of one language model. */
+interface ModelRunner {
+  /**
+   * Receives the progress of a run. After {@link #onRefused} or {@link #onEnd}, nothing follows.
+   */
+  interface Listener {
+    /** Called when a streamed answer begins. */
+    void onFirstToken();
+
+    void onEnd(int cachedTokens);
+
+    void onRefused(Failure failure);
+  }
+
+  Load load();
+
+  /** Queues a request. The returned action withdraws it if it has not begun. */
+  Runnable run(Request request, Arrivals.Item item, long deadlineNanos, Listener listener);
+}

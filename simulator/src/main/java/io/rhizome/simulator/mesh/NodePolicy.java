@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.mesh;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.Residency;
+import io.rhizome.scheduler.ClusterView;
+import io.rhizome.scheduler.LinkState;
+import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.Peers;
+import io.rhizome.scheduler.Place;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.Router;
+import io.rhizome.scheduler.placement.PlacementPolicy;
+import io.rhizome.scheduler.placement.PlacementView;
+import java.time.LocalTime;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/** The routers and rules of one simulated node. Not thread-safe. */
+public interface NodePolicy extends PlacementPolicy {
+  /** The state of the node. */
+  interface Host extends PlacementView {
+    /** Returns the virtual time. */
+    long nowNanos();
+
+    /** Returns the time of day in UTC. */
+    LocalTime timeOfDay();
+
+    /** Returns the node's models. */
+    List<Residency> resident();
+  }
+
+  /** The bounds that Routes put on a request. */
+  record Limits(boolean repeatable, long timeoutNanos, int maxAttempts) {}
+
+  /** Returns the router of a request; {@code engine} is true for a language model. */
+  Router router(Request request, boolean engine);
+
+  /** Returns all routers for language models, or all for other models. */
+  List<Router> routers(boolean engine);
+
+  /** Returns the bounds on a request. */
+  Limits limits(Request request);
+
+  /** Returns the view that routers get. */
+  ClusterView view(Peers peers, Supplier<Load> ownLoad);
+
+  /** Returns the place of a member. */
+  Place place(Member member);
+
+  /** Sets the links of the node's site that requests avoid. */
+  void avoid(Map<String, LinkState> links);
+}

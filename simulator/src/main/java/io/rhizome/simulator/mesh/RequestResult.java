@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.mesh;
+
+import io.rhizome.scheduler.DispatchError;
+
+/**
+ * The fate of one request, as its client saw it.
+ *
+ * @param arrivedNanos the time at which the client sent it
+ * @param entrySite the site of the client
+ * @param node the node that answered; empty if none did
+ * @param site the site of that node
+ * @param hops the times that the answered attempt was forwarded
+ * @param bytes the bytes that crossed between sites for all its attempts, with headers
+ * @param latencyNanos the time to the end of the answer, or to the error
+ * @param firstTokenNanos the time to the start of the answer; -1 if there was none
+ * @param inputTokens the length of the prompt; 0 unless the model is a language model
+ * @param cachedTokens the part of the prompt that the engine had cached
+ */
+public record RequestResult(
+    long arrivedNanos,
+    String entrySite,
+    String model,
+    String node,
+    String site,
+    int hops,
+    long bytes,
+    long latencyNanos,
+    long firstTokenNanos,
+    int inputTokens,
+    int cachedTokens,
+    Ending outcome) {
+
+  /** The ways in which a request ends. */
+  public enum Ending {
+    ANSWERED,
+    /** All holders were full. */
+    OVERLOADED,
+    /** No holder was known or reachable, or the entry node was down. */
+    UNAVAILABLE,
+    /** Policy allowed no holder. */
+    FORBIDDEN,
+    /** The deadline passed. */
+    EXPIRED,
+    /** A connection broke, and the request could not be repeated. */
+    BROKEN;
+
+    static Ending of(DispatchError error) {
+      return switch (error.kind()) {
+        case OVERLOADED -> OVERLOADED;
+        case NO_HOLDER, UNAVAILABLE -> UNAVAILABLE;
+        case FORBIDDEN -> FORBIDDEN;
+        case DEADLINE_EXCEEDED -> EXPIRED;
+        case FINAL, CANCELLED, MAY_HAVE_RUN -> BROKEN;
+      };
+    }
+  }
+
+  /** Returns true if the client got its whole answer in time. */
+  public boolean isAnswered() {
+    return outcome == Ending.ANSWERED;
+  }
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.scenario;
+
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Fills in and checks the fields of a mesh scenario. Each message starts with the field's name. */
+final class SetupFields {
+  static final Duration MAX_DURATION = Duration.ofDays(7);
+
+  private SetupFields() {}
+
+  static <T> T or(@Nullable T given, T otherwise) {
+    return given == null ? otherwise : given;
+  }
+
+  static <T> List<T> list(@Nullable List<T> given) {
+    return given == null ? List.of() : List.copyOf(given);
+  }
+
+  static String name(String field, @Nullable String given) {
+    require(given != null && !given.isBlank(), field + " is missing");
+    return String.valueOf(given);
+  }
+
+  static int whole(String field, @Nullable Integer given, int otherwise, int least, int most) {
+    return (int) number(field, (double) or(given, otherwise), otherwise, least, most);
+  }
+
+  static double number(
+      String field, @Nullable Double given, double otherwise, double least, double most) {
+    double value = or(given, otherwise);
+    if (!(value >= least && value <= most)) {
+      throw new IllegalArgumentException(
+          "%s must be from %s to %s, not %s"
+              .formatted(field, text(least), text(most), text(value)));
+    }
+    return value;
+  }
+
+  /** Returns a duration that may be zero. */
+  static Duration pause(String field, @Nullable Duration given, Duration otherwise) {
+    Duration value = or(given, otherwise);
+    require(
+        !value.isNegative() && value.compareTo(MAX_DURATION) <= 0,
+        field + " must be at most 168h, not " + value.toHours() + "h");
+    return value;
+  }
+
+  static Duration period(String field, @Nullable Duration given, Duration otherwise) {
+    Duration value = pause(field, given, otherwise);
+    require(!value.isZero(), field + " must be longer than 0");
+    return value;
+  }
+
+  static void require(boolean holds, String message) {
+    if (!holds) {
+      throw new IllegalArgumentException(message);
+    }
+  }
+
+  private static String text(double value) {
+    return Double.isFinite(value)
+        ? BigDecimal.valueOf(value).stripTrailingZeros().toPlainString()
+        : String.valueOf(value);
+  }
+}

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.scenario;
+
+/**
+ * The machines and the uplink of each site of a tier.
+ *
+ * @param workers the requests that a machine runs at once; with 0, it only routes
+ * @param speed divides the run times of all models
+ * @param memory the memory of a machine for models
+ * @param pricePerHour the price of a machine while it has a model loaded
+ * @param bandwidth the rate of the uplink in each direction
+ * @param pricePerGb the price of traffic that leaves the site, unless policy prices the link
+ */
+public record TierSetup(
+    Integer nodes,
+    Integer workers,
+    Double speed,
+    DataSize memory,
+    Double pricePerHour,
+    Bandwidth bandwidth,
+    Double pricePerGb) {
+  /** The most nodes of a mesh. */
+  public static final int MAX_NODES = 2_000;
+
+  static final TierSetup DEFAULT = ScenarioTypes.defaults(TierSetup.class);
+
+  public TierSetup {
+    nodes = SetupFields.whole("nodes", nodes, 1, 0, MAX_NODES);
+    workers = SetupFields.whole("workers", workers, 4, 0, 1_000);
+    speed = SetupFields.number("speed", speed, 1, 0.001, 1_000);
+    memory = SetupFields.or(memory, DataSize.parse("64GB"));
+    pricePerHour = SetupFields.number("pricePerHour", pricePerHour, 0, 0, 1e15);
+    bandwidth = SetupFields.or(bandwidth, Bandwidth.parse("1Gbit"));
+    pricePerGb = SetupFields.number("pricePerGb", pricePerGb, 0, 0, 1e15);
+  }
+}
