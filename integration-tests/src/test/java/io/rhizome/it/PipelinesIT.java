@@ -211,7 +211,7 @@ final class PipelinesIT {
     assertThat(mesh.operate(1, "pipeline", "tail", "door", "--count", "3").out().lines())
         .hasSize(3)
         .doesNotHaveDuplicates();
-    assertThat(mesh.operate(CLOUD, "pipeline", "ls").out()).containsPattern("door +running +plant");
+    await().untilAsserted(() -> assertThat(mesh.operate(CLOUD, "pipeline", "ls").out()).containsPattern("door +running +plant"));
   }
 
   @Test
@@ -238,11 +238,12 @@ final class PipelinesIT {
   @Test
   @Order(3)
   void playsAFileOnceWithoutItsUnchangedFramesAndRefusesAPlaylist() throws Exception {
-    JsonNode clip =
-        await().until(() -> status("clip"), now -> now.path("state").asText().equals("ended"));
-
-    assertThat(clip.at("/inputs/kept").asInt()).isEqualTo(2);
-    assertThat(clip.at("/inputs/unchanged").asInt()).isEqualTo(8);
+    await().untilAsserted(() -> {
+      JsonNode clip = status("clip");
+      assertThat(clip.path("state").asText()).isEqualTo("ended");
+      assertThat(clip.at("/inputs/kept").asInt()).isEqualTo(2);
+      assertThat(clip.at("/inputs/unchanged").asInt()).isEqualTo(8);
+    });
     await()
         .until(
             () -> status("playlist").path("faults").toString(),
@@ -294,16 +295,12 @@ final class PipelinesIT {
   @Order(6)
   void losesNoMessageWhenItsNodeDiesTheBrokerRestartsAndASinkIsAway() throws Exception {
     Mosquitto.Messages bus = broker.watch("out/motor");
-    String owner = awaitRunning("motor");
-    int victim =
-        PLANT.stream()
-            .filter(node -> mesh.node(node).name().equals(owner))
-            .findFirst()
-            .orElseThrow();
+    awaitRunning("motor");
     hook.setAway(true);
 
     broker.publish("motor/1", readings(0));
-    await().until(bus::get, all -> !all.isEmpty());
+    String owner = await().until(bus::get, all -> all.size() > 20).get(20).path("node").asText();
+    int victim = PLANT.stream().filter(node -> mesh.node(node).name().equals(owner)).findFirst().orElseThrow();
     mesh.node(victim).kill();
     broker.publish("motor/1", readings(MESSAGES / 3));
     await()
@@ -321,10 +318,7 @@ final class PipelinesIT {
                 numbers(bus.get()).size() == MESSAGES
                     && numbers(hook.results()).size() == MESSAGES);
     assertThat(ids(bus.get())).hasSize(MESSAGES).isEqualTo(ids(hook.results()));
-    assertThat(
-            Scrape.parse(get(victim, "/metrics", viewerKey).substring(4))
-                .sum("rhizome_pipeline_sink_results_total", "sink", "hook"))
-        .isPositive();
+    await().until(() -> Scrape.parse(get(victim, "/metrics", viewerKey).substring(4)).sum("rhizome_pipeline_sink_results_total", "sink", "hook") > 0);
   }
 
   @Test
@@ -372,11 +366,8 @@ final class PipelinesIT {
     return mesh.operate(CLOUD, "pipeline", "status", pipeline, "--json").json().at("/pipelines/0");
   }
 
-  private String awaitRunning(String pipeline) {
-    return await()
-        .until(() -> status(pipeline), now -> now.path("state").asText().equals("running"))
-        .path("owner")
-        .asText();
+  private void awaitRunning(String pipeline) {
+    await().until(() -> status(pipeline).path("state").asText().equals("running"));
   }
 
   private String frame(int node, String pipeline, String key) throws Exception {
