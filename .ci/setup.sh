@@ -24,6 +24,8 @@ install_packages() {
   command -v chromium >/dev/null || packages+=(chromium)                # ConsoleIT
   command -v cc >/dev/null || packages+=(gcc libc6-dev)                 # PowerLossTest, ClocksIT
   command -v ffmpeg >/dev/null || packages+=(ffmpeg)                    # compressed recordings, large WebP images
+  command -v mosquitto_pub >/dev/null || packages+=(mosquitto-clients)  # PipelinesIT
+  command -v openssl >/dev/null || packages+=(openssl)                  # PipelinesIT
   command -v ip >/dev/null || packages+=(iproute2)                      # the wide-area test bed, ContainersIT
   command -v nft >/dev/null || packages+=(nftables)                     # the wide-area test bed
   command -v iptables >/dev/null || packages+=(iptables)                # ContainersIT
@@ -34,12 +36,13 @@ install_packages() {
   fi
 }
 
-# Installs Debian's Prometheus, promtool and Alertmanager for PrometheusIT, which starts its own on loopback. The
-# packages' services would listen on all addresses, so they are kept from starting, now and at the next boot.
-install_prometheus() {
+# Installs Debian's Prometheus, Alertmanager and Mosquitto for PrometheusIT and PipelinesIT, which start their own on
+# loopback. The packages' services may listen on all addresses, so they are kept from starting, now and at the next boot.
+install_servers() {
   local packages=() guard=/usr/sbin/policy-rc.d guarded=
   command -v promtool >/dev/null || packages+=(prometheus)
   command -v prometheus-alertmanager >/dev/null || packages+=(prometheus-alertmanager)
+  [ -x /usr/sbin/mosquitto ] || packages+=(mosquitto)
   [ ${#packages[@]} -gt 0 ] || return 0
   if [ ! -e "$guard" ]; then
     printf '#!/bin/sh\nexit 101\n' >"$guard"
@@ -104,23 +107,8 @@ install_clients_and_engines() {
   fi
 }
 
-# Installs Mosquitto and MediaMTX for PipelinesIT, which starts its own on loopback. Debian's Mosquitto service is kept
-# from starting, now and at the next boot.
-install_sources() {
-  local guard=/usr/sbin/policy-rc.d guarded=
-  if [ ! -x /usr/sbin/mosquitto ] || ! command -v mosquitto_pub >/dev/null; then
-    if [ ! -e "$guard" ]; then
-      printf '#!/bin/sh\nexit 101\n' >"$guard"
-      chmod +x "$guard"
-      guarded=yes
-    fi
-    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq mosquitto mosquitto-clients openssl; } \
-      >"$work/apt.log" 2>&1 || cat "$work/apt.log" >&2
-    [ -z "$guarded" ] || rm "$guard"
-    if [ -d /run/systemd/system ]; then
-      systemctl disable --now mosquitto || true
-    fi
-  fi
+# Installs the camera server of PipelinesIT.
+install_mediamtx() {
   export RHIZOME_MEDIAMTX="$work/mediamtx/bin"
   if command -v micromamba >/dev/null; then
     micromamba create -y -q -p "$work/mediamtx" -c conda-forge mediamtx=1.17.1 >/dev/null
@@ -146,7 +134,7 @@ prepare_tests() {
   preparing=$!
   set +m
   install_clients_and_engines
-  install_sources
+  install_mediamtx
   wait "$preparing"
   preparing=
 }
@@ -163,4 +151,4 @@ test_totals() {
 nodes_before=$(running_nodes 2>/dev/null)
 trap leave_nothing EXIT
 install_packages
-install_prometheus
+install_servers
