@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.pipelines.mqtt;
 
+import com.hivemq.client.internal.mqtt.MqttClientConnectionConfig;
 import com.hivemq.client.mqtt.MqttClient;
 import com.hivemq.client.mqtt.MqttClientBuilder;
 import com.hivemq.client.mqtt.MqttClientSslConfig;
+import com.hivemq.client.mqtt.lifecycle.MqttClientConnectedContext;
+import io.netty.channel.Channel;
 import io.reactivex.disposables.Disposable;
 import io.rhizome.node.resources.PipelineSpec.Broker;
 import io.rhizome.node.secret.NodeSecrets;
@@ -25,8 +28,8 @@ import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection to a broker, which is never reopened. One thread calls its methods, which block;
- * any thread may close it. No error holds the password.
+ * One connection to a broker, which is never reopened. One thread calls its methods, which block.
+ * No error holds the password.
  */
 public final class BrokerConnection implements AutoCloseable {
   private static final long CONNECT_SECONDS = 5;
@@ -37,8 +40,9 @@ public final class BrokerConnection implements AutoCloseable {
   private final Broker broker;
   private final MqttDialect dialect;
   private final CompletableFuture<Object> lost = new CompletableFuture<>();
-  private volatile CompletableFuture<?> connected = CompletableFuture.completedFuture(null);
-  private volatile @Nullable Disposable receiving;
+  private CompletableFuture<?> connected = CompletableFuture.completedFuture(null);
+  private @Nullable Disposable receiving;
+  private volatile @Nullable Channel channel;
 
   /** Prepares a connection, and reads its password. */
   public BrokerConnection(Broker broker, String clientId, NodeSecrets secrets) throws IOException {
@@ -48,6 +52,7 @@ public final class BrokerConnection implements AutoCloseable {
     MqttClientBuilder client =
         MqttClient.builder()
             .identifier(clientId)
+            .addConnectedListener(this::onConnected)
             .addDisconnectedListener(context -> lost.completeExceptionally(context.getCause()))
             .executorConfig()
             .nettyThreads(1)
@@ -92,6 +97,25 @@ public final class BrokerConnection implements AutoCloseable {
       return MqttClientSslConfig.builder().trustManagerFactory(trust).build();
     } catch (GeneralSecurityException e) {
       throw new IOException("the certificates in 'ca' are unusable: " + e.getMessage(), e);
+    }
+  }
+
+  private void onConnected(MqttClientConnectedContext context) {
+    context
+        .getClientConfig()
+        .getConnectionConfig()
+        .ifPresent(config -> channel = ((MqttClientConnectionConfig) config).getChannel());
+  }
+
+  /**
+   * Stops or resumes reading from the socket, while acknowledgements still go out. The library has
+   * no such control. A pause of more than a few seconds ends the connection, because it hides the
+   * answers to pings. Thread-safe; does not block.
+   */
+  public void setReading(boolean reading) {
+    Channel open = channel;
+    if (open != null && open.isActive()) {
+      open.config().setAutoRead(reading);
     }
   }
 

@@ -11,21 +11,17 @@ import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Reads a topic through a persistent session. All nodes use the same client id, so the session and
  * its unacknowledged messages move with the pipeline's owner.
  */
 public final class MqttSource implements InputSource {
-  /** Messages of QoS 0 are dropped beyond this bound, since the broker does not wait for them. */
-  private static final long MAX_QOS_0_BYTES = 16 << 20;
-
   /**
-   * Other messages end the connection beyond this bound, and stay at the broker. Some brokers send
-   * a whole backlog ahead of its acknowledgements.
+   * Beyond this bound, messages of QoS 0 are dropped, and others pause the connection. Mosquitto
+   * 2.0.11 sends a whole backlog ahead of its acknowledgements, and again after a reconnection.
    */
-  private static final long MAX_WAITING_BYTES = 48 << 20;
+  private static final long MAX_WAITING_BYTES = 16 << 20;
 
   /** The memory that a waiting message takes besides its payload. */
   private static final int OVERHEAD_BYTES = 1_024;
@@ -48,84 +44,66 @@ public final class MqttSource implements InputSource {
 
   @Override
   public void read(Receiver receiver) throws IOException, InterruptedException {
-    while (true) {
-      try (BrokerConnection connection = new BrokerConnection(spec.broker(), clientId, secrets)) {
-        new Inbox(connection, receiver).readUntilFull();
+    try (BrokerConnection connection = new BrokerConnection(spec.broker(), clientId, secrets)) {
+      Inbox inbox = new Inbox(connection, receiver);
+      connection.subscribe(spec.topic(), inbox::add);
+      receiver.onFlowing();
+      while (true) {
+        connection.requireOpen();
+        inbox.passOne();
       }
     }
   }
 
-  /** The messages of one connection that wait for the pipeline. */
+  /** The messages of one connection that wait for the pipeline. Thread-safe. */
   private final class Inbox {
     private final BrokerConnection connection;
     private final Receiver receiver;
     private final BlockingQueue<SourceInput> waiting = new LinkedBlockingQueue<>();
-    private final AtomicLong bytes = new AtomicLong();
-    private volatile boolean full;
-    private volatile boolean progressed;
+    private long bytes;
 
     Inbox(BrokerConnection connection, Receiver receiver) {
       this.connection = connection;
       this.receiver = receiver;
     }
 
-    /** Returns if the inbox ran full after some progress, so that another connection helps. */
-    void readUntilFull() throws IOException, InterruptedException {
-      try {
-        connection.subscribe(spec.topic(), this::add);
-        receiver.onFlowing();
-        while (true) {
-          connection.requireOpen();
-          SourceInput input = waiting.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
-          if (input != null) {
-            bytes.addAndGet(-OVERHEAD_BYTES - input.content().size());
-            receiver.receive(input);
-          }
-        }
-      } catch (IOException e) {
-        if (!full) {
-          throw e;
-        }
-        if (!progressed) {
-          throw new IOException(
-              "the broker sent more than %d MiB at once; lower its limit of messages in flight"
-                  .formatted(MAX_WAITING_BYTES >> 20),
-              e);
-        }
+    synchronized void add(BrokerMessage message) {
+      boolean once = message.packetId() == 0;
+      if (once && bytes >= MAX_WAITING_BYTES) {
+        message.acknowledge().run();
+        receiver.onDropped();
+        return;
+      }
+      Object number = once ? UUID.randomUUID() : message.packetId();
+      String id =
+          SourceInput.idOf(clientId + " " + number + " " + message.topic(), message.payload());
+      waiting.add(
+          new SourceInput(
+              id,
+              message.topic(),
+              message.payload(),
+              System.currentTimeMillis(),
+              System.nanoTime(),
+              message.acknowledge()));
+      bytes += OVERHEAD_BYTES + message.payload().size();
+      if (!once && bytes >= MAX_WAITING_BYTES) {
+        connection.setReading(false);
       }
     }
 
-    private void add(BrokerMessage message) {
-      if (full) {
-        return;
+    /** Passes the oldest message to the pipeline, if one comes soon. Blocks. */
+    void passOne() throws InterruptedException {
+      SourceInput input = waiting.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
+      if (input != null) {
+        release(input);
+        receiver.receive(input);
       }
-      boolean once = message.packetId() == 0;
-      if (once && bytes.get() >= MAX_QOS_0_BYTES) {
-        message.acknowledge().run();
-        receiver.onDropped();
-      } else if (bytes.get() >= MAX_WAITING_BYTES) {
-        full = true;
-        connection.close();
-      } else {
-        Object number = once ? UUID.randomUUID() : message.packetId();
-        String id =
-            SourceInput.idOf(clientId + " " + number + " " + message.topic(), message.payload());
-        Runnable acknowledge =
-            () -> {
-              if (!full) {
-                progressed = true;
-              }
-              message.acknowledge().run();
-            };
-        bytes.addAndGet(OVERHEAD_BYTES + message.payload().size());
-        waiting.add(
-            new SourceInput(
-                id,
-                message.topic(),
-                message.payload(),
-                System.currentTimeMillis(),
-                System.nanoTime(),
-                acknowledge));
+    }
+
+    private synchronized void release(SourceInput input) {
+      bytes -= OVERHEAD_BYTES + input.content().size();
+      if (bytes < MAX_WAITING_BYTES) {
+        connection.setReading(true);
       }
     }
   }
