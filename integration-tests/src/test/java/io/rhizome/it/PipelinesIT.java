@@ -211,7 +211,11 @@ final class PipelinesIT {
     assertThat(mesh.operate(1, "pipeline", "tail", "door", "--count", "3").out().lines())
         .hasSize(3)
         .doesNotHaveDuplicates();
-    await().untilAsserted(() -> assertThat(mesh.operate(CLOUD, "pipeline", "ls").out()).containsPattern("door +running +plant"));
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(mesh.operate(CLOUD, "pipeline", "ls").out())
+                    .containsPattern("door +running +plant"));
   }
 
   @Test
@@ -238,12 +242,14 @@ final class PipelinesIT {
   @Test
   @Order(3)
   void playsAFileOnceWithoutItsUnchangedFramesAndRefusesAPlaylist() throws Exception {
-    await().untilAsserted(() -> {
-      JsonNode clip = status("clip");
-      assertThat(clip.path("state").asText()).isEqualTo("ended");
-      assertThat(clip.at("/inputs/kept").asInt()).isEqualTo(2);
-      assertThat(clip.at("/inputs/unchanged").asInt()).isEqualTo(8);
-    });
+    await()
+        .untilAsserted(
+            () -> {
+              JsonNode clip = status("clip");
+              assertThat(clip.path("state").asText()).isEqualTo("ended");
+              assertThat(clip.at("/inputs/kept").asInt()).isEqualTo(2);
+              assertThat(clip.at("/inputs/unchanged").asInt()).isEqualTo(8);
+            });
     await()
         .until(
             () -> status("playlist").path("faults").toString(),
@@ -300,7 +306,11 @@ final class PipelinesIT {
 
     broker.publish("motor/1", readings(0));
     String owner = await().until(bus::get, all -> all.size() > 20).get(20).path("node").asText();
-    int victim = PLANT.stream().filter(node -> mesh.node(node).name().equals(owner)).findFirst().orElseThrow();
+    int victim =
+        PLANT.stream()
+            .filter(node -> mesh.node(node).name().equals(owner))
+            .findFirst()
+            .orElseThrow();
     mesh.node(victim).kill();
     broker.publish("motor/1", readings(MESSAGES / 3));
     await()
@@ -318,7 +328,12 @@ final class PipelinesIT {
                 numbers(bus.get()).size() == MESSAGES
                     && numbers(hook.results()).size() == MESSAGES);
     assertThat(ids(bus.get())).hasSize(MESSAGES).isEqualTo(ids(hook.results()));
-    await().until(() -> Scrape.parse(get(victim, "/metrics", viewerKey).substring(4)).sum("rhizome_pipeline_sink_results_total", "sink", "hook") > 0);
+    await()
+        .until(
+            () ->
+                Scrape.parse(get(victim, "/metrics", viewerKey).substring(4))
+                        .sum("rhizome_pipeline_sink_results_total", "sink", "hook")
+                    > 0);
   }
 
   @Test
