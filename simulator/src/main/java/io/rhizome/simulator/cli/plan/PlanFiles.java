@@ -3,12 +3,16 @@ package io.rhizome.simulator.cli.plan;
 
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.rhizome.simulator.cli.input.PlaceFile.Place;
+import io.rhizome.simulator.data.LatencyMatrix;
+import io.rhizome.simulator.data.Position;
 import io.rhizome.simulator.plan.SiteProblem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
@@ -18,13 +22,85 @@ import java.util.stream.Collectors;
  * @param sites the chosen candidates
  */
 record PlanFiles(PlanInput input, SiteProblem problem, List<String> names, BitSet sites) {
+  private static final String ROUND_TRIPS = "round-trips.csv";
+
   /** Writes the files, and returns a message that says how to use them. */
   String write(Path directory) throws IOException {
     Files.createDirectories(directory);
     Path documents = directory.resolve("sites.yaml");
     Files.writeString(
         documents, sites.stream().mapToObj(this::document).collect(Collectors.joining("---\n")));
-    return "to apply the sites: rhizome apply -f " + documents;
+    Path scenario = directory.resolve("scenario.yaml");
+    boolean measured = input.matrix() != null && sites.cardinality() > 1 && isConnected();
+    Files.writeString(scenario, scenario(measured));
+    if (measured) {
+      Files.writeString(directory.resolve(ROUND_TRIPS), roundTrips());
+    }
+    return "to apply the sites: rhizome apply -f %s%nto simulate them: rhizome sim run %s"
+        .formatted(documents, scenario);
+  }
+
+  /** Returns a mesh with a node at each site, where the demand that is nearest to it enters. */
+  private String scenario(boolean measured) {
+    double[] percents = new double[problem.candidates()];
+    for (int place = 0; place < problem.places(); place++) {
+      int nearest = problem.nearest(sites, place);
+      if (nearest >= 0) {
+        percents[nearest] += 100 * problem.share(place);
+      }
+    }
+    return "kind: mesh\nname: plan\npolicy: sites.yaml\n"
+        + (measured ? "latencies: {file: " + ROUND_TRIPS + ", unit: ms}\n" : "")
+        + sites.stream()
+            .mapToObj(site -> siteLine(site, percents[site]))
+            .collect(Collectors.joining("", "sites:\n", ""))
+        + "models:\n  - {name: model, service: 20ms}\nworkload: {rate: 10}\n";
+  }
+
+  private String siteLine(int site, double users) {
+    Place place = input.candidates().get(site);
+    Position at = place.position();
+    return String.format(
+        Locale.ROOT,
+        "  - {name: %s, tier: %s, users: %.4f%s}\n",
+        quoted(names.get(site)),
+        quoted(tier(place)),
+        users,
+        at == null ? "" : ", at: [" + at.latitude() + ", " + at.longitude() + "]");
+  }
+
+  /** Returns false if the matrix gives no round trip between some two of the sites. */
+  private boolean isConnected() {
+    LatencyMatrix matrix = Objects.requireNonNull(input.matrix());
+    List<String> chosen =
+        sites.stream().mapToObj(site -> input.candidates().get(site).name()).toList();
+    return chosen.stream()
+        .flatMapToDouble(
+            one -> chosen.stream().mapToDouble(other -> matrix.roundTripMillis(one, other)))
+        .noneMatch(Double::isNaN);
+  }
+
+  private String roundTrips() {
+    StringBuilder table = new StringBuilder("from,to,rtt_ms\n");
+    for (int one : sites.stream().toArray()) {
+      for (int other : sites.get(0, one).stream().toArray()) {
+        double millis =
+            input.roundTripMillis(input.candidates().get(one), input.candidates().get(other));
+        // A round trip of 0 would be read as a gap.
+        table.append(
+            String.format(
+                Locale.ROOT,
+                "%s,%s,%.2f\n",
+                names.get(one),
+                names.get(other),
+                Math.max(0.01, millis)));
+      }
+    }
+    return table.toString();
+  }
+
+  private static String tier(Place place) {
+    return place.tier().isEmpty() ? "edge" : place.tier();
   }
 
   private String document(int site) {
@@ -34,7 +110,7 @@ record PlanFiles(PlanInput input, SiteProblem problem, List<String> names, BitSe
     return "kind: Site\nname: %s\nspec:\n  tier: %s\n  region: %s\n%s  pricePerHour: %s\n"
         .formatted(
             quoted(names.get(site)),
-            quoted(place.tier().isEmpty() ? "edge" : place.tier()),
+            quoted(tier(place)),
             quoted(place.region().isEmpty() ? region : place.region()),
             zone,
             PlanReport.number(place.amount()));
