@@ -25,7 +25,11 @@ final class ScenarioFiles {
           "lost-disks",
           "slow-nodes",
           "slow-half",
-          "cold-start");
+          "cold-start",
+          "hub",
+          "hierarchy",
+          "mesh",
+          "proxy");
 
   private ScenarioFiles() {}
 

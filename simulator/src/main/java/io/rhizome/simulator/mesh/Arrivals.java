@@ -68,7 +68,7 @@ final class Arrivals {
   static void check(MeshWorld world) {
     WorkloadSetup workload = world.scenario().workload();
     MeshLayout layout = world.layout();
-    if (!workload.via().isEmpty() && layout.site("workload.via", workload.via()).nodes() == 0) {
+    if (world.entries(layout.sites().get(0)).isEmpty()) {
       throw new IllegalArgumentException("workload.via: this site has no nodes; name another");
     }
     if (layout.sites().stream().allMatch(site -> site.setup().users() == 0)) {

@@ -124,12 +124,7 @@ public final class MeshRun {
           }
         });
     world.modelNames().forEach(this::push);
-    MeshLayout layout = world.layout();
-    String via = world.scenario().workload().via();
-    for (Location site : layout.sites()) {
-      Location entry = layout.find(via).orElseGet(() -> layout.nearestWithNodes(site));
-      entryMachines.add(machines.stream().filter(node -> node.site().equals(entry)).toList());
-    }
+    world.layout().sites().forEach(site -> entryMachines.add(world.entries(site)));
   }
 
   private MeshNode create(Machine machine) {

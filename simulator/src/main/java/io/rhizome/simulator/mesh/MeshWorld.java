@@ -111,6 +111,13 @@ public final class MeshWorld {
     return model;
   }
 
+  /** Returns the nodes to which the clients of a site send their requests. */
+  List<MeshLayout.Machine> entries(MeshLayout.Location site) {
+    String via = scenario.workload().via();
+    String name = via.isEmpty() ? layout.nearestWithNodes(site).name() : via;
+    return layout.selectMachines("workload.via", List.of(name));
+  }
+
   long deadlineNanos(ModelSetup model) {
     Duration usual = model.engine() == null ? DEFAULT_DEADLINE : DEFAULT_ENGINE_DEADLINE;
     return Objects.requireNonNullElse(scenario.workload().deadline(), usual).toNanos();

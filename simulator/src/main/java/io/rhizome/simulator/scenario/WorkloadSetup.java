@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param trace a file of requests; empty to generate them
  * @param unit the unit of the trace's times; empty if the file states it
  * @param speed divides the times of the trace
- * @param via the site to which all clients send; empty for their own or the nearest with nodes
+ * @param via the node, site or tier to which all clients send; empty for the nearest nodes
  * @param deadline the time for which a client waits for the whole answer
  */
 public record WorkloadSetup(

@@ -3,6 +3,8 @@ package io.rhizome.simulator.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.simulator.scenario.MeshScenario;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
@@ -73,8 +75,15 @@ class ShippedScenariosTest {
     assertThat(text.toString()).startsWith("rhizome: " + file + ":2: duration: 'ten' is not");
   }
 
-  static List<String> names() {
-    return ScenarioFiles.NAMES;
+  /** Scenarios of kind mesh need the node's classes; {@code TopologiesTest} runs them. */
+  static List<String> names() throws IOException {
+    List<String> names = new ArrayList<>();
+    for (String name : ScenarioFiles.NAMES) {
+      if (!(ScenarioFiles.find(name) instanceof MeshScenario)) {
+        names.add(name);
+      }
+    }
+    return names;
   }
 
   private static int sim(StringWriter out, String... args) {

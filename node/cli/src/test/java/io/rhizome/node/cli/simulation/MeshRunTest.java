@@ -225,7 +225,7 @@ class MeshRunTest {
           models: [{name: m, holders: d}]            | no node, site or tier 'd'
           workload: {rat: 1}                         | workload.rate
           workload: {rate: 1e6}                      | lower rate or duration
-          workload: {via: d}                         | workload.via: there is no site 'd'
+          workload: {via: d}                         | workload.via: there is no node
           timeline: [{at: 1h, crash: a}]             | timeline[0].at
           timeline: [{at: 1s}]                       | exactly one of
           timeline: [{at: 1s, cut: [a, d]}]          | timeline[0].cut
