@@ -7,6 +7,7 @@ import io.rhizome.it.bench.faults.FaultsBench;
 import io.rhizome.it.bench.gossip.GossipBench;
 import io.rhizome.it.bench.jobs.JobsBench;
 import io.rhizome.it.bench.policy.PolicyBench;
+import io.rhizome.it.bench.research.ResearchBench;
 import io.rhizome.it.bench.routing.RoutingBench;
 import io.rhizome.it.bench.serve.ServeBench;
 import io.rhizome.it.bench.stream.StreamBench;
@@ -16,8 +17,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.TreeMap;
 
 /**
  * The entry point of {@code deploy/bench}.
@@ -30,18 +32,20 @@ import org.jspecify.annotations.Nullable;
  * <p>{@code NAME --row ROW[,ROW...] [--quick] [--seed N]} runs selected rows of a {@link
  * RowBenchmark}, prints their readings and writes no file.
  *
- * <p>{@code --trace FILE} gives {@code stream} a trace of conversations to replay.
+ * <p>{@code --trace FILE} gives {@code stream} a trace of conversations to replay. {@code research}
+ * takes it too, with {@code --matrix FILE} and {@code --cities FILE}.
  *
  * <p>{@code tables} copies the figures of all results into {@code docs/benchmarks.md}.
  */
 public final class Bench {
   private static final String PAGE = "docs/benchmarks.md";
   private static final String QUICK_RESULTS = "integration-tests/benchmarks/target/results";
+  private static final List<String> FILE_OPTIONS = List.of("--trace", "--matrix", "--cities");
   private static final double NOTABLE_STOLEN_SHARE = 0.01;
 
   private Bench() {}
 
-  private static List<Benchmark> benchmarks(Scale scale, @Nullable Path trace) {
+  private static List<Benchmark> benchmarks(Scale scale, Map<String, Path> files) {
     return List.of(
         new HopBench(scale.quick()),
         new StartBench(scale.quick()),
@@ -56,8 +60,10 @@ public final class Bench {
         new PlacementBench(scale),
         new JobsBench(scale),
         new ConsoleBench(scale),
-        new StreamBench(scale, trace),
+        new StreamBench(scale, files.get("--trace")),
         new WanBench(scale),
+        new ResearchBench(
+            scale, files.get("--trace"), files.get("--matrix"), files.get("--cities")),
         new SwarmBench(scale),
         new ServeBench(scale));
   }
@@ -75,7 +81,7 @@ public final class Bench {
     String name = args.length == 0 ? "" : args[0];
     boolean quick = false;
     long seed = 1;
-    Path trace = null;
+    Map<String, Path> files = new TreeMap<>();
     List<String> rows = List.of();
     for (int i = 1; i < args.length; i++) {
       String value = i + 1 < args.length ? args[i + 1] : "";
@@ -84,8 +90,8 @@ public final class Bench {
       } else if (args[i].equals("--row") && !value.isEmpty()) {
         rows = List.of(value.split(",", -1));
         i++;
-      } else if (args[i].equals("--trace") && Files.isRegularFile(Path.of(value))) {
-        trace = Path.of(value);
+      } else if (FILE_OPTIONS.contains(args[i]) && Files.isRegularFile(Path.of(value))) {
+        files.put(args[i], Path.of(value));
         i++;
       } else if (args[i].equals("--seed") && value.matches("\\d{1,18}")) {
         seed = Long.parseLong(value);
@@ -94,7 +100,7 @@ public final class Bench {
         return usageError("unknown option '" + args[i] + "', or invalid value '" + value + "'");
       }
     }
-    List<Benchmark> benchmarks = benchmarks(new Scale(quick, seed), trace);
+    List<Benchmark> benchmarks = benchmarks(new Scale(quick, seed), files);
     Optional<Benchmark> chosen =
         benchmarks.stream().filter(one -> one.name().equals(name)).findFirst();
     if (chosen.isEmpty()) {
@@ -108,7 +114,7 @@ public final class Bench {
   private static int usageError(String why) {
     System.err.println(why);
     System.err.println(
-        "usage: deploy/bench NAME [--quick] [--row ROW[,ROW...]] [--seed N] [--trace FILE]");
+        "usage: deploy/bench NAME [--quick] [--row ROW[,ROW...]] [--seed N] [--trace|--matrix|--cities FILE]...");
     System.err.println("   or: deploy/bench tables, which puts all results into " + PAGE);
     return 2;
   }
