@@ -2,9 +2,10 @@
 package io.rhizome.store;
 
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
-import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.rhizome.store.platform.DirectoryEntries;
+import io.rhizome.store.platform.FileModes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -13,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
 
 /**
@@ -21,9 +21,6 @@ import java.util.EnumSet;
  * to disk, renamed atomically, and its directory forced too. Every error names the file. Blocks.
  */
 public final class DurableFiles {
-  private static final FileAttribute<?> OWNER_ONLY =
-      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
-
   private DurableFiles() {}
 
   /** Replaces {@code target} by these bytes. */
@@ -34,7 +31,7 @@ public final class DurableFiles {
   /** Replaces {@code target} by a text that only its owner can ever read. Creates its directory. */
   public static void replacePrivate(Path target, String text) throws IOException {
     Files.createDirectories(directoryOf(target));
-    write(target, text.getBytes(StandardCharsets.UTF_8), OWNER_ONLY);
+    write(target, text.getBytes(StandardCharsets.UTF_8), FileModes.ownerOnly(target));
   }
 
   private static void write(Path target, byte[] content, FileAttribute<?>... attributes)
@@ -97,8 +94,6 @@ public final class DurableFiles {
 
   /** Forces the directory that holds a file, so that the file's name survives a crash. */
   public static void forceDirectory(Path entry) throws IOException {
-    try (FileChannel channel = FileChannel.open(directoryOf(entry), READ)) {
-      channel.force(true);
-    }
+    DirectoryEntries.force(directoryOf(entry));
   }
 }

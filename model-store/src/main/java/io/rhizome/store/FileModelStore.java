@@ -4,6 +4,7 @@ package io.rhizome.store;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardOpenOption.READ;
 
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -271,10 +272,7 @@ public final class FileModelStore {
     Files.createDirectories(directory);
     for (Manifest.File file : manifest.manifest().files()) {
       verify(file);
-      Path link = directory.resolve(file.name());
-      if (!Files.exists(link, NOFOLLOW_LINKS)) {
-        Files.createSymbolicLink(link, directory.relativize(blob(file.digest())));
-      }
+      DirectoryEntries.link(directory, file.name(), blob(file.digest()));
     }
     return directory;
   }

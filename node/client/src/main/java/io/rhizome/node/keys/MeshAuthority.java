@@ -3,11 +3,11 @@ package io.rhizome.node.keys;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.store.DurableFiles;
+import io.rhizome.store.platform.FileModes;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.SecureRandom;
@@ -66,7 +66,7 @@ public final class MeshAuthority {
     MeshAuthority authority = new MeshAuthority(Identity.loadOrCreate(key));
     if (!current) {
       DurableFiles.replacePrivate(certificate, Pem.certificate(authority.certificate()));
-      Files.setPosixFilePermissions(certificate, PosixFilePermissions.fromString("rw-r--r--"));
+      FileModes.set(certificate, "rw-r--r--");
     }
     return authority;
   }

@@ -1,20 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.keys;
 
+import io.rhizome.store.platform.FileModes;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Set;
 
 /** Reads key files, which only their owner may have access to. */
 public final class SecretFile {
-  private static final Set<PosixFilePermission> OWNER_ONLY =
-      PosixFilePermissions.fromString("rw-------");
   private static final long MAX_SECRET_BYTES = 64 << 10;
 
   private SecretFile() {}
@@ -22,11 +18,9 @@ public final class SecretFile {
   /** Reads a secret; {@link ConfigException} if others can read it too, or it is absent. */
   public static String read(Path file) throws IOException {
     try {
-      for (PosixFilePermission permission : Files.getPosixFilePermissions(file)) {
-        if (!OWNER_ONLY.contains(permission) && permission != PosixFilePermission.OWNER_EXECUTE) {
-          throw new ConfigException(
-              file + ": others than its owner may use this secret file; run: chmod 600 " + file);
-        }
+      if (FileModes.isShared(file)) {
+        throw new ConfigException(
+            file + ": others than its owner may use this secret file; run: chmod 600 " + file);
       }
       if (Files.size(file) > MAX_SECRET_BYTES) {
         throw new ConfigException(file + ": too large for a key file");

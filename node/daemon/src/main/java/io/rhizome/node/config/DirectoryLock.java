@@ -57,7 +57,8 @@ public final class DirectoryLock implements AutoCloseable {
 
   private static @Nullable FileLock tryLock(FileChannel channel) throws IOException {
     try {
-      return channel.tryLock();
+      // The lock lies behind the process id, because Windows lets nobody else read locked bytes.
+      return channel.tryLock(MAX_PID_BYTES, 1, false);
     } catch (OverlappingFileLockException e) {
       // A lock held by this process also means that the directory is in use.
       return null;

@@ -7,6 +7,7 @@ import io.rhizome.node.keys.SelfSigned;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.node.problem.Severity;
+import io.rhizome.store.platform.FileModes;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -135,8 +136,9 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
 
   /** Returns attributes that change if the file is written, replaced or made readable. */
   private static Map<String, Object> stamp(Path file) throws IOException {
+    String attributes = FileModes.isPosix(file) ? "unix:ino,ctime," : "basic:creationTime,";
     return Files.exists(file)
-        ? Files.readAttributes(file, "unix:ino,ctime,lastModifiedTime,size")
+        ? Files.readAttributes(file, attributes + "lastModifiedTime,size")
         : Map.of();
   }
 

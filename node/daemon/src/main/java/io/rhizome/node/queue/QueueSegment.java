@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -97,9 +98,7 @@ final class QueueSegment {
       }
     }
     if (endOffset == 0) {
-      try (FileChannel directory = FileChannel.open(file.resolveSibling("."), READ)) {
-        directory.force(true);
-      }
+      DirectoryEntries.force(file.resolveSibling("."));
     }
     end += records.size();
     endOffset += bytes;

@@ -5,11 +5,11 @@ import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.NewerFormatException;
+import io.rhizome.store.platform.FileModes;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 
@@ -28,7 +28,7 @@ public final class EnrollmentFile {
   /** The file of that policy directory, which is made if it is absent. */
   public EnrollmentFile(Path directory) throws IOException {
     Files.createDirectories(directory);
-    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString(OWNER_ONLY));
+    FileModes.set(directory, OWNER_ONLY);
     this.file = directory.resolve("admissions");
   }
 

@@ -5,8 +5,8 @@ import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.executor.devices.HostSystem;
 import io.rhizome.store.Manifest;
-import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -92,8 +92,7 @@ public final class GgufBackend implements Backend {
     Stream<Path> candidates =
         configured != null
             ? Stream.of(configured.toAbsolutePath())
-            : Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
-                .map(directory -> Path.of(directory, PROGRAM));
+            : HostSystem.onPath(PROGRAM, System.getenv());
     return candidates
         .filter(path -> path.isAbsolute() && Files.isRegularFile(path) && Files.isExecutable(path))
         .findFirst();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.backend;
 
+import io.rhizome.node.executor.devices.HostSystem;
 import java.io.IOException;
 import java.io.Reader;
 import java.net.HttpURLConnection;
@@ -23,7 +24,8 @@ final class LlamaProcess implements AutoCloseable {
 
   /**
    * Runs its arguments, and kills them when standard input closes. The kernel closes that pipe
-   * however the node ends, so no server outlives its node.
+   * however the node ends, so no server outlives its node. Windows has no such shell, so a server
+   * there outlives a node that is killed.
    */
   private static final String GUARD =
       """
@@ -54,7 +56,10 @@ final class LlamaProcess implements AutoCloseable {
       port = free.getLocalPort();
     }
     url = "http://" + HOST + ":" + port;
-    List<String> words = new ArrayList<>(List.of("/bin/sh", "-c", GUARD, "rhizome-guard"));
+    List<String> words = new ArrayList<>();
+    if (!HostSystem.WINDOWS) {
+      words.addAll(List.of("/bin/sh", "-c", GUARD, "rhizome-guard"));
+    }
     words.addAll(command);
     words.addAll(List.of("--host", HOST, "--port", Integer.toString(port)));
     ProcessBuilder builder = new ProcessBuilder(words).redirectErrorStream(true);
@@ -114,6 +119,9 @@ final class LlamaProcess implements AutoCloseable {
   @Override
   public void close() throws IOException {
     process.getOutputStream().close();
+    if (HostSystem.WINDOWS) {
+      process.destroyForcibly();
+    }
     process
         .onExit()
         .completeOnTimeout(process, EXIT_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)

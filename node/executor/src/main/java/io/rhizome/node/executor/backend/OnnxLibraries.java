@@ -4,6 +4,7 @@ package io.rhizome.node.executor.backend;
 import ai.djl.util.Utils;
 import ai.onnxruntime.OrtEnvironment;
 import com.sun.jna.NativeLibrary;
+import io.rhizome.node.executor.devices.HostSystem;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
@@ -81,7 +82,8 @@ final class OnnxLibraries {
   }
 
   private static String platform() {
-    return System.getProperty("os.arch").equals("aarch64") ? "linux-aarch64" : "linux-x64";
+    String system = HostSystem.WINDOWS ? "win" : HostSystem.MAC ? "osx" : "linux";
+    return system + (System.getProperty("os.arch").equals("aarch64") ? "-aarch64" : "-x64");
   }
 
   /** Returns the runtime's version, which names its cache directory. */

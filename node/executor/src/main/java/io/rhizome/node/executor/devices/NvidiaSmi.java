@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.devices;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -46,16 +45,11 @@ final class NvidiaSmi {
 
   /** Finds the program on the {@code PATH} or in WSL. Returns empty if no driver is installed. */
   static Optional<NvidiaSmi> find(Map<String, String> environment) {
-    String path = environment.get("PATH");
-    return path == null
-        ? Optional.empty()
-        : find(path + File.pathSeparator + WSL_DIRECTORY, environment);
-  }
-
-  private static Optional<NvidiaSmi> find(String directories, Map<String, String> environment) {
-    return Stream.of(directories.split(File.pathSeparator, -1))
-        .filter(directory -> !directory.isEmpty())
-        .map(directory -> Path.of(directory, PROGRAM))
+    if (HostSystem.onPath(PROGRAM, environment).findAny().isEmpty()) {
+      return Optional.empty();
+    }
+    return Stream.concat(
+            HostSystem.onPath(PROGRAM, environment), Stream.of(Path.of(WSL_DIRECTORY, PROGRAM)))
         .filter(Files::isExecutable)
         .map(found -> new NvidiaSmi(found, environment))
         .findFirst();

@@ -10,6 +10,7 @@ import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.Slice;
 import io.rhizome.store.DiskReserve;
 import io.rhizome.store.FilePieces;
+import io.rhizome.store.platform.DirectoryEntries;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -275,8 +276,10 @@ public final class Journal {
       return;
     }
     Path source = uploads.file(entry.job());
-    force(source);
-    force(uploads.directory());
+    try (FileChannel channel = FileChannel.open(source, WRITE)) {
+      channel.force(true);
+    }
+    DirectoryEntries.force(uploads.directory());
     publish(source, entry);
   }
 
@@ -294,13 +297,6 @@ public final class Journal {
       Files.move(source, file(id), StandardCopyOption.ATOMIC_MOVE);
       adopt(entry, since);
       damaged.remove(id);
-    }
-  }
-
-  /** Forces a file to disk, or the names of a directory's files. */
-  private static void force(Path source) throws IOException {
-    try (FileChannel channel = FileChannel.open(source, READ)) {
-      channel.force(true);
     }
   }
 
@@ -350,7 +346,7 @@ public final class Journal {
       FilePieces.write(channel, JobFile.trailer(entry));
       channel.force(true);
       channel.close();
-      force(incoming);
+      DirectoryEntries.force(incoming);
       publish(source, entry);
     }
 

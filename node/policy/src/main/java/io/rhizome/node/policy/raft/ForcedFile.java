@@ -33,8 +33,11 @@ final class ForcedFile {
     forceDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }
 
-  /** Forces a directory's entries to disk. */
+  /** Forces a directory's entries to disk, except on Windows, where Java cannot open it. */
   static void forceDirectory(Path directory) throws IOException {
+    if (!directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      return;
+    }
     try (FileChannel channel = FileChannel.open(directory)) {
       channel.force(true);
     }
