@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.mesh;
 
+import io.rhizome.node.executor.devices.HostSystem;
 import io.rhizome.node.text.Printable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,9 +41,13 @@ final class FullScreen implements AutoCloseable {
     out.print(ENTER);
   }
 
-  /** Returns whether standard input and output are a terminal that can move its cursor. */
+  /**
+   * Returns whether standard input and output are a terminal that can move its cursor. Windows
+   * lacks the {@code stty} that this class needs.
+   */
   static boolean isAvailable() throws IOException, InterruptedException {
-    return !"dumb".equals(System.getenv("TERM"))
+    return !HostSystem.WINDOWS
+        && !"dumb".equals(System.getenv("TERM"))
         && new ProcessBuilder("sh", "-c", "test -t 0 && test -t 1").inheritIO().start().waitFor()
             == 0;
   }

@@ -1,0 +1,60 @@
+@echo off
+rem SPDX-License-Identifier: Apache-2.0
+rem Starts Rhizome on Windows. The launcher `rhizome` beside it explains the variables and the JVM flags.
+setlocal DisableDelayedExpansion
+
+set "java=java.exe"
+if not defined JAVA_HOME goto choose
+set "java=%JAVA_HOME:"=%\bin\java.exe"
+if exist "%java%" goto choose
+echo rhizome: JAVA_HOME has no bin\java.exe; install Java 17 or newer, and set JAVA_HOME to it 1>&2
+exit /b 1
+
+:choose
+set "heap=%RHIZOME_HEAP%"
+set "flags=-Xms16m -Xmx256m -XX:TieredStopAtLevel=1 -Drhizome.terminal=false"
+call :find_command %*
+if "%command%"=="up" call :node_flags
+if "%command%"=="prepare" call :node_flags
+if "%command%"=="sim" call :simulator_flags
+"%java%" -XX:+UseSerialGC -Xlog:disable --enable-native-access=ALL-UNNAMED %flags% %RHIZOME_JAVA_OPTS% -cp "%~dp0..\lib\*" io.rhizome.node.cli.Main %*
+exit /b %ERRORLEVEL%
+
+rem The command is the first argument other than --debug. `join --up` runs a node, like `up`.
+:find_command
+if "%~1"=="--debug" shift
+set "command=%~1"
+if not "%command%"=="join" goto :eof
+:next_argument
+shift
+if "%~1"=="--up" set "command=up"
+if not "%~1"=="" goto next_argument
+goto :eof
+
+:simulator_flags
+if not defined heap set "heap=4g"
+set "flags=-Xmx%heap% -Drhizome.terminal=false"
+goto :eof
+
+:node_flags
+if not defined heap set "heap=256m"
+if not defined OMP_WAIT_POLICY set "OMP_WAIT_POLICY=PASSIVE"
+if not defined ORT_DISABLE_TELEMETRY set "ORT_DISABLE_TELEMETRY=1"
+set "CUDA_DEVICE_ORDER=PCI_BUS_ID"
+set /a "direct=2*%heap:~0,-1%"
+set "flags=-Xms%heap% -Xmx%heap% -XX:MaxDirectMemorySize=%direct%%heap:~-1% -XX:NewRatio=4 -XX:MetaspaceSize=96m"
+set "flags=%flags% -XX:+ExitOnOutOfMemoryError -Dai.djl.offline=true -Dbrotli4j.library.path=none"
+set "flags=%flags% -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.level=disabled"
+for %%p in (java.base/java.io java.base/java.lang java.base/java.lang.invoke java.base/java.lang.reflect) do call :open %%p
+for %%p in (java.base/java.math java.base/java.net java.base/java.nio java.base/java.text) do call :open %%p
+for %%p in (java.base/java.time java.base/java.util java.base/java.util.concurrent) do call :open %%p
+for %%p in (java.base/java.util.concurrent.atomic java.base/java.util.concurrent.locks) do call :open %%p
+for %%p in (java.base/jdk.internal.access java.base/jdk.internal.misc java.base/sun.nio.ch) do call :open %%p
+for %%p in (java.base/sun.reflect.generics.reflectiveObjects java.base/sun.util.calendar) do call :open %%p
+for %%p in (java.management/com.sun.jmx.mbeanserver java.management/sun.management) do call :open %%p
+for %%p in (jdk.internal.jvmstat/sun.jvmstat.monitor jdk.management/com.sun.management.internal) do call :open %%p
+goto :eof
+
+:open
+set "flags=%flags% --add-opens=%1=ALL-UNNAMED"
+goto :eof
