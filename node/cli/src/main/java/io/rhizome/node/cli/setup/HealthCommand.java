@@ -51,17 +51,20 @@ public final class HealthCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     try (NodeClient client = dir == null ? node.connect() : local(dir)) {
-      ServingStatus status =
-          HealthGrpc.newBlockingStub(client.channel())
-              .withDeadlineAfter(HEALTH_SECONDS, TimeUnit.SECONDS)
-              .check(HealthCheckRequest.getDefaultInstance())
-              .getStatus();
+      ServingStatus status = check(client);
       spec.commandLine().getOut().println(status);
       return status == ServingStatus.SERVING ? 0 : ExitStatus.FAILED;
     }
   }
 
-  private static NodeClient local(Path dir) throws IOException {
+  static ServingStatus check(NodeClient client) {
+    return HealthGrpc.newBlockingStub(client.channel())
+        .withDeadlineAfter(HEALTH_SECONDS, TimeUnit.SECONDS)
+        .check(HealthCheckRequest.getDefaultInstance())
+        .getStatus();
+  }
+
+  static NodeClient local(Path dir) throws IOException {
     NodeConfig config =
         NodeConfig.load(
             ConfigFile.existing(dir.resolve(NodeConfig.FILE)), System.getenv(), new TreeMap<>());

@@ -23,6 +23,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
+import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,9 +32,11 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -53,9 +56,12 @@ public final class JoinCommand implements Callable<Integer> {
 
   @Parameters(
       index = "1",
+      arity = "0..1",
       paramLabel = "DIR",
-      description = "The node's directory: absent, empty, or left by an interrupted join.")
-  Path dir = Path.of("");
+      description =
+          "The node's directory: absent, empty, or left by an interrupted join (default with "
+              + "--service: /var/lib/rhizome/node).")
+  @Nullable Path givenDir;
 
   @Option(names = "--name", paramLabel = "NAME", description = "The node's name.")
   String name = "";
@@ -96,17 +102,53 @@ public final class JoinCommand implements Callable<Integer> {
   @Option(names = "--up", description = "Start the node after joining, like `rhizome up DIR`.")
   boolean up;
 
+  @Option(
+      names = "--service",
+      description = "Run the node as a systemd service, now and after every boot. Needs root.")
+  boolean service;
+
   @Override
   public Integer call() throws Exception {
+    if (service && up) {
+      throw new ParameterException(spec.commandLine(), "give --service or --up, not both");
+    }
+    PrintWriter out = spec.commandLine().getOut();
+    if (service) {
+      SystemdService systemd = SystemdService.of(givenDir);
+      // Checked first, because joining uses up the token.
+      systemd.requireAvailable();
+      requireUnusedDirectory(systemd.directory());
+      requireFreePorts();
+      join(systemd.directory());
+      systemd.start();
+      out.println("the service " + systemd.unit() + " runs, and starts at every boot");
+      out.println("read its log with: journalctl -u " + systemd.unit());
+      return 0;
+    }
+    Path dir = givenDir;
+    if (dir == null) {
+      throw new ParameterException(
+          spec.commandLine(), "missing DIR; give a directory or --service");
+    }
+    join(dir);
+    if (!up) {
+      out.println("start it with: rhizome up " + dir);
+      return 0;
+    }
+    return UpCommand.run(
+        ConfigReport.read(dir.resolve(NodeConfig.FILE), System.getenv(), new TreeMap<>()), out);
+  }
+
+  private void join(Path dir) throws IOException, InterruptedException {
     JoinToken joinToken = JoinText.parse(token.equals("-") ? readLine() : token);
-    requireUnusedDirectory();
+    requireUnusedDirectory(dir);
     Identity identity = Identity.loadOrCreate(dir.resolve("identity").resolve("node.key"));
     String nodeName = name.isEmpty() ? "node-" + identity.nodeId().shortName() : name;
     PrintWriter err = spec.commandLine().getErr();
     JoinClient.Joined joined =
         new JoinClient(identity, joinToken)
             .join(nodeName, claims(joinToken), line -> err.println(line));
-    saveEnrollments(joined.response(), identity);
+    saveEnrollments(dir, joined.response(), identity);
     JoinBinding binding =
         JoinBinding.choose(host, joined.seed(), joined.response().getClientsOpen());
     // Written last: the configuration file marks the directory as complete.
@@ -114,12 +156,24 @@ public final class JoinCommand implements Callable<Integer> {
     PrintWriter out = spec.commandLine().getOut();
     out.println("joined as " + nodeName + " (" + identity.nodeId() + ")");
     binding.advice(nodeName).forEach(out::println);
-    if (!up) {
-      out.println("start it with: rhizome up " + dir);
-      return 0;
-    }
-    return UpCommand.run(
-        ConfigReport.read(dir.resolve(NodeConfig.FILE), System.getenv(), new TreeMap<>()), out);
+  }
+
+  /** Keeps another program on these ports from being taken for the new node. */
+  private void requireFreePorts() {
+    Map<String, Integer> ports =
+        new TreeMap<>(
+            Map.of("--api-port", apiPort, "--http-port", httpPort, "--mesh-port", meshPort));
+    ports.forEach(
+        (option, port) -> {
+          try {
+            new ServerSocket(port).close();
+          } catch (IOException | IllegalArgumentException e) {
+            throw new ConfigException(
+                "cannot listen on port %d (%s); choose another with %s"
+                    .formatted(port, e.getMessage(), option),
+                e);
+          }
+        });
   }
 
   private static String readLine() throws IOException {
@@ -132,7 +186,7 @@ public final class JoinCommand implements Callable<Integer> {
   }
 
   /** Accepts an absent or empty directory, or one left by an interrupted join. */
-  private void requireUnusedDirectory() throws IOException {
+  private static void requireUnusedDirectory(Path dir) throws IOException {
     if (Files.exists(dir.resolve(NodeConfig.FILE))) {
       throw new ConfigException(
           dir + " is a node already; start it with `rhizome up`, or join with another directory");
@@ -165,7 +219,8 @@ public final class JoinCommand implements Callable<Integer> {
     return claims;
   }
 
-  private void saveEnrollments(JoinResponse response, Identity identity) throws IOException {
+  private static void saveEnrollments(Path dir, JoinResponse response, Identity identity)
+      throws IOException {
     Enrollments enrollments =
         Enrollments.of(PolicyCodec.image(response.getAdmissions().toByteArray()).snapshot());
     if (!enrollments.isNode(identity.nodeId())) {
