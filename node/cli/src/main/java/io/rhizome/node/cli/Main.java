@@ -117,6 +117,7 @@ public final class Main implements Runnable {
           PlanToolCommand.class,
           VersionCommand.class,
           CompletionCommand.class,
+          ManualCommand.class,
           HelpCommand.class);
 
   /*
@@ -218,7 +219,10 @@ public final class Main implements Runnable {
   private static List<Class<?>> needed(String... args) {
     Optional<String> word =
         commandName(args)
-            .filter(name -> !name.equals(HelpCommand.NAME) && !name.equals(CompletionCommand.NAME));
+            .filter(
+                name ->
+                    !List.of(HelpCommand.NAME, CompletionCommand.NAME, ManualCommand.NAME)
+                        .contains(name));
     List<Class<?>> needed =
         COMMANDS.stream()
             .filter(

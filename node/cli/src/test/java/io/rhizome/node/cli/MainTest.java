@@ -35,6 +35,14 @@ class MainTest {
   }
 
   @Test
+  void theManualPageHasEachCommandOnce() {
+    assertThat(CliRun.of("manual").out())
+        .startsWith(".TH RHIZOME 1")
+        .containsOnlyOnce(".SS rhizome model push\n")
+        .contains("\\-\\-service");
+  }
+
+  @Test
   void completionKnowsCommandsAndOptions() {
     assertThat(CliRun.of("completion", "bash").out())
         .contains("complete -F")
