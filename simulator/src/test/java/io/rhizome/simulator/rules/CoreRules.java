@@ -126,7 +126,8 @@ final class CoreRules {
           .that()
           .resideInAnyPackage(CORE)
           .and()
-          .resideOutsideOfPackages("io.rhizome.store", "io.rhizome.simulator.cli..")
+          .resideOutsideOfPackages(
+              "io.rhizome.store", "io.rhizome.store.platform", "io.rhizome.simulator.cli..")
           .should()
           .dependOnClassesThat()
           .haveNameMatching(
