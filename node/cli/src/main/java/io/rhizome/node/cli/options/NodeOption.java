@@ -16,6 +16,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -25,15 +26,15 @@ import picocli.CommandLine.Option;
 public final class NodeOption {
   private static final String LOCAL = "127.0.0.1:" + NodeAddress.PORT;
 
-  public @Mixin OperatorOption operator = new OperatorOption();
+  public @Mixin OperatorOption operator = new OperatorOption(this::impliedOperatorKey);
 
   @Option(
       names = "--node",
       paramLabel = "NODE",
-      defaultValue = "${env:RHIZOME_NODE:-" + LOCAL + "}",
+      defaultValue = "${env:RHIZOME_NODE:-}",
       description =
           "The node's public gRPC address, HOST:PORT, or a node's name. tls://HOST:PORT#ID accepts"
-              + " the node with that id only (RHIZOME_NODE; default "
+              + " the node with that id only (RHIZOME_NODE; default: the node of a plain `rhizome up`, or "
               + LOCAL
               + ").")
   public String address = "";
@@ -68,20 +69,41 @@ public final class NodeOption {
       description = "A private key for TLS client authentication, instead of an API key.")
   @Nullable Path clientKey;
 
+  /** Returns the address of the user's own mesh if it runs, unless another mesh's key is chosen. */
+  private String defaultAddress() {
+    UserMesh mesh = UserMesh.ofThisUser();
+    boolean otherMesh =
+        operator
+            .chosen()
+            .filter(key -> !key.toAbsolutePath().normalize().startsWith(mesh.directory()))
+            .isPresent();
+    return otherMesh ? LOCAL : mesh.runningAt().orElse(LOCAL);
+  }
+
+  /** Returns the key of the user's own mesh if the command enters there without a client's key. */
+  private Optional<Path> impliedOperatorKey() {
+    if (!apiKey.isEmpty() || apiKeyFile != null || clientKey != null) {
+      return Optional.empty();
+    }
+    UserMesh mesh = UserMesh.ofThisUser();
+    return mesh.runningAt().filter(entry()::equals).map(address -> mesh.operatorKey());
+  }
+
   /**
    * Connects to the node. Makes calls only to resolve a node name. The caller closes the client.
    */
   public NodeClient connect() {
     Credentials credentials = credentials();
-    return address.contains(":")
-        ? new NodeClient(NodeAddress.parse(address), credentials)
+    String node = address.isEmpty() ? defaultAddress() : address;
+    return node.contains(":")
+        ? new NodeClient(NodeAddress.parse(node), credentials)
         : connectByName(credentials);
   }
 
   /** Resolves the option as a node name, falling back to a host name. */
   private NodeClient connectByName(Credentials credentials) {
     String reason;
-    try (NodeClient client = new NodeClient(entryAddress(), credentials)) {
+    try (NodeClient client = new NodeClient(NodeAddress.parse(entry()), credentials)) {
       List<NodeInfo> nodes = List.of();
       try {
         nodes = client.nodes();
@@ -114,9 +136,9 @@ public final class NodeOption {
   /**
    * Returns the first node to contact: {@code --node} if it is an address, otherwise the default.
    */
-  private NodeAddress entryAddress() {
-    String usual = System.getenv().getOrDefault("RHIZOME_NODE", LOCAL);
-    return NodeAddress.parse(address.contains(":") ? address : usual.contains(":") ? usual : LOCAL);
+  private String entry() {
+    String usual = System.getenv().getOrDefault("RHIZOME_NODE", "");
+    return address.contains(":") ? address : usual.contains(":") ? usual : defaultAddress();
   }
 
   /** Connects to the operators' services of a peer; see {@link NodeClient#switchTo}. */

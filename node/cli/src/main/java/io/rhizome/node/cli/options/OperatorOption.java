@@ -6,6 +6,8 @@ import io.rhizome.node.keys.Identity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -17,17 +19,35 @@ public final class OperatorOption {
       names = "--operator-key",
       paramLabel = "FILE",
       description =
-          "The operator key (RHIZOME_OPERATOR_KEY; default ./operator.key). Required for "
+          "The operator key (RHIZOME_OPERATOR_KEY; default ./operator.key, or that of a plain `rhizome up`). Required for "
               + "changes; replaces an API key for reads.")
   @Nullable Path given;
 
+  private final Supplier<Optional<Path>> implied;
+
+  public OperatorOption() {
+    this(Optional::empty);
+  }
+
+  /** Creates an option that falls back on the key that other options imply. */
+  OperatorOption(Supplier<Optional<Path>> implied) {
+    this.implied = implied;
+  }
+
   /** The file, which may be absent. */
   public Path file() {
+    return chosen().or(implied).orElse(DEFAULT_FILE);
+  }
+
+  /** Returns the key that the option, the variable or the current directory selects. */
+  Optional<Path> chosen() {
     if (given != null) {
-      return given;
+      return Optional.of(given);
     }
     String variable = System.getenv("RHIZOME_OPERATOR_KEY");
-    return variable == null || variable.isEmpty() ? DEFAULT_FILE : Path.of(variable);
+    return variable == null || variable.isEmpty()
+        ? Optional.of(DEFAULT_FILE).filter(Files::exists)
+        : Optional.of(Path.of(variable));
   }
 
   public Identity load() throws IOException {

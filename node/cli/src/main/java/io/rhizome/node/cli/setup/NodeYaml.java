@@ -133,6 +133,10 @@ record NodeYaml(
             listen(clientBind, ports.api()),
             scalar(clientBind),
             ports.http(),
-            seeds.stream().map(seed -> "  - \"" + seed + "\"").collect(Collectors.joining("\n")));
+            seeds.isEmpty()
+                ? "  []"
+                : seeds.stream()
+                    .map(seed -> "  - \"" + seed + "\"")
+                    .collect(Collectors.joining("\n")));
   }
 }

@@ -2,14 +2,19 @@
 package io.rhizome.node.cli.setup;
 
 import io.rhizome.node.Node;
+import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.config.ConfigReport;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.text.ConfigException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
@@ -26,11 +31,18 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code rhizome up}: runs a node in this process until a signal stops it. */
-@Command(name = "up", description = "Run a node in the foreground until SIGTERM or Ctrl-C.")
+@Command(
+    name = "up",
+    description = {
+      "Run a node in the foreground until SIGTERM or Ctrl-C.",
+      "Without DIR and without a rhizome.yaml here, run a mesh of one node in your data directory, and offer this machine's engines."
+    })
 public final class UpCommand implements Callable<Integer> {
   private static final Logger log = LoggerFactory.getLogger(UpCommand.class);
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(10);
   private static final Duration STOP_GRACE = Duration.ofSeconds(5);
+
+  private static final int MAX_PORT = 65535;
 
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -67,8 +79,25 @@ public final class UpCommand implements Callable<Integer> {
       description = "Same as --set seeds=HOST:PORT,...")
   @Nullable String seeds;
 
+  @Option(
+      names = "--engine-ports",
+      split = ",",
+      paramLabel = "PORT",
+      defaultValue = LocalEngines.USUAL_PORTS,
+      description =
+          "The loopback ports at which a node without DIR looks for engines, unless 'engines' is set (default: ${DEFAULT-VALUE}).")
+  List<Integer> enginePorts = new ArrayList<>();
+
+  @Option(names = "--no-engine-search", description = "Do not look for engines on this machine.")
+  boolean noEngineSearch;
+
   @Override
   public Integer call() throws Exception {
+    if (dir == null
+        && config == null
+        && !Files.exists(Path.of(NodeConfig.FILE), LinkOption.NOFOLLOW_LINKS)) {
+      return runUserMesh();
+    }
     Path file = file();
     spec.commandLine().getOut().println("starting the node of " + file);
     ConfigReport report = ConfigReport.read(file, System.getenv(), flags());
@@ -76,9 +105,32 @@ public final class UpCommand implements Callable<Integer> {
     return run(report, spec.commandLine().getOut());
   }
 
+  private int runUserMesh() throws Exception {
+    UserMesh mesh = UserMesh.ofThisUser();
+    if (flags().containsKey("seeds") && !Files.exists(mesh.directory())) {
+      throw new ConfigException(
+          "there is no rhizome.yaml here, and seeds alone admit no node; join their mesh with: rhizome join TOKEN DIR");
+    }
+    for (int port : enginePorts) {
+      if (port < 1 || port > MAX_PORT) {
+        throw new ConfigException("--engine-ports takes ports from 1 to 65535, not " + port);
+      }
+    }
+    FirstRun first = new FirstRun(mesh, spec.commandLine().getOut());
+    ConfigReport report =
+        first.prepare(System.getenv(), flags(), noEngineSearch ? List.of() : enginePorts);
+    report.warnings().forEach(log::warn);
+    Node node = Node.start(report.config());
+    first.welcome(node, report.config());
+    return serve(node, first.out());
+  }
+
   /** Runs the node of that configuration until a signal ends the process. */
   static int run(ConfigReport report, PrintWriter out) throws Exception {
-    Node node = Node.start(report.config());
+    return serve(Node.start(report.config()), out);
+  }
+
+  private static int serve(Node node, PrintWriter out) throws Exception {
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node), "rhizome-stop"));
     out.println(readyLine(node));
     // The node runs on its own threads. Block until a signal ends the process, or a GPU is lost.
