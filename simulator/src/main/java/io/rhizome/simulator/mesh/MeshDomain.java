@@ -80,6 +80,7 @@ final class MeshDomain {
         peer,
         MeshLinks.Traffic.CONTROL,
         PROBE_BYTES + (long) Integer.BYTES * Prompt.hashCount(prompt.bytes()),
+        () -> true,
         there -> {
           MeshDomain asked = there.domain(model);
           Load load = asked.runner.load();

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -55,6 +56,14 @@ final class MeshLinks {
     }
   }
 
+  /** The arrival of a message that its sender may withdraw while the link holds it up. */
+  record Withdrawable(BooleanSupplier wanted, Runnable arrive) implements Runnable {
+    @Override
+    public void run() {
+      arrive.run();
+    }
+  }
+
   MeshLinks(Simulation simulation, MeshWorld world, SplittableRandom random) {
     this.simulation = simulation;
     this.layout = world.layout();
@@ -90,6 +99,9 @@ final class MeshLinks {
 
   private void transmit(
       Location from, Location to, Traffic kind, long size, int tries, Runnable arrive) {
+    if (tries > 0 && arrive instanceof Withdrawable held && !held.wanted().getAsBoolean()) {
+      return;
+    }
     double loss = loss(from, to);
     if (loss > 0 && random.nextDouble() < loss) {
       if (tries + 1 < MAX_TRIES) {

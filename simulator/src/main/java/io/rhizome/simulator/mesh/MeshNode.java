@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -181,14 +182,20 @@ final class MeshNode implements SimPlacementDriver.Host, NodePolicy.Host, SiteLi
 
   /** Sends a message that is dropped if the receiver is down. */
   void send(NodeId to, Traffic kind, long bytes, Consumer<MeshNode> arrival) {
-    call(to, kind, bytes, arrival, () -> {});
+    call(to, kind, bytes, () -> true, arrival, () -> {});
   }
 
   /**
    * Sends a message, and returns the bytes between sites. Runs {@code refused} here if the receiver
-   * is down.
+   * is down. A lost message is only sent again while it is {@code wanted}.
    */
-  long call(NodeId to, Traffic kind, long bytes, Consumer<MeshNode> arrival, Runnable refused) {
+  long call(
+      NodeId to,
+      Traffic kind,
+      long bytes,
+      BooleanSupplier wanted,
+      Consumer<MeshNode> arrival,
+      Runnable refused) {
     Runnable deliver =
         () -> {
           MeshNode there = run.node(to);
@@ -198,7 +205,12 @@ final class MeshNode implements SimPlacementDriver.Host, NodePolicy.Host, SiteLi
             there.reply(this, Traffic.CONTROL, 0, refused);
           }
         };
-    return run.links.send(machine.site(), run.node(to).machine.site(), kind, bytes, deliver);
+    return run.links.send(
+        machine.site(),
+        run.node(to).machine.site(),
+        kind,
+        bytes,
+        new MeshLinks.Withdrawable(wanted, deliver));
   }
 
   /** Sends a message on a caller's connection, and returns the bytes between sites. */

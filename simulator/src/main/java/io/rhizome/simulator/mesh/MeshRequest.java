@@ -293,6 +293,7 @@ final class MeshRequest implements DispatchDriver.Port {
               step.to(),
               Traffic.REQUEST,
               request.bytes(),
+              () -> driver.isPending(this),
               this::arrive,
               () -> driver.onBroken(this, new Failure(Failure.Kind.REFUSED, "connection refused")));
     }

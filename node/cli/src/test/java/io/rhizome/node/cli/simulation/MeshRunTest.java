@@ -146,6 +146,22 @@ class MeshRunTest {
   }
 
   @Test
+  void sendsNoExpiredRequestsOnceAnOutageEnds() throws IOException {
+    MeshResult result =
+        run(
+            """
+            duration: 1m
+            sites: [a, {name: b, users: 0}]
+            models: [{name: m, request: 100KB, holders: b}]
+            workload: {deadline: 1s}
+            timeline: [{at: 10s, isolate: a, lasts: 15s}]
+            """);
+
+    assertThat(result.links().get(0).requestBytes() / count(result, RequestResult::isAnswered))
+        .isBetween(100_000L, 112_000L);
+  }
+
+  @Test
   void servesAgainAfterARestart() throws IOException {
     MeshResult result =
         run("duration: 1m\nsites: [a]\ntimeline: [{at: 10s, crash: a, lasts: 10s}]");
