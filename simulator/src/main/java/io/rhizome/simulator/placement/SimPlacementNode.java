@@ -26,7 +26,7 @@ final class SimPlacementNode implements SimPlacementDriver.Host {
   final SimModels models;
 
   private final SimPlacementMesh mesh;
-  private final SimPlacementDriver driver;
+  final SimPlacementDriver driver;
   private boolean hung;
 
   SimPlacementNode(

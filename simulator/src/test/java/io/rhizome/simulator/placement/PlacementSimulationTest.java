@@ -46,7 +46,7 @@ class PlacementSimulationTest {
 
     assertThat(mesh.moves()).isEqualTo(moves).isLessThan(250);
     var copies =
-        mesh.nodes().stream().mapToInt(node -> node.models.resident().size()).summaryStatistics();
+        mesh.nodes().stream().mapToInt(node -> node.driver.measure().copies()).summaryStatistics();
     assertThat(copies.getSum()).isEqualTo(100);
     assertThat(copies.getMax()).isLessThanOrEqualTo(7);
   }
