@@ -30,6 +30,7 @@ import io.rhizome.node.cli.placement.DrainCommand;
 import io.rhizome.node.cli.placement.PauseCommand;
 import io.rhizome.node.cli.placement.PlacementCommand;
 import io.rhizome.node.cli.placement.ResumeCommand;
+import io.rhizome.node.cli.pod.PodCommand;
 import io.rhizome.node.cli.policy.ApplyCommand;
 import io.rhizome.node.cli.policy.AuditCommand;
 import io.rhizome.node.cli.policy.DeleteCommand;
@@ -82,6 +83,7 @@ public final class Main implements Runnable {
           RotateKeyCommand.class,
           CertifyCommand.class,
           PrepareCommand.class,
+          PodCommand.class,
           NodesCommand.class,
           TopCommand.class,
           ExplainCommand.class,

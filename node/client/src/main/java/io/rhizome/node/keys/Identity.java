@@ -68,17 +68,21 @@ public final class Identity {
    *     users
    */
   public static Identity load(Path file) throws IOException {
-    String text = SecretFile.read(file);
+    return parse(file.toString(), SecretFile.read(file));
+  }
+
+  /** Reads the text of a key file; errors begin with {@code origin}. */
+  public static Identity parse(String origin, String text) {
     try {
       byte[] der =
           Pem.find(KEY, text)
               .orElseThrow(
                   () ->
                       new ConfigException(
-                          file + ": no PKCS#8 PEM block 'PRIVATE KEY' of an EC P-256 key in it"));
+                          origin + ": no PKCS#8 PEM block 'PRIVATE KEY' of an EC P-256 key in it"));
       PrivateKey key = KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(der));
       if (!(key instanceof ECPrivateKey ec) || ec.getParams().getOrder().bitLength() != P256_BITS) {
-        throw new ConfigException(file + ": not an EC P-256 key");
+        throw new ConfigException(origin + ": not an EC P-256 key");
       }
       ECPublicKey publicKey = publicKeyOf(ec);
       Optional<byte[]> stored = Pem.find(CERTIFICATE, text);
@@ -87,11 +91,11 @@ public final class Identity {
       }
       X509Certificate certificate = SelfSigned.read(stored.get());
       if (!publicKey.equals(certificate.getPublicKey())) {
-        throw new ConfigException(file + ": the certificate in it is not for the key in it");
+        throw new ConfigException(origin + ": the certificate in it is not for the key in it");
       }
       return new Identity(key, certificate);
     } catch (GeneralSecurityException | IllegalArgumentException e) {
-      throw new ConfigException(file + ": damaged key file: " + e.getMessage(), e);
+      throw new ConfigException(origin + ": damaged key file: " + e.getMessage(), e);
     }
   }
 

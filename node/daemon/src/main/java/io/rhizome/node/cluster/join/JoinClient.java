@@ -58,6 +58,15 @@ public final class JoinClient {
   /** The answer of the seed that admitted the node. */
   public record Joined(Endpoint seed, JoinResponse response) {}
 
+  /** A rejection that every seed would repeat. */
+  public static final class RefusedException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    RefusedException(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
+
   public JoinClient(Identity self, JoinToken token) {
     this.self = self;
     this.tls = new MeshTls(self, Enrollments.NONE);
@@ -88,7 +97,7 @@ public final class JoinClient {
         } catch (StatusRuntimeException e) {
           String why = reason(e);
           if (isFinal(e.getStatus())) {
-            throw new IOException(seed.getAddress() + " refuses: " + why, e);
+            throw new RefusedException(seed.getAddress() + " refuses: " + why, e);
           }
           progress.accept(seed.getAddress() + ": " + why);
           answers.add(seed.getAddress() + ": " + why);

@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The commands that the Helm chart runs: they prepare a pod's volume, and apply a release's policy.
+ * They build on {@code join}, {@code token create} and {@code apply}, and never call Kubernetes.
+ * Start reading at {@link io.rhizome.node.cli.pod.PodPrepareCommand}.
+ */
+@NullMarked
+package io.rhizome.node.cli.pod;
+
+import org.jspecify.annotations.NullMarked;

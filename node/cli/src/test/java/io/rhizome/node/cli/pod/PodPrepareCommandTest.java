@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.pod;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Roster;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class PodPrepareCommandTest {
+  @TempDir Path dir;
+
+  private Path node;
+
+  @BeforeEach
+  void mountSecret() throws IOException {
+    node = dir.resolve("node");
+    Identity.loadOrCreate(dir.resolve("operator.key"));
+    Identity.loadOrCreate(dir.resolve("ca.key"));
+    Files.writeString(dir.resolve("nodes.secret"), "0123456789abcdef0123456789abcdef\n");
+  }
+
+  private NodeId derive(String name, int generation) throws IOException {
+    return Identity.parse(name, PodKeys.read(dir.resolve("nodes.secret")).derive(name, generation))
+        .nodeId();
+  }
+
+  /** Writes the volume of a founder, which {@code prepare} then finds without any call. */
+  private void found() throws IOException {
+    PodDirectory directory = new PodDirectory(node);
+    directory.writeKey(PodKeys.read(dir.resolve("nodes.secret")).derive("main-mesh-0", 0));
+    directory.writeFounding(
+        "main-mesh-0", new TreeMap<>(), Identity.load(dir.resolve("operator.key")));
+    directory.writeSettings("127.0.0.2", "127.0.0.2", List.of());
+  }
+
+  private NodeConfig prepare(String pod, String... more) throws Exception {
+    List<String> arguments = new ArrayList<>(List.of(more));
+    arguments.addAll(List.of(node.toString(), "--pod=" + pod, "--address=127.0.0.3"));
+    arguments.addAll(List.of("--peers=localhost", "--service=localhost", "--site=main"));
+    arguments.addAll(List.of("--keys=" + dir, "--founded-file=" + dir.resolve("founded")));
+    NestedCommand.run(new PodPrepareCommand(), arguments, new PrintWriter(Writer.nullWriter()));
+    return NodeConfig.load(node.resolve(NodeConfig.FILE), Map.of(), new TreeMap<>());
+  }
+
+  @Test
+  void aKeyDependsOnlyOnTheSecretTheNameAndTheGeneration() throws IOException {
+    NodeId first = derive("main-mesh-0", 0);
+    assertThat(derive("main-mesh-0", 0)).isEqualTo(first);
+    assertThat(List.of(first, derive("main-mesh-1", 0), derive("main-mesh-0", 1)))
+        .doesNotHaveDuplicates();
+    Files.writeString(dir.resolve("nodes.secret"), "another secret of more than 32 characters");
+    assertThat(derive("main-mesh-0", 0)).isNotEqualTo(first);
+  }
+
+  @Test
+  void anEnrolledPodKeepsItsMeshAndTakesItsNewAddress() throws Exception {
+    found();
+    String meshKey = Files.readString(node.resolve("mesh.key"));
+    assertThat(prepare("mesh-0").mesh().advertise()).isEqualTo("127.0.0.3");
+    assertThat(node.resolve("mesh.key")).hasContent(meshKey);
+    assertThat(Roster.load(node.resolve(Roster.FILE)).founder())
+        .isEqualTo(derive("main-mesh-0", 0));
+  }
+
+  @Test
+  void onlyThePodsWithAnExposedHostAdvertiseIt() throws Exception {
+    found();
+    assertThat(prepare("mesh-0", "--exposed-host=127.0.0.9").mesh().advertise())
+        .isEqualTo("127.0.0.9");
+    assertThat(prepare("mesh-1", "--exposed-host=127.0.0.9").mesh().advertise())
+        .isEqualTo("127.0.0.3");
+  }
+
+  @Test
+  void keysThatAMountOpenedToTheGroupBecomeUsableAgain() throws Exception {
+    found();
+    Path key = node.resolve("identity/node.key");
+    for (Path file : List.of(key, dir.resolve("operator.key"))) {
+      Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-rw----"));
+    }
+    prepare("mesh-0");
+    assertThat(Identity.load(key).nodeId()).isEqualTo(derive("main-mesh-0", 0));
+  }
+
+  @Test
+  void refusesAShortSecretAMissingKeyAndAPodWithoutAnOrdinal() throws IOException {
+    Files.writeString(dir.resolve("nodes.secret"), "short");
+    assertThatThrownBy(() -> derive("main-mesh-0", 0)).hasMessageContaining("has 5 characters");
+    Files.delete(dir.resolve("ca.key"));
+    assertThatThrownBy(() -> prepare("mesh-0")).hasMessageContaining("ca.key: no such file");
+    assertThatThrownBy(() -> prepare("mesh")).hasMessageContaining("got 'mesh'");
+  }
+}
