@@ -41,7 +41,8 @@ public record Move(
     NOT_ALLOWED("policy excludes the node"),
     ABOVE_MAXIMUM("there are more copies than the maximum"),
     SURPLUS("the other copies meet the minimum and the demand"),
-    SUPERSEDED("another version has taken over");
+    SUPERSEDED("another version has taken over"),
+    RULE("the Placement's rule asks for it");
 
     private final String text;
 

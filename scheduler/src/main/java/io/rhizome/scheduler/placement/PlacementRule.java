@@ -3,6 +3,7 @@ package io.rhizome.scheduler.placement;
 
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.RouteRules;
+import io.rhizome.scheduler.placers.GuardedPlacer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param device gives the device for a node's labels
  * @param protects true if the rule only protects what operators serve: {@link ServedVersions}
  *     chooses the versions, and {@link StandbySearch} keeps their files on two nodes
+ * @param placer chooses the holders within these limits; null for the planner's own search
  */
 public record PlacementRule(
     Predicate<Map<String, String>> nodes,
@@ -27,7 +29,8 @@ public record PlacementRule(
     RouteRules routes,
     Function<Map<String, String>, DeviceKind> device,
     Versions versions,
-    boolean protects) {
+    boolean protects,
+    @Nullable GuardedPlacer placer) {
 
   /** A rule that decides by itself which versions are served. */
   public PlacementRule(
@@ -36,12 +39,19 @@ public record PlacementRule(
       RouteRules routes,
       Function<Map<String, String>, DeviceKind> device,
       Versions versions) {
-    this(nodes, quotas, routes, device, versions, false);
+    this(nodes, quotas, routes, device, versions, false, null);
   }
 
   /** Returns this rule as one that only protects. */
   public PlacementRule protecting() {
-    return new PlacementRule(nodes, quotas, routes, device, versions, true);
+    return new PlacementRule(nodes, quotas, routes, device, versions, true, null);
+  }
+
+  /** Returns this rule with another placer. A rule that only protects takes none. */
+  public PlacementRule placedBy(@Nullable GuardedPlacer other) {
+    return protects
+        ? this
+        : new PlacementRule(nodes, quotas, routes, device, versions, false, other);
   }
 
   /** The kind of device that a copy has to run on. */
@@ -77,7 +87,7 @@ public record PlacementRule(
     groups.removeIf(group -> group.isEmpty() || group.contains(rollout.stable()));
     groups.add(List.of(rollout.stable()));
     return new PlacementRule(
-        nodes, quotas, routes, device, new Versions(groups, rollout), protects);
+        nodes, quotas, routes, device, new Versions(groups, rollout), protects, placer);
   }
 
   /** A rule with one quota and no other limits. */

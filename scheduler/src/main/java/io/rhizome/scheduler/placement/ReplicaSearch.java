@@ -2,6 +2,7 @@
 package io.rhizome.scheduler.placement;
 
 import io.rhizome.scheduler.placement.Move.Reason;
+import io.rhizome.scheduler.placers.GuardedPlacer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -12,6 +13,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The local search for the holders of one model version. {@link PlacementPlanner} describes it. */
 final class ReplicaSearch {
@@ -59,6 +61,10 @@ final class ReplicaSearch {
   private final DemandDelay demand;
   private final int minimum;
   private final Map<NodeLedger, Reason> leaving = new LinkedHashMap<>();
+
+  /** The answer of the user's placement rule; null if there is none. */
+  private final @Nullable PlacerChoice choice;
+
   private List<NodeLedger> holders = new ArrayList<>();
 
   /** The copies that are served from disk in case the holders fail. Only protection has them. */
@@ -84,6 +90,8 @@ final class ReplicaSearch {
     demand = new DemandDelay(version);
     minimum = Math.max(1, rule.minimum());
     classifyCopies();
+    GuardedPlacer placer = rule.placer();
+    choice = placer == null ? null : new PlacerChoice(placer, mesh, version, fit, holders, minimum);
     adopt(trimmed(holders), Reason.ABOVE_MAXIMUM);
   }
 
@@ -119,6 +127,9 @@ final class ReplicaSearch {
 
   /** Adds copies until every minimum is met or no node can take one. */
   void reachMinimum(List<Move> moves) {
+    if (choice != null) {
+      addChosen(choice, node -> missing(holdersWith(node)) < missing(holders), moves);
+    }
     boolean added = true;
     while (added && missing(holders) > 0) {
       int before = missing(holders);
@@ -211,6 +222,11 @@ final class ReplicaSearch {
 
   /** Adds or moves copies for spread, demand and balance, and marks surplus copies. */
   void improve(List<Move> moves) {
+    if (choice != null) {
+      addChosen(choice, node -> true, moves);
+      dropUnchosen(choice);
+      return;
+    }
     int steps = 0;
     while (steps < MAX_STEPS
         && (widenSpread(moves) || followDemand(moves) || dropSurplus() || balanceCache(moves))) {
@@ -219,6 +235,50 @@ final class ReplicaSearch {
     if (rule.protects()) {
       protect(moves);
     }
+  }
+
+  /** Adds copies that the rule chose. At a maximum, one copy at a time displaces a lesser one. */
+  private void addChosen(PlacerChoice choice, Predicate<NodeLedger> useful, List<Move> moves) {
+    int steps = 0;
+    for (NodeLedger node : choice.nodes()) {
+      if (steps == MAX_STEPS) {
+        return;
+      }
+      if (holders.contains(node) || !useful.test(node) || fit.obstacleToAdd(node) != null) {
+        continue;
+      }
+      List<NodeLedger> next = trimmed(holdersWith(node));
+      boolean maySurge = !leaving.containsValue(Reason.ABOVE_MAXIMUM);
+      if (next.contains(node)
+          && !anyCovers(exceeded(next), node)
+          && missing(next) <= missing(holders)
+          && holders.stream()
+              .filter(holder -> !next.contains(holder))
+              .allMatch(displaced -> maySurge && choice.rank(displaced) > choice.rank(node))) {
+        moves.add(reserve(node, byRule(node, Reason.DEMAND)));
+        adopt(next, Reason.ABOVE_MAXIMUM);
+        steps++;
+      }
+    }
+  }
+
+  private void dropUnchosen(PlacerChoice choice) {
+    for (NodeLedger node : List.copyOf(holders)) {
+      List<NodeLedger> rest = holders.stream().filter(other -> other != node).toList();
+      if (!replacing
+          && !choice.nodes().contains(node)
+          && version.isMovable(node)
+          && canSpare(node, rest)) {
+        adopt(rest, byRule(node, Reason.SURPLUS));
+      }
+    }
+  }
+
+  /**
+   * Nodes of release 0.2 keep no standbys, and refuse a move with a reason that they do not know.
+   */
+  private static Reason byRule(NodeLedger node, Reason forOldNodes) {
+    return node.resources().keepsStandbys() ? Reason.RULE : forOldNodes;
   }
 
   private boolean widenSpread(List<Move> moves) {
@@ -388,12 +448,21 @@ final class ReplicaSearch {
               ? Optional.empty()
               : removals(left)
                   .filter(layout -> anyCovers(exceeded, layout.changed()))
-                  .min(BEST_REMOVAL);
+                  .min(removalOrder());
       if (fewer.isEmpty()) {
         return left;
       }
       left = fewer.get().holders();
     }
+  }
+
+  private Comparator<Layout> removalOrder() {
+    PlacerChoice chosen = choice;
+    return chosen == null
+        ? BEST_REMOVAL
+        : Comparator.comparingInt(Layout::missing)
+            .thenComparingInt(layout -> -chosen.rank(layout.changed()))
+            .thenComparing(BEST_REMOVAL);
   }
 
   private Layout layout(List<NodeLedger> nodes, NodeLedger changed, double nodeCost) {

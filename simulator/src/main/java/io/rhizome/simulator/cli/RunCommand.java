@@ -3,25 +3,37 @@ package io.rhizome.simulator.cli;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.plugin.Plugins;
+import io.rhizome.simulator.cli.compare.Comparison;
+import io.rhizome.simulator.cli.compare.PlotReport;
+import io.rhizome.simulator.cli.compare.PolicyReport;
+import io.rhizome.simulator.cli.compare.PolicyRuns;
+import io.rhizome.simulator.cli.compare.PolicySummary;
+import io.rhizome.simulator.cli.compare.RunFiles;
+import io.rhizome.simulator.cli.compare.Sweep;
+import io.rhizome.simulator.cli.compare.Variant;
+import io.rhizome.simulator.cli.compare.Variants;
 import io.rhizome.simulator.invariant.InvariantViolation.Origin;
-import io.rhizome.simulator.routing.RoutingMesh.RouterSource;
-import io.rhizome.simulator.routing.RoutingPolicies;
 import io.rhizome.simulator.scenario.AnyScenario;
-import io.rhizome.simulator.scenario.RoutingScenario;
 import io.rhizome.simulator.scenario.Scenario;
 import io.rhizome.simulator.scenario.ScenarioRun;
 import io.rhizome.simulator.scenario.ScenarioRun.Outcome;
 import io.rhizome.simulator.scenario.TimelineSample;
+import io.rhizome.text.ConfigException;
+import io.rhizome.text.InputException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -35,17 +47,23 @@ import picocli.CommandLine.Spec;
 /** {@code rhizome sim run}. */
 @Command(
     name = "run",
-    description = "Run a scenario, once for each seed.",
+    description =
+        "Run scenarios once for each seed, and compare routers, placement rules and swept values.",
     mixinStandardHelpOptions = true)
 final class RunCommand implements Callable<Integer> {
   private static final ObjectMapper JSON = new ObjectMapper();
+  private static final int MAX_WARNINGS = 50;
+
+  private final Set<String> warned = new TreeSet<>();
 
   @Spec CommandSpec spec = CommandSpec.create();
 
   @Parameters(
       paramLabel = "FILE",
-      description = "A YAML scenario file, or a name from `rhizome sim list`.")
-  String file = "";
+      arity = "1..*",
+      description =
+          "A YAML scenario file, or a name from `rhizome sim list`. Several are compared.")
+  List<String> files = List.of();
 
   @Option(
       names = "--seeds",
@@ -59,41 +77,94 @@ final class RunCommand implements Callable<Integer> {
       names = "--csv",
       paramLabel = "DIR",
       description =
-          "Write CSV files to DIR. Gossip: one per seed, with a line per virtual second. Routing:"
-              + " one per seed and policy, with a line per request, plus a summary of all runs.")
+          "Write CSV files to DIR: the requests, the runs and a summary. Gossip: one file per seed,"
+              + " with a line per virtual second.")
   @Nullable Path csv;
 
   @Option(
-      names = "--policy",
+      names = "--html",
+      paramLabel = "FILE",
+      description = "Write a page with plots, which needs no network.")
+  @Nullable Path html;
+
+  @Option(
+      names = {"--policy", "--router"},
       paramLabel = "NAME|CLASS",
       description =
-          "The policy for a routing scenario: a router name, a Router class on the class path,"
-              + " or omniscient. Add parameters as in prequal:probes=5. Repeat the option to"
-              + " compare policies; default hot_cold.")
+          "A router's name or class, with parameters as in prequal:probes=5. Repeat the option to"
+              + " compare routers. Mesh: default is the router that policy selects. Routing: the"
+              + " default is hot_cold, and omniscient is a baseline.")
   List<String> policies = List.of();
 
   @Option(
+      names = "--placement",
+      paramLabel = "NAME",
+      description =
+          "A placement rule for all Placements of a mesh, with parameters as in near_users:share=0.2;"
+              + " default is the built-in planner. Repeat the option to compare rules.")
+  List<String> placements = List.of();
+
+  @Option(
+      names = "--plugin",
+      paramLabel = "JAR",
+      description = "A jar with your own routers and placement rules.")
+  List<Path> plugins = List.of();
+
+  @Option(
+      names = "--set",
+      paramLabel = "FIELD=VALUE",
+      description =
+          "Override a field, such as workload.rate, models[0].size, router.probes, placement.share"
+              + " or Placement/NAME.replicas.min.")
+  List<String> settings = List.of();
+
+  @Option(
+      names = "--sweep",
+      paramLabel = "FIELD=A,B,...",
+      description = "Run with each value of a field. Several sweeps give all combinations.")
+  List<String> sweeps = List.of();
+
+  @Option(
+      names = "--threads",
+      paramLabel = "N",
+      description = "The runs at once; default: all cores, as far as the heap allows.")
+  int threads = PolicyRuns.defaultThreads();
+
+  @Option(
       names = "--json",
-      description = "Print one JSON object per run. Routing scenarios add a summary per policy.")
+      description =
+          "Print one JSON object per run. Mesh and routing scenarios add a summary per variant.")
   boolean json;
+
+  private String file = "";
 
   @Override
   public Integer call() throws IOException {
+    Plugins.use(plugins);
+    file = files.get(0);
     AnyScenario found = ScenarioFiles.find(file);
     if (csv != null) {
       Files.createDirectories(csv);
     }
-    if (found instanceof RoutingScenario routing) {
-      return compare(routing);
+    if (!(found instanceof Scenario gossip)) {
+      return compare();
     }
-    if (!policies.isEmpty()) {
-      throw new ParameterException(
-          spec.commandLine(),
-          "--policy is for scenarios of kind routing, and "
-              + file
-              + " is of kind gossip; remove the option");
+    for (String option : List.of("--policy", "--placement", "--set", "--sweep", "--html")) {
+      if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
+        throw usage(
+            "%s is for scenarios of kind %s, and %s is of kind gossip; remove the option"
+                .formatted(
+                    option, option.equals("--placement") ? "mesh" : "mesh or routing", file));
+      }
     }
-    return run((Scenario) found);
+    if (files.size() > 1) {
+      throw usage(file + " is of kind gossip, which is not compared; run it alone");
+    }
+    return run(gossip);
+  }
+
+  private ParameterException usage(String message) {
+    return new ParameterException(spec.commandLine(), message);
   }
 
   private int run(Scenario scenario) throws IOException {
@@ -102,7 +173,7 @@ final class RunCommand implements Callable<Integer> {
     for (long seed : seeds.all().toArray()) {
       Outcome outcome = ScenarioRun.of(scenario, new Origin(file, seed, commit), listener(seed));
       if (csv != null) {
-        write(csv.resolve(fileName(scenario.name() + "-" + seed) + ".csv"), outcome);
+        write(RunFiles.csvFile(csv, scenario.name() + "-" + seed), outcome);
       }
       print(scenario, outcome);
       broken += outcome.failure() == null ? 0 : 1;
@@ -110,28 +181,58 @@ final class RunCommand implements Callable<Integer> {
     return broken == 0 ? 0 : 1;
   }
 
-  private int compare(RoutingScenario scenario) throws IOException {
-    List<String> chosen = policies.isEmpty() ? List.of("hot_cold") : policies;
-    PolicyReport report = new PolicyReport(scenario, json, spec.commandLine().getOut());
-    PolicyRuns runs = new PolicyRuns(scenario, chosen, sources(chosen), csv);
-    Consumer<String> progress = progress();
-    report.onEnd(runs.run(seeds, progress, report::onRun));
+  private int compare() throws IOException {
+    if (threads < 1) {
+      throw usage("--threads must be at least 1, not " + threads);
+    }
+    List<Variant> variants = variants();
+    if (seeds.last() - seeds.first() >= PolicyRuns.MAX_RUNS / variants.size()) {
+      throw usage("these are more than %d runs; use fewer --seeds".formatted(PolicyRuns.MAX_RUNS));
+    }
+    if (html != null) {
+      // A wrong path must show before the runs, which may take hours.
+      Files.createDirectories(html.toAbsolutePath().resolveSibling(""));
+      Files.write(html, new byte[0], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+    }
+    List<PolicySummary> summaries =
+        new PolicyRuns(variants, seeds.all().boxed().toList(), progress())
+            .run(threads, new PolicyReport(json, spec.commandLine().getOut()), csv);
+    if (html != null) {
+      Files.writeString(html, PlotReport.html(summaries));
+    }
     return 0;
   }
 
-  private SortedMap<String, RouterSource> sources(List<String> chosen) {
-    SortedMap<String, RouterSource> sources = new TreeMap<>();
-    try {
-      RoutingPolicies known = new RoutingPolicies();
-      for (String policy : chosen) {
-        if (sources.put(policy, known.find(policy)) != null) {
-          throw new IllegalArgumentException("'" + policy + "' is given twice");
-        }
+  private List<Variant> variants() throws IOException {
+    Map<String, String> scenarios = new LinkedHashMap<>();
+    for (String each : files) {
+      if (scenarios.put(each, ScenarioFiles.text(each)) != null) {
+        throw usage("'" + each + "' is given twice");
       }
-    } catch (IllegalArgumentException e) {
-      throw new ParameterException(spec.commandLine(), "--policy: " + e.getMessage(), e);
     }
-    return sources;
+    try {
+      return Variants.of(
+          new Comparison(
+              scenarios,
+              policies,
+              placements,
+              settings.stream().map(Sweep::ofOne).toList(),
+              sweeps.stream().map(Sweep::ofSeveral).toList(),
+              plugins),
+          csv,
+          this::warn);
+    } catch (InputException | ConfigException e) {
+      throw e;
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+    }
+  }
+
+  /** Prints a warning once, however many variants and runs give it. */
+  private synchronized void warn(String warning) {
+    if (warned.size() < MAX_WARNINGS && warned.add(warning)) {
+      spec.commandLine().getErr().println(warning);
+    }
   }
 
   /** Reports progress on standard error if the launcher detected a terminal. */
@@ -182,11 +283,6 @@ final class RunCommand implements Callable<Integer> {
           outcome.hash());
     }
     out.flush();
-  }
-
-  /** Replaces characters that are unsafe in a file name, such as path separators. */
-  static String fileName(String text) {
-    return text.replaceAll("[^\\p{L}\\p{N}._=-]", "_");
   }
 
   private static void write(Path file, Outcome outcome) throws IOException {

@@ -35,9 +35,14 @@ final class ScenarioFiles {
 
   /** Reads the scenario file if it exists, otherwise the built-in scenario of that name. */
   static AnyScenario find(String file) throws IOException {
+    return ScenarioReader.read(file, text(file));
+  }
+
+  /** Returns the text that {@link #find} parses. */
+  static String text(String file) throws IOException {
     Path path = Path.of(file);
     if (Files.exists(path)) {
-      return ScenarioReader.read(file, TextFiles.read(path));
+      return TextFiles.read(path);
     }
     if (!NAMES.contains(file)) {
       throw new IOException(
@@ -47,7 +52,7 @@ final class ScenarioFiles {
       if (in == null) {
         throw new IOException(file + ".yaml is not in this build");
       }
-      return ScenarioReader.read(file, new String(in.readAllBytes(), StandardCharsets.UTF_8));
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 }

@@ -2,6 +2,7 @@
 package io.rhizome.simulator.routing;
 
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * A mean over seeds with its 95% confidence interval (Student's t).
@@ -30,6 +31,19 @@ public record Interval(double mean, double half) {
     }
     double student = STUDENT[Math.min(count - 1, STUDENT.length) - 1];
     return new Interval(mean, student * StrictMath.sqrt(squares / (count - 1) / count));
+  }
+
+  /**
+   * Computes the interval of the differences of pairs. Pairing by seed cancels the variation in
+   * requests, service times and background load.
+   *
+   * @throws IllegalArgumentException if the samples differ in size
+   */
+  public static Interval ofDifferences(List<Double> own, List<Double> reference) {
+    if (own.size() != reference.size()) {
+      throw new IllegalArgumentException(own.size() + " values against " + reference.size());
+    }
+    return of(IntStream.range(0, own.size()).mapToObj(i -> own.get(i) - reference.get(i)).toList());
   }
 
   /** Returns true if this interval is entirely below the other. */

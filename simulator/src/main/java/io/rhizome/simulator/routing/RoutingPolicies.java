@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.routing;
 
+import io.rhizome.plugin.Plugins;
 import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.routers.Routers;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.util.List;
-import java.util.ServiceConfigurationError;
-import java.util.ServiceLoader;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /**
  * Resolves the policies that can be compared: built-in and plug-in routers by name, any router
@@ -24,17 +23,17 @@ public final class RoutingPolicies {
   private final Routers routers;
 
   /**
-   * Discovers the routers on the class path.
+   * Discovers the routers on the class path and in the plug-ins.
    *
-   * @throws IllegalArgumentException if one of them is unusable
+   * @throws io.rhizome.text.ConfigException if one of them is unusable
    */
   public RoutingPolicies() {
-    try {
-      routers = new Routers(ServiceLoader.load(Router.class).stream().toList());
-    } catch (ServiceConfigurationError e) {
-      throw new IllegalArgumentException(
-          "a router on the class path cannot be used: " + e.getMessage(), e);
-    }
+    routers = Plugins.discover(Router.class, Routers::new);
+  }
+
+  /** Returns the routers that have a name. */
+  public Routers routers() {
+    return routers;
   }
 
   /** Returns the available policy names. */
@@ -52,23 +51,25 @@ public final class RoutingPolicies {
    * @throws IllegalArgumentException if the policy is unknown or a parameter is invalid
    */
   public RoutingMesh.RouterSource find(String text) {
-    int colon = text.indexOf(':');
-    String name = colon < 0 ? text : text.substring(0, colon);
-    SortedMap<String, String> parameters = new TreeMap<>();
-    if (colon >= 0) {
-      for (String pair : text.substring(colon + 1).split(",", -1)) {
-        int equals = pair.indexOf('=');
-        if (equals < 1) {
-          throw new IllegalArgumentException(
-              "'%s' is not a parameter; write for example %s:probes=5".formatted(pair, name));
-        }
-        parameters.put(pair.substring(0, equals), pair.substring(equals + 1));
-      }
+    Selection selection = Selection.parse(text);
+    if (REFERENCE_ROUTERS.contains(selection.name())) {
+      return referenceRouter(selection.name(), selection.parameters());
     }
+    Supplier<Router> factory = factory(selection);
+    return (mesh, node) -> factory.get();
+  }
+
+  /** Resolves a router that real nodes can run, as {@link #find} does. */
+  public Supplier<Router> factory(Selection selection) {
+    String name = selection.name();
     if (REFERENCE_ROUTERS.contains(name)) {
-      return referenceRouter(name, parameters);
+      throw new IllegalArgumentException(
+          "'%s' is for scenarios of kind routing; choose one of %s"
+              .formatted(name, String.join(", ", routers.names())));
     }
-    return name.indexOf('.') < 0 ? named(name, parameters) : ofClass(name, parameters);
+    return name.indexOf('.') < 0
+        ? named(name, selection.parameters())
+        : ofClass(name, selection.parameters());
   }
 
   private static RoutingMesh.RouterSource referenceRouter(
@@ -79,26 +80,24 @@ public final class RoutingPolicies {
     return RoutingPolicy.of(name);
   }
 
-  private RoutingMesh.RouterSource named(String name, SortedMap<String, String> parameters) {
+  private Supplier<Router> named(String name, SortedMap<String, String> parameters) {
     if (!routers.names().contains(name)) {
       throw new IllegalArgumentException(
-          "there is no policy '%s'; there are %s; a class of yours needs its package's name too"
+          "there is no policy '%s'; there are %s; name the jar of your own with --plugin"
               .formatted(name, String.join(", ", names())));
     }
     Router unused = routers.create(name, parameters);
-    return (mesh, node) -> routers.create(name, parameters);
+    return () -> routers.create(name, parameters);
   }
 
-  private static RoutingMesh.RouterSource ofClass(
-      String name, SortedMap<String, String> parameters) {
+  private static Supplier<Router> ofClass(String name, SortedMap<String, String> parameters) {
     Constructor<? extends Router> constructor;
     try {
-      constructor = Class.forName(name).asSubclass(Router.class).getConstructor();
+      constructor =
+          Class.forName(name, true, Plugins.loader()).asSubclass(Router.class).getConstructor();
     } catch (ClassNotFoundException e) {
       throw new IllegalArgumentException(
-          "no class '%s' is on the class path; put its jar beside those of the distribution"
-              .formatted(name),
-          e);
+          "no class '%s' is on the class path; name its jar with --plugin".formatted(name), e);
     } catch (ClassCastException e) {
       throw new IllegalArgumentException(
           "'%s' does not implement %s".formatted(name, Router.class.getName()), e);
@@ -107,7 +106,7 @@ public final class RoutingPolicies {
           "'%s' needs a public constructor without arguments".formatted(name), e);
     }
     Router unused = instantiate(constructor).with(parameters);
-    return (mesh, node) -> instantiate(constructor).with(parameters);
+    return () -> instantiate(constructor).with(parameters);
   }
 
   private static Router instantiate(Constructor<? extends Router> constructor) {

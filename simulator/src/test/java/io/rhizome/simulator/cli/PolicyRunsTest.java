@@ -132,7 +132,8 @@ class PolicyRunsTest {
     StringWriter text = new StringWriter();
 
     assertThat(sim(text, Path.of("churn"), "--policy", "hot_cold")).isEqualTo(2);
-    assertThat(text.toString()).contains("--policy is for scenarios of kind routing, and churn is");
+    assertThat(text.toString())
+        .contains("--policy is for scenarios of kind mesh or routing, and churn is");
   }
 
   private static int sim(StringWriter out, Path file, String... options) {

@@ -57,7 +57,7 @@ class RoutingPoliciesTest {
         "prequal:probes|'probes' is not a parameter; write for example prequal:probes=5",
         "prequal:prober=5|prober",
         "omniscient:eyes=2|'omniscient' has no parameters",
-        "com.example.Mine|no class 'com.example.Mine' is on the class path; put its jar beside",
+        "com.example.Mine|no class 'com.example.Mine' is on the class path; name its jar with --plugin",
         "java.lang.String|'java.lang.String' does not implement io.rhizome.scheduler.Router",
         "io.rhizome.simulator.routing.Omniscient|needs a public constructor without arguments",
       })

@@ -90,6 +90,7 @@ final class CoreRules {
               "io.rhizome.gossip..",
               "io.rhizome.scheduler..",
               "io.rhizome.store..",
+              "io.rhizome.plugin",
               "io.rhizome.text..",
               "io.rhizome.simulator..");
 
@@ -106,6 +107,7 @@ final class CoreRules {
               "picocli..",
               "io.rhizome.gossip",
               "io.rhizome.gossip.swim",
+              "io.rhizome.plugin",
               "io.rhizome.text..",
               "io.rhizome.simulator..");
 
@@ -134,10 +136,13 @@ final class CoreRules {
               "java\\.(net|nio\\.file|nio\\.channels)\\..*"
                   + "|java\\.io\\.(File.*|RandomAccessFile|Console)");
 
+  /** Exempts the class that starts whole runs side by side. Each run stays on one thread. */
   static final ArchRule CORE_HAS_NO_THREADS_NOR_HASH_ORDER =
       noClasses()
           .that()
           .resideInAnyPackage(CORE)
+          .and()
+          .doNotHaveFullyQualifiedName("io.rhizome.simulator.cli.compare.PolicyRuns")
           .should()
           .dependOnClassesThat()
           .haveNameMatching(BANNED_CLASSES);

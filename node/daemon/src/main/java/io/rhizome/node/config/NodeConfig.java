@@ -4,7 +4,7 @@ package io.rhizome.node.config;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.node.executor.devices.DeviceChoice;
-import io.rhizome.node.text.Printable;
+import io.rhizome.text.Printable;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

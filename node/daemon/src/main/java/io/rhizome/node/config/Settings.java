@@ -3,8 +3,8 @@ package io.rhizome.node.config;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.executor.devices.DeviceChoice;
-import io.rhizome.node.text.Printable;
 import io.rhizome.text.Durations;
+import io.rhizome.text.Printable;
 import io.rhizome.text.Suggestions;
 import java.net.URI;
 import java.net.URISyntaxException;

@@ -217,7 +217,8 @@ final class PlacementDocuments implements PlacementPolicy {
                     limits,
                     labels -> kind(device(scopes(applying, labels))),
                     versions.of(model, names),
-                    applying.get(0).protects()));
+                    applying.get(0).protects(),
+                    null));
   }
 
   /**

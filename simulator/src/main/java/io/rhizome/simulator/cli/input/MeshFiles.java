@@ -46,8 +46,7 @@ public final class MeshFiles {
   /** Reads the files. The result fits all scenarios that name the same files and units. */
   public static MeshInputs inputs(String file, MeshScenario scenario, Consumer<String> warn)
       throws IOException {
-    Path path = Path.of(file);
-    MeshFiles files = new MeshFiles(Files.exists(path) ? path : null, warn);
+    MeshFiles files = of(file, warn);
     MeshScenario.Latencies latencies = scenario.latencies();
     WorkloadSetup workload = scenario.workload();
     return new MeshInputs(
@@ -58,7 +57,12 @@ public final class MeshFiles {
         workload.trace().isEmpty()
             ? List.of()
             : TraceFile.read(files.path(workload.trace()), unit(workload.unit()), warn),
-        files.policy(file, scenario.policy()));
+        policy(documents(file, scenario), warn));
+  }
+
+  private static MeshFiles of(String file, Consumer<String> warn) {
+    Path path = Path.of(file);
+    return new MeshFiles(Files.exists(path) ? path : null, warn);
   }
 
   /** Checks a scenario against the contents of its files. */
@@ -95,14 +99,22 @@ public final class MeshFiles {
         Duration.ZERO);
   }
 
-  private SimulatedPolicy policy(String scenario, List<String> entries) throws IOException {
+  /** Reads the texts of a scenario's policy documents. */
+  public static List<SimulatedPolicy.Text> documents(String file, MeshScenario scenario)
+      throws IOException {
+    MeshFiles files = of(file, warning -> {});
     List<SimulatedPolicy.Text> texts = new ArrayList<>();
-    for (String entry : entries) {
+    for (String entry : scenario.policy()) {
       texts.add(
           entry.contains("\n")
-              ? new SimulatedPolicy.Text(scenario + ", policy", entry)
-              : text(entry));
+              ? new SimulatedPolicy.Text(file + ", policy", entry)
+              : files.text(entry));
     }
+    return texts;
+  }
+
+  /** Checks policy documents as {@code rhizome apply} does. */
+  public static SimulatedPolicy policy(List<SimulatedPolicy.Text> texts, Consumer<String> warn) {
     return ServiceLoader.load(SimulatedPolicy.Reader.class)
         .findFirst()
         .orElseThrow(() -> new IllegalStateException("the node's classes are not in this build"))

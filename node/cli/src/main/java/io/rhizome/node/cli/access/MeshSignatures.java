@@ -7,7 +7,7 @@ import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.NaturalOrder;
 import io.rhizome.node.keys.Identity;
-import io.rhizome.node.text.Printable;
+import io.rhizome.text.Printable;
 import io.rhizome.v1.ListSignaturesRequest;
 import io.rhizome.v1.ModelSignature;
 import io.rhizome.v1.ModelSignatures;

@@ -4,6 +4,7 @@ package io.rhizome.node.cli.job;
 import io.rhizome.node.cli.infer.AnswerLines;
 import io.rhizome.node.cli.infer.InferResponseText;
 import io.rhizome.node.protocol.Truncation;
+import io.rhizome.text.table.CsvWriter;
 import io.rhizome.v1.JobResult;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.job;
 
 import io.rhizome.text.ConfigException;
+import io.rhizome.text.table.CsvWriter;
 import io.rhizome.v1.JobResult;
 import java.io.IOException;
 import java.io.PrintWriter;

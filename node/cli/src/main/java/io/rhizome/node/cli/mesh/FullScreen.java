@@ -2,7 +2,7 @@
 package io.rhizome.node.cli.mesh;
 
 import io.rhizome.node.executor.devices.HostSystem;
-import io.rhizome.node.text.Printable;
+import io.rhizome.text.Printable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;

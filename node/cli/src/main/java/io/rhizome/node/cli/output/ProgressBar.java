@@ -2,12 +2,11 @@
 package io.rhizome.node.cli.output;
 
 import io.rhizome.client.calls.UploadProgress;
+import io.rhizome.text.ProgressLine;
 import java.io.PrintWriter;
 
 /** A progress bar on standard error. Prints nothing unless that is a terminal. */
 public final class ProgressBar implements UploadProgress {
-  private static final int WIDTH = 20;
-
   private final PrintWriter err;
   private final boolean terminal;
 
@@ -44,12 +43,7 @@ public final class ProgressBar implements UploadProgress {
     if (!terminal || total <= 0) {
       return;
     }
-    int filled = (int) (Math.min(done, total) * WIDTH / total);
-    err.printf(
-        done >= total ? "\r[%s%s] %s%n" : "\r[%s%s] %s",
-        "#".repeat(filled),
-        " ".repeat(WIDTH - filled),
-        text);
+    err.printf(done >= total ? "%s%n" : "%s", ProgressLine.of(done, total, text));
     err.flush();
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.output;
 
-import io.rhizome.node.text.Printable;
+import io.rhizome.text.Printable;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.util.Arrays;

@@ -5,7 +5,7 @@ import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.node.text.Printable;
+import io.rhizome.text.Printable;
 import io.rhizome.v1.ListPipelinesResponse;
 import io.rhizome.v1.PipelineInfo;
 import io.rhizome.v1.PipelineSinkInfo;

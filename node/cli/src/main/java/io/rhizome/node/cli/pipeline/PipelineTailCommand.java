@@ -5,7 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
-import io.rhizome.node.text.Printable;
+import io.rhizome.text.Printable;
 import io.rhizome.v1.TailPipelineResponse;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;

@@ -7,7 +7,7 @@ import io.rhizome.node.policy.Change;
 import io.rhizome.node.resources.PlannedChange;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.node.resources.fleet.ApplyWarnings;
-import io.rhizome.node.text.Printable;
+import io.rhizome.text.Printable;
 import java.io.PrintWriter;
 import java.util.List;
 import picocli.CommandLine;

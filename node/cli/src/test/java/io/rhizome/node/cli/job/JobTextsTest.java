@@ -9,6 +9,7 @@ import io.rhizome.node.cli.output.TerminalWriter;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.text.table.CsvWriter;
 import io.rhizome.v1.JobResult;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.text;
+package io.rhizome.text;
 
 import java.util.Locale;
 import java.util.OptionalInt;

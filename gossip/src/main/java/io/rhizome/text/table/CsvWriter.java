@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.job;
+package io.rhizome.text.table;
 
-import io.rhizome.node.text.Printable;
+import io.rhizome.text.Printable;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Writes CSV (RFC 4180) in which a spreadsheet evaluates no text as a formula. */
-final class CsvWriter {
+public final class CsvWriter {
   /** Spreadsheets split at semicolons and tabs too, depending on their settings. */
   private static final Pattern QUOTED = Pattern.compile("[\",;\t\n]");
 
@@ -22,14 +22,14 @@ final class CsvWriter {
   private CsvWriter() {}
 
   /** Prints a row of cells that {@link #text} or {@link #values} made. */
-  static void row(PrintWriter out, List<String> cells) {
+  public static void row(PrintWriter out, List<String> cells) {
     // A command's println would escape the line breaks within cells.
     out.print(cells.stream().map(CsvWriter::quote).collect(Collectors.joining(",")));
     out.println();
   }
 
   /** Keeps a user's text, but for a terminal's control codes and an apostrophe before a formula. */
-  static String text(String text) {
+  public static String text(String text) {
     String shown =
         CONTROL
             .matcher(text.replace("\r\n", "\n"))
@@ -40,7 +40,7 @@ final class CsvWriter {
   }
 
   /** Puts a node's text on one line. A list of numbers, such as a vector, stays as it is. */
-  static String values(String values) {
+  public static String values(String values) {
     return SPACE.splitAsStream(values).allMatch(value -> NUMBER.matcher(value).matches())
         ? values
         : text(Printable.escape(values));

@@ -1,0 +1,8 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Loads the jars of users' routers and placement rules. Depends only on {@code io.rhizome.text}.
+ */
+@NullMarked
+package io.rhizome.plugin;
+
+import org.jspecify.annotations.NullMarked;

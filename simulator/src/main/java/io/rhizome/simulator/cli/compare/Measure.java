@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.cli.compare;
+
+/** A figure of a run by which variants are compared. */
+enum Measure {
+  P50("p50", "_ms", "p50", "%.1f", "Median latency (ms)"),
+  P99("p99", "_ms", "p99", "%.1f", "99th percentile of latency (ms)"),
+  FAILED("failed", "_percent", "failed %", "%.2f", "Failed requests (%)"),
+  FIRST_TOKEN_P50(
+      "first_token_p50", "_ms", "first token p50", "%.0f", "Median time to first token (ms)"),
+  FIRST_TOKEN_P99(
+      "first_token_p99",
+      "_ms",
+      "first token p99",
+      "%.0f",
+      "99th percentile of time to first token (ms)"),
+  HOPS("hops", "", "hops", "%.2f", "Hops per answered request"),
+  TRAFFIC("between_sites", "_mb", "MB", "%.1f", "Traffic between sites (MB)"),
+  COST("cost", "", "cost", "%.3f", "Cost of compute and traffic");
+
+  /** The name in CSV and JSON. */
+  final String key;
+
+  /** The name of the difference from the first variant. */
+  final String beyondKey;
+
+  final String heading;
+  final String format;
+  final String title;
+
+  Measure(String stem, String unit, String heading, String format, String title) {
+    this.key = stem + unit;
+    this.beyondKey = stem + "_beyond_first" + unit;
+    this.heading = heading;
+    this.format = format;
+    this.title = title;
+  }
+}

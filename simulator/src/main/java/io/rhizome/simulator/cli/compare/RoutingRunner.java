@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.cli.compare;
+
+import io.rhizome.simulator.routing.PolicyRun;
+import io.rhizome.simulator.routing.RequestLines;
+import io.rhizome.simulator.routing.RequestObserver;
+import io.rhizome.simulator.routing.RequestStatistics;
+import io.rhizome.simulator.routing.RoutingMesh.RouterSource;
+import io.rhizome.simulator.routing.RoutingPolicies;
+import io.rhizome.simulator.routing.Trial;
+import io.rhizome.simulator.scenario.RoutingScenario;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.DoubleConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** Runs a scenario of kind routing with one router. */
+final class RoutingRunner implements Variant.Runner {
+  static final String DEFAULT_ROUTER = "hot_cold";
+
+  private final RoutingScenario scenario;
+  private final RouterSource source;
+  private final @Nullable Path csv;
+
+  /** Resolves the router. If {@code csv} is a directory, each run writes its requests there. */
+  RoutingRunner(RoutingScenario scenario, String router, @Nullable Path csv) {
+    this.scenario = scenario;
+    this.csv = csv;
+    try {
+      source = new RoutingPolicies().find(router);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("--policy: " + e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public Variant.Result run(Variant variant, long seed, DoubleConsumer progress)
+      throws IOException {
+    RequestStatistics found = runTrial(variant, seed);
+    PolicyRun totals = PolicyRun.of(variant.name(), seed, found);
+    List<Double> percentiles =
+        VariantRun.PERCENTS.stream().map(share -> found.quantileNanos(share / 100) / 1e6).toList();
+    return new Variant.Result(
+        new VariantRun(variant, totals, VariantRun.measuresOf(totals), percentiles, List.of()),
+        null);
+  }
+
+  private RequestStatistics runTrial(Variant variant, long seed) throws IOException {
+    Trial trial = scenario.trial();
+    if (csv == null) {
+      return trial.run(seed, seed, source, new RequestObserver() {});
+    }
+    Path path = RunFiles.csvFile(csv, scenario.name() + "-" + variant.name() + "-" + seed);
+    try (BufferedWriter out = Files.newBufferedWriter(path)) {
+      write(out, RequestLines.HEADER);
+      RequestObserver lines = new RequestLines(trial.warmUpNanos(), line -> write(out, line));
+      return trial.run(seed, seed, source, lines);
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+  }
+
+  private static void write(BufferedWriter out, String line) {
+    try {
+      out.write(line);
+      out.write('\n');
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

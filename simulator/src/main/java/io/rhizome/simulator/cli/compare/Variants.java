@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.simulator.cli.compare;
+
+import io.rhizome.simulator.mesh.NamedChoices;
+import io.rhizome.simulator.scenario.AnyScenario;
+import io.rhizome.simulator.scenario.MeshScenario;
+import io.rhizome.simulator.scenario.RoutingScenario;
+import io.rhizome.simulator.scenario.ScenarioReader;
+import io.rhizome.text.InputException;
+import io.rhizome.text.YamlDocument;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Expands a comparison into its variants, and checks each of them before any runs. */
+public final class Variants {
+  /** More variants than a table or a plot can show. */
+  private static final int MAX_VARIANTS = 1_000;
+
+  private static final String ROUTER = "router.";
+  private static final String PLACEMENT = "placement.";
+
+  private final Comparison asked;
+  private final MeshRunners meshes;
+  private final @Nullable Path csv;
+
+  private Variants(Comparison asked, @Nullable Path csv, Consumer<String> warn) {
+    this.asked = asked;
+    this.csv = csv;
+    meshes = new MeshRunners(warn);
+  }
+
+  /**
+   * Returns the variants. Those with the same swept values follow each other.
+   *
+   * @param csv the directory for the requests of routing scenarios; null for none
+   * @throws InputException if a file, or a value for one of its fields, is invalid
+   * @throws IllegalArgumentException if an option is invalid
+   */
+  public static List<Variant> of(Comparison asked, @Nullable Path csv, Consumer<String> warn)
+      throws IOException {
+    return new Variants(asked, csv, warn).expand();
+  }
+
+  private List<Variant> expand() throws IOException {
+    requireDistinct("--policy", asked.routers());
+    requireDistinct("--placement", asked.placements());
+    requireDistinct(
+        "--set and --sweep",
+        Stream.concat(asked.settings().stream(), asked.sweeps().stream())
+            .map(Sweep::path)
+            .toList());
+    List<Variant> variants = new ArrayList<>();
+    for (Map<String, String> point : points()) {
+      for (String file : asked.scenarios().keySet()) {
+        for (String router : orEmpty(asked.routers())) {
+          for (String placement : orEmpty(asked.placements())) {
+            variants.add(variant(file, router, placement, point));
+          }
+        }
+      }
+    }
+    if (variants.stream().map(each -> each.runner() instanceof RoutingRunner).distinct().count()
+        > 1) {
+      throw new IllegalArgumentException(
+          "scenarios of two kinds cannot be compared; run them apart");
+    }
+    return variants;
+  }
+
+  private static List<String> orEmpty(List<String> names) {
+    return names.isEmpty() ? List.of("") : names;
+  }
+
+  private static void requireDistinct(String option, List<String> words) {
+    for (String word : words) {
+      if (Collections.frequency(words, word) > 1) {
+        throw new IllegalArgumentException(option + ": '" + word + "' is given twice");
+      }
+    }
+  }
+
+  private List<Map<String, String>> points() {
+    double count =
+        (double) asked.scenarios().size()
+            * orEmpty(asked.routers()).size()
+            * orEmpty(asked.placements()).size();
+    for (Sweep sweep : asked.sweeps()) {
+      count *= sweep.values().size();
+    }
+    if (count > MAX_VARIANTS) {
+      throw new IllegalArgumentException(
+          "these are %.0f variants, and the limit is %d; sweep fewer values"
+              .formatted(count, MAX_VARIANTS));
+    }
+    List<Map<String, String>> points = List.of(new LinkedHashMap<>());
+    for (Sweep sweep : asked.sweeps()) {
+      List<Map<String, String>> longer = new ArrayList<>();
+      for (Map<String, String> point : points) {
+        for (String value : sweep.values()) {
+          Map<String, String> next = new LinkedHashMap<>(point);
+          next.put(sweep.path(), value);
+          longer.add(next);
+        }
+      }
+      points = longer;
+    }
+    return points;
+  }
+
+  private Variant variant(String file, String router, String placement, Map<String, String> point)
+      throws IOException {
+    Map<String, String> fields = new LinkedHashMap<>();
+    asked.settings().forEach(setting -> fields.put(setting.path(), setting.values().get(0)));
+    fields.putAll(point);
+    String fullRouter = takeParameters(router, ROUTER, asked.routers(), fields);
+    String fullPlacement = takeParameters(placement, PLACEMENT, asked.placements(), fields);
+    List<String> arguments = new ArrayList<>(List.of(file));
+    asked.plugins().forEach(jar -> addOption(arguments, "--plugin", jar.toString()));
+    addOption(arguments, "--policy", fullRouter);
+    addOption(arguments, "--placement", fullPlacement);
+    fields.forEach((path, value) -> addOption(arguments, "--set", path + "=" + value));
+    try {
+      AnyScenario scenario = read(file, fields);
+      String name = scenarioName(file, scenario);
+      Variant.Runner runner;
+      String shownRouter = router;
+      if (scenario instanceof MeshScenario mesh) {
+        runner = meshes.prepare(file, mesh, fullRouter, fullPlacement, fields);
+      } else if (scenario instanceof RoutingScenario routing
+          && placement.isEmpty()
+          && fields.keySet().stream().noneMatch(FieldEdits::isOfDocument)) {
+        shownRouter = router.isEmpty() ? RoutingRunner.DEFAULT_ROUTER : router;
+        runner = new RoutingRunner(routing, router.isEmpty() ? shownRouter : fullRouter, csv);
+      } else {
+        throw new IllegalArgumentException(file + " must be of kind mesh for these options");
+      }
+      String arm = String.join(" ", shownRouter, placement).strip();
+      arm = asked.scenarios().size() > 1 || arm.isEmpty() ? (name + " " + arm).strip() : arm;
+      return new Variant(arm, name, shownRouter, placement, point, arguments, runner);
+    } catch (InputException e) {
+      throw fields.isEmpty() ? e : new InputException("with " + fields + ": " + e.getMessage(), e);
+    }
+  }
+
+  private AnyScenario read(String file, Map<String, String> fields) {
+    YamlDocument yaml =
+        YamlDocument.parse(file, Objects.requireNonNull(asked.scenarios().get(file)));
+    fields.forEach(
+        (path, value) -> {
+          if (!FieldEdits.isOfDocument(path)) {
+            FieldEdits.setInScenario(yaml.root(), path, value);
+          }
+        });
+    return ScenarioReader.read(yaml);
+  }
+
+  /** Returns the scenario's name, or its file if another scenario has the same name. */
+  private String scenarioName(String file, AnyScenario scenario) {
+    boolean shared =
+        asked.scenarios().entrySet().stream()
+            .filter(other -> !other.getKey().equals(file))
+            .map(other -> ScenarioReader.read(other.getKey(), other.getValue()).name())
+            .anyMatch(scenario.name()::equals);
+    return shared ? file : scenario.name();
+  }
+
+  /** Moves the fields with a prefix to the parameters of a router or a placement rule. */
+  private static String takeParameters(
+      String selection, String prefix, List<String> all, Map<String, String> fields) {
+    StringBuilder full = new StringBuilder(selection);
+    for (String path : List.copyOf(fields.keySet())) {
+      if (path.startsWith(prefix)) {
+        if (all.stream().allMatch(NamedChoices.DEFAULT::equals)) {
+          throw new IllegalArgumentException(
+              "%s needs a name to apply to; add --%s NAME"
+                  .formatted(path, prefix.replace(".", "")));
+        }
+        String parameter = path.substring(prefix.length()) + "=" + fields.remove(path);
+        if (!selection.equals(NamedChoices.DEFAULT)) {
+          full.append(full.indexOf(":") < 0 ? ':' : ',').append(parameter);
+        }
+      }
+    }
+    return full.toString();
+  }
+
+  private static void addOption(List<String> arguments, String option, String value) {
+    if (!value.isEmpty()) {
+      arguments.addAll(List.of(option, value));
+    }
+  }
+}
