@@ -34,6 +34,7 @@ import io.rhizome.node.overview.OverviewFeature;
 import io.rhizome.node.pipelines.PipelinesFeature;
 import io.rhizome.node.placement.PlacementFeature;
 import io.rhizome.node.problem.Problem;
+import io.rhizome.node.resources.KnownRules;
 import io.rhizome.node.rollout.RolloutFeature;
 import io.rhizome.node.runtime.PrivateDirectory;
 import io.rhizome.node.runtime.ShutdownSequence;
@@ -41,6 +42,7 @@ import io.rhizome.node.serving.forward.ForwardService;
 import io.rhizome.node.sites.SitesFeature;
 import io.rhizome.node.telemetry.LogFormat;
 import io.rhizome.node.trust.TrustFeature;
+import io.rhizome.plugin.Plugins;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -92,6 +94,8 @@ public final class Node implements AutoCloseable {
       throws IOException, InterruptedException {
     this.config = config;
     this.shutdown = shutdown;
+    Plugins.use(config.plugins());
+    var unused = KnownRules.get(); // A broken plug-in stops the start before any port is open.
     LogFormat.apply(config.telemetry().jsonLogs());
     shutdown.add(DirectoryLock.acquire(config.data()));
     PrivateDirectory.create(config.data().resolve("models"));

@@ -29,8 +29,8 @@ import io.rhizome.node.quorum.peers.FeedPace;
 import io.rhizome.node.quorum.peers.GrpcEpochExchange;
 import io.rhizome.node.quorum.peers.GrpcPolicySource;
 import io.rhizome.node.quorum.peers.GrpcVoterTransport;
+import io.rhizome.node.resources.KnownRules;
 import io.rhizome.node.resources.ResourceRules;
-import io.rhizome.node.resources.RouterSpec;
 import io.rhizome.node.routing.PolicyRouting;
 import io.rhizome.node.runtime.BlockingThreads;
 import java.io.IOException;
@@ -63,7 +63,8 @@ final class PolicyWiring {
             Access.watching(store(), cluster.region(), System::nanoTime, System::currentTimeMillis)
                 .closedWhile(() -> joinedPolicy && store().snapshot().version() == 0));
     routing =
-        PolicyRouting.watching(store(), RouterSpec.KNOWN, () -> LocalTime.now(ZoneOffset.UTC));
+        PolicyRouting.watching(
+            store(), KnownRules.get().routers(), () -> LocalTime.now(ZoneOffset.UTC));
   }
 
   PolicyStore store() {

@@ -53,7 +53,7 @@ public final class Placers {
     Supplier<? extends Placer> factory = byName.get(name);
     if (factory == null) {
       throw new IllegalArgumentException(
-          "there is no placement rule '%s'; there are %s; name the jar of your own with --plugin"
+          "there is no placement rule '%s'; there are %s; for your own, give --plugin JAR to this command and to any nodes"
               .formatted(
                   name, Stream.concat(Stream.of(DEFAULT), byName.keySet().stream()).toList()));
     }

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * custom routers once:
  *
  * <pre>
- * new Routers(ServiceLoader.load(Router.class).stream().toList())
+ * Plugins.discover(Router.class, Routers::new)
  * </pre>
  *
  * <p>Immutable.

@@ -38,11 +38,6 @@ public final class NamedChoices {
             : placedBy(Selection.parse(placement), warn));
   }
 
-  /** Checks that the routers and placement rules that the documents name exist. */
-  public void check(SimulatedPolicy policy) {
-    policy.check(routers.routers());
-  }
-
   private UnaryOperator<PlacementPolicy> placedBy(Selection rule, Consumer<String> warn) {
     Consumer<String> onAnswer =
         fault -> {

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -48,6 +49,7 @@ import org.jspecify.annotations.Nullable;
  * @param telemetry tracing and logging settings
  * @param policy policy replication settings
  * @param jobs batch job settings
+ * @param plugins {@code plugins}; the absolute paths of jars with routers and placement rules
  */
 public record NodeConfig(
     String name,
@@ -71,7 +73,8 @@ public record NodeConfig(
     Power power,
     Telemetry telemetry,
     Policy policy,
-    Jobs jobs) {
+    Jobs jobs,
+    List<Path> plugins) {
   /** The default file name. */
   public static final String FILE = "rhizome.yaml";
 
@@ -303,7 +306,17 @@ public record NodeConfig(
             settings.endpoint("telemetry.statsd"),
             settings.choice("telemetry.statsdFlavor", List.of("datadog", "telegraf", "etsy"))),
         new Policy(settings.duration("policy.replaceVoterAfter", Duration.ofSeconds(60))),
-        jobs(settings, mesh.port()));
+        jobs(settings, mesh.port()),
+        plugins(settings, base));
+  }
+
+  private static List<Path> plugins(Settings settings, Path base) {
+    return settings
+        .texts(
+            "plugins", jar -> Files.isRegularFile(base.resolve(jar)), "a list of jars that exist")
+        .stream()
+        .map(jar -> base.resolve(jar).normalize())
+        .toList();
   }
 
   private static int largestRequest(Settings settings) {

@@ -7,6 +7,7 @@ import io.rhizome.node.models.LoadRules;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.problem.Problem;
 import io.rhizome.node.resources.Kind;
 import io.rhizome.node.serving.view.Failover;
 import io.rhizome.node.serving.view.Routing;
@@ -75,6 +76,10 @@ public final class LivePlacementPolicy implements PlacementPolicy, Failover {
   /** False until this node has the mesh's policy, as in the first seconds of a new mesh. */
   boolean isKnown() {
     return store.snapshot().version() > 0;
+  }
+
+  Optional<Problem> ruleProblem() {
+    return enforced.ruleProblem();
   }
 
   boolean hasDocuments() {

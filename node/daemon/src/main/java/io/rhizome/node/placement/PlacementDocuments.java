@@ -8,6 +8,7 @@ import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.models.LoadRules;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.problem.Problem;
 import io.rhizome.node.resources.Kind;
 import io.rhizome.node.resources.LabelExpression;
 import io.rhizome.node.resources.PlacementSpec;
@@ -49,6 +50,7 @@ final class PlacementDocuments implements PlacementPolicy {
   private final List<String> problems;
   private final PlacedVersions versions;
   private final Function<Request, RouteRules> routes;
+  private final DocumentPlacers placers;
   private final Map<String, List<Document>> byModel = new HashMap<>();
   private final List<Document> wildcards = new ArrayList<>();
   private final Map<String, Optional<PlacementRule>> rules = new ConcurrentHashMap<>();
@@ -77,6 +79,7 @@ final class PlacementDocuments implements PlacementPolicy {
     this.problems = problems;
     this.versions = versions;
     this.routes = routes;
+    placers = new DocumentPlacers(documents);
     for (Document document : documents) {
       String name = document.spec().model();
       (name.contains("*")
@@ -145,6 +148,11 @@ final class PlacementDocuments implements PlacementPolicy {
   /** A line for each document that cannot be read. */
   List<String> problems() {
     return problems;
+  }
+
+  /** The problem of a user's rule that is missing on this node, or that fails. */
+  Optional<Problem> ruleProblem() {
+    return placers.problem();
   }
 
   List<Document> applyingTo(String model) {
@@ -218,7 +226,7 @@ final class PlacementDocuments implements PlacementPolicy {
                     labels -> kind(device(scopes(applying, labels))),
                     versions.of(model, names),
                     applying.get(0).protects(),
-                    null));
+                    placers.find(applying, model)));
   }
 
   /**

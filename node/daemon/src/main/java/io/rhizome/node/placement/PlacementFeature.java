@@ -26,6 +26,7 @@ import java.util.function.Function;
 /** Loads and unloads models on this node, as the Placement documents of policy ask. */
 public final class PlacementFeature implements Feature {
   private final FeatureContext node;
+  private final LivePlacementPolicy rules;
   private final LocalReplicas replicas;
   private final PlacementDriver driver;
   private final PlacementService service;
@@ -47,7 +48,7 @@ public final class PlacementFeature implements Feature {
             sites.inventory(),
             node.links(),
             node.workers());
-    LivePlacementPolicy rules =
+    rules =
         new LivePlacementPolicy(
             node.policy(), node.routing(), facts, model -> versions.apply(model));
     CopyMarks marks = new CopyMarks(node.config().data().resolve("copy-marks"), System::nanoTime);
@@ -110,6 +111,7 @@ public final class PlacementFeature implements Feature {
   @Override
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(counts.problems());
+    rules.ruleProblem().ifPresent(problems::add);
     StoreRoom room = node.models().room();
     room.recentRefusal()
         .or(

@@ -15,6 +15,7 @@ public enum ProblemKind {
   MODEL_SHORT(Severity.WARNING),
   VERSION_CONFLICT(Severity.WARNING),
   STORE_FULL(Severity.WARNING),
+  PLACEMENT_RULE(Severity.WARNING),
   MODEL_UNTRUSTED(Severity.WARNING),
 
   ROLLOUT_REVERTED(Severity.WARNING),

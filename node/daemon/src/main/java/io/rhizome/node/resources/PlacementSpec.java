@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param model a name in which {@code *} stands for any characters
  * @param nodes a {@link LabelExpression}; empty for all nodes
  * @param keepVersions the newest versions that stay when a node needs room; 0 if all stay
+ * @param rule the user's placement rule; its name is empty if there is none
  */
 public record PlacementSpec(
     String model,
@@ -26,7 +27,8 @@ public record PlacementSpec(
     int max,
     List<Scope> overrides,
     Mode mode,
-    int keepVersions) {
+    int keepVersions,
+    RouterSpec rule) {
   private static final String MIN = "minReplicas";
   private static final String MAX = "maxReplicas";
   private static final String DEVICE = "device";
@@ -85,7 +87,8 @@ public record PlacementSpec(
         replicas.path("max").asInt(MAX_REPLICAS),
         List.copyOf(overrides),
         mode,
-        spec.path("keepVersions").asInt(0));
+        spec.path("keepVersions").asInt(0),
+        RouterSpec.ofRule(spec));
   }
 
   /** Checks the parameters of the overrides, which the schema leaves open. */

@@ -2,35 +2,37 @@
 package io.rhizome.node.resources;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.rhizome.scheduler.Router;
-import io.rhizome.scheduler.routers.Routers;
 import java.util.Collections;
-import java.util.ServiceLoader;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The router selection of a {@code Route}.
+ * The router that a {@code Route} selects, or the rule that a {@code Placement} selects.
  *
- * @param name the router's name; empty if unspecified
- * @param parameters the router's parameters
+ * @param name the name; empty if unspecified
+ * @param parameters the parameters, as text
  */
 public record RouterSpec(String name, SortedMap<String, String> parameters) {
-  /** The built-in routers and those on the class path. */
-  public static final Routers KNOWN =
-      new Routers(ServiceLoader.load(Router.class).stream().toList());
-
   public RouterSpec {
     parameters = Collections.unmodifiableSortedMap(new TreeMap<>(parameters));
   }
 
   /** Reads the spec of a {@code Route} that follows the schema. */
   public static RouterSpec of(JsonNode spec) {
+    return read(spec.path("router"));
+  }
+
+  /** Reads the spec of a {@code Placement} that follows the schema. */
+  static RouterSpec ofRule(JsonNode spec) {
+    return read(spec.path("rule"));
+  }
+
+  private static RouterSpec read(JsonNode selection) {
     SortedMap<String, String> parameters = new TreeMap<>();
-    spec.path("router")
+    selection
         .path("parameters")
         .properties()
         .forEach(entry -> parameters.put(entry.getKey(), entry.getValue().asText()));
-    return new RouterSpec(spec.path("router").path("name").asText(""), parameters);
+    return new RouterSpec(selection.path("name").asText(""), parameters);
   }
 }

@@ -3,6 +3,7 @@ package io.rhizome.node.resources;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.resources.Schemas.Fault;
+import io.rhizome.scheduler.routers.Routers;
 import io.rhizome.text.Suggestions;
 import io.rhizome.text.YamlDocument;
 import java.util.Optional;
@@ -63,8 +64,24 @@ final class SemanticChecks {
     int min = replicas.path("min").asInt(0);
     int max = replicas.path("max").asInt(Integer.MAX_VALUE);
     return min <= max
-        ? PlacementSpec.checkOverrides(spec)
+        ? PlacementSpec.checkOverrides(spec).or(() -> placementRule(spec))
         : fault("/spec/replicas/min", "%d is more than max, %d".formatted(min, max));
+  }
+
+  private static Optional<Fault> placementRule(JsonNode spec) {
+    RouterSpec rule = RouterSpec.ofRule(spec);
+    if (rule.name().isEmpty()) {
+      return Optional.empty();
+    }
+    if (spec.path("mode").asText().equals("protect")) {
+      return fault("/spec/rule", "has no effect with mode protect; remove one of them");
+    }
+    try {
+      var unused = KnownRules.get().placers().create(rule.name(), rule.parameters());
+      return Optional.empty();
+    } catch (IllegalArgumentException e) {
+      return fault("/spec/rule", String.valueOf(e.getMessage()));
+    }
   }
 
   private static Optional<Fault> rollout(JsonNode spec) {
@@ -90,16 +107,15 @@ final class SemanticChecks {
     if (router.name().isEmpty()) {
       return Optional.empty();
     }
-    if (!RouterSpec.KNOWN.names().contains(router.name())) {
+    Routers known = KnownRules.get().routers();
+    if (!known.names().contains(router.name())) {
       return fault(
           "/spec/router/name",
-          "there is no router '"
-              + router.name()
-              + "'"
-              + Suggestions.suggestion("", router.name(), RouterSpec.KNOWN.names()));
+          "there is no router '%s'%s (for your own, give --plugin JAR to this command and to any nodes)"
+              .formatted(router.name(), Suggestions.suggestion("", router.name(), known.names())));
     }
     try {
-      var unused = RouterSpec.KNOWN.create(router.name(), router.parameters());
+      var unused = known.create(router.name(), router.parameters());
       return Optional.empty();
     } catch (IllegalArgumentException e) {
       return fault("/spec/router", String.valueOf(e.getMessage()));

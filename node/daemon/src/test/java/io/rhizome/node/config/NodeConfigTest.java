@@ -52,7 +52,8 @@ class NodeConfigTest {
                 new NodeConfig.Power(0, 0),
                 new NodeConfig.Telemetry("", false, Duration.ZERO, null, "datadog"),
                 new NodeConfig.Policy(Duration.ofSeconds(60)),
-                new NodeConfig.Jobs(true, 7701, 7702, 4L << 30, false, Duration.ofMinutes(5))));
+                new NodeConfig.Jobs(true, 7701, 7702, 4L << 30, false, Duration.ofMinutes(5)),
+                List.of()));
   }
 
   @Test
@@ -169,7 +170,8 @@ class NodeConfigTest {
                 new NodeConfig.Telemetry(
                     "http://collector:4318", true, Duration.ofMillis(500), null, "datadog"),
                 new NodeConfig.Policy(Duration.ofMinutes(5)),
-                new NodeConfig.Jobs(false, 7801, 7802, 1L << 30, true, Duration.ofMinutes(1))));
+                new NodeConfig.Jobs(false, 7801, 7802, 1L << 30, true, Duration.ofMinutes(1)),
+                List.of()));
     assertThat(config.mesh().advertised("10.0.0.7")).isEqualTo(new Endpoint("one.example", 7710));
   }
 

@@ -17,6 +17,7 @@ import io.rhizome.scheduler.placement.PlacementPlan;
 import io.rhizome.scheduler.placement.PlacementRule;
 import io.rhizome.scheduler.placement.Quota;
 import io.rhizome.scheduler.placement.VersionKey;
+import io.rhizome.scheduler.placers.GuardedPlacer;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -49,6 +50,17 @@ class PlacementDocumentsTest {
 
   private PlacementRule rule(String model) {
     return read().enforced().rule(model).orElseThrow();
+  }
+
+  @Test
+  void reportsARuleThatThisNodeLacksAndKeepsTheLimits() {
+    store(
+        new ResourceKey("Placement", "p"),
+        "{\"model\":\"m\",\"mode\":\"enforce\",\"replicas\":{\"min\":2},\"rule\":{\"name\":\"mine\"}}");
+
+    assertThat(rule("m").placer()).isSameAs(GuardedPlacer.KEEP);
+    assertThat(rule("m").minimum()).isEqualTo(2);
+    assertThat(read().ruleProblem().orElseThrow().summary()).contains("'mine' of Placement/p");
   }
 
   @Test

@@ -195,7 +195,7 @@ class ResourceYamlTest {
         "f.yaml:5: 'spec.traffic': percents add up to 9");
     complains(
         "kind: Route\nname: r\nspec:\n  models: m\n  router: {name: hot_cool}\n",
-        "f.yaml:5: 'spec.router.name': there is no router 'hot_cool'; did you mean 'hot_cold'?");
+        "f.yaml:5: 'spec.router.name': there is no router 'hot_cool'; did you mean 'hot_cold'? (for your own, give --plugin JAR to this command and to any nodes)");
     complains(
         """
         kind: Route

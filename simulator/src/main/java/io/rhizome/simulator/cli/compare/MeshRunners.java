@@ -54,7 +54,6 @@ final class MeshRunners {
     MeshInputs inputs =
         new MeshInputs(
             data.matrix(), data.places(), data.trace(), MeshFiles.policy(documents, warn));
-    choices.check(inputs.policy());
     // A world is large, so each run builds its own. These two calls only check.
     MeshWorld unusedWorld = MeshFiles.world(file, scenario, inputs);
     MeshChoices unusedChoices = choices.find(router, placement, warn);

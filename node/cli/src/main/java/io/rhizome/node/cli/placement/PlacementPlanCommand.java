@@ -4,6 +4,7 @@ package io.rhizome.node.cli.placement;
 import io.grpc.StatusException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.options.PluginOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.ResourceFiles;
 import io.rhizome.node.resources.Kind;
@@ -25,6 +26,7 @@ import picocli.CommandLine.Spec;
 @Command(name = "plan", description = "Show what would move and why; change nothing.")
 final class PlacementPlanCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin PluginOption plugins = new PluginOption();
   @Mixin NodeOption node = new NodeOption();
 
   @Option(
@@ -38,6 +40,7 @@ final class PlacementPlanCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, StatusException {
+    plugins.load();
     PreviewPlacementRequest drafts = file == null ? null : drafts(file);
     PrintWriter out = spec.commandLine().getOut();
     try (NodeClient client = node.connect()) {

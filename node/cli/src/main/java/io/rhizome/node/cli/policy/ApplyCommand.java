@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
+import io.rhizome.node.cli.options.PluginOption;
 import io.rhizome.node.resources.ResourceDocument;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import picocli.CommandLine.Spec;
             + "resources, 32 KiB each, 48 KiB in total.")
 public final class ApplyCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin PluginOption plugins = new PluginOption();
   @Mixin PolicyOption policy = new PolicyOption();
 
   @Option(
@@ -34,6 +36,7 @@ public final class ApplyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
+    plugins.load();
     List<ResourceDocument> documents = ResourceFiles.read(file);
     try (PolicyView view = policy.open()) {
       new DocumentCommit(spec.commandLine(), policy.json, dryRun).run(documents, view);

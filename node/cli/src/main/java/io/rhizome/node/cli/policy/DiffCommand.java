@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.policy;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.rhizome.node.cli.options.PluginOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.resources.PlannedChange;
@@ -27,6 +28,7 @@ import picocli.CommandLine.Spec;
     description = "Show the changes that apply would make. Exits 1 if there are any.")
 public final class DiffCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin PluginOption plugins = new PluginOption();
   @Mixin PolicyOption policy = new PolicyOption();
 
   @Option(
@@ -38,6 +40,7 @@ public final class DiffCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
+    plugins.load();
     List<ResourceDocument> documents = ResourceFiles.read(file);
     try (PolicyView view = policy.open()) {
       List<PlannedChange> differing =

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.policy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.cli.options.PluginOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.node.policy.Change;
@@ -26,6 +27,7 @@ import picocli.CommandLine.Spec;
             + "rerun if interrupted. The mesh keeps its own versions and history.")
 final class PolicyRestoreCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin PluginOption plugins = new PluginOption();
   @Mixin PolicyOption policy = new PolicyOption();
 
   @Parameters(paramLabel = "FILE", description = "A file that `rhizome policy backup` wrote.")
@@ -44,6 +46,7 @@ final class PolicyRestoreCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
+    plugins.load();
     PolicyBackup backup = PolicyBackup.read(file);
     try (PolicyView view = policy.open()) {
       boolean sameMesh = backup.mesh().equals(view.mesh());

@@ -21,6 +21,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,6 +92,13 @@ public final class UpCommand implements Callable<Integer> {
   @Option(names = "--no-engine-search", description = "Do not look for engines on this machine.")
   boolean noEngineSearch;
 
+  @Option(
+      names = "--plugin",
+      paramLabel = "JAR",
+      description =
+          "A jar with your own routers and placement rules. Replaces the setting plugins.")
+  List<Path> plugins = List.of();
+
   @Override
   public Integer call() throws Exception {
     if (dir == null
@@ -154,6 +162,13 @@ public final class UpCommand implements Callable<Integer> {
     put(flags, "api.port", apiPort);
     put(flags, "mesh.port", meshPort);
     put(flags, "seeds", seeds);
+    if (!plugins.isEmpty()) {
+      flags.put(
+          "plugins",
+          plugins.stream()
+              .map(jar -> jar.toAbsolutePath().toString())
+              .collect(Collectors.joining(",")));
+    }
     return flags;
   }
 
