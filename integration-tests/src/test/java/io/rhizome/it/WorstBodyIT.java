@@ -258,6 +258,8 @@ final class WorstBodyIT {
         "GET /admin/v1/problems",
         "GET /admin/v1/alerts",
         "GET /admin/v1/jobs",
+        "GET /admin/v1/placement",
+        "GET /admin/v1/policy/keys",
         "GET /admin/v1/pipelines",
         "GET /admin/v1/pipelines/{name}/frame",
         "GET /admin/v1/policy",

@@ -2,6 +2,7 @@
 package io.rhizome.node.placement;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.api.NamedModels;
 import io.rhizome.node.api.grpc.PublicService;
 import io.rhizome.node.feature.Feature;
@@ -147,6 +148,11 @@ public final class PlacementFeature implements Feature {
   public List<PublicService> publicServices() {
     return List.of(
         PublicService.of(service, PlacementService.PERMISSIONS).blockingOn(node.blocking()));
+  }
+
+  @Override
+  public void addRoutes(RestRoutes routes) {
+    PlacementEndpoints.add(routes, service);
   }
 
   @Override

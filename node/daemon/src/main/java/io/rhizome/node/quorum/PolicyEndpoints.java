@@ -45,6 +45,8 @@ public final class PolicyEndpoints {
             query -> routes.call(policy::policyStatus, PolicyStatusRequest.getDefaultInstance())));
     routes.adminGet("policy", read((image, query) -> PolicyJson.resources(mesh, image.snapshot())));
     routes.adminGet(
+        "policy/keys", read((image, query) -> PolicyJson.apiKeys(mesh, image.snapshot())));
+    routes.adminGet(
         "policy/history", read((image, query) -> PolicyJson.history(image.records(), query)));
     routes.adminPost(
         "policy/plan",

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.access.ApiKey;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.identity.PlainSignatures;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The JSON forms of policy on the REST API. Responses contain only the kinds that users declare, so
- * no keys, tokens or admissions. Invalid input causes an {@link IllegalArgumentException}.
+ * no tokens or admissions; API keys have a list of their own. Invalid input causes an {@link IllegalArgumentException}.
  */
 public final class PolicyJson {
   static final int MAX_PAGE_RECORDS = 100;
@@ -51,6 +52,24 @@ public final class PolicyJson {
                 .put("author", resource.author())
                 .put("stamp_millis", resource.stampMillis()));
       }
+    }
+    return root;
+  }
+
+  /** Lists the API keys without their hashes. */
+  public static ObjectNode apiKeys(String mesh, PolicySnapshot policy) {
+    ObjectNode root = NODES.objectNode().put("mesh", mesh).put("version", policy.version());
+    ArrayNode keys = root.putArray("keys");
+    for (Resource resource : policy.list(ApiKey.KIND).values()) {
+      ApiKey key = ApiKey.parse(resource.key().name(), resource.body());
+      keys.addObject()
+          .put("id", key.id())
+          .put("name", key.name())
+          .put("tenant", key.tenant())
+          .put("role", key.role().toString())
+          .put("origin", key.origin())
+          .put("expires_millis", key.expiresMillis() == ApiKey.NEVER ? 0 : key.expiresMillis())
+          .put("version", resource.version());
     }
     return root;
   }
@@ -155,9 +174,10 @@ public final class PolicyJson {
 
   private static Change parseChange(RequestFields fields) {
     String body = fields.text("body");
+    String kind = fields.requiredText("kind");
     return new Change(
         new ResourceKey(
-            Kind.parse(fields.requiredText("kind")).text(), fields.requiredText("name")),
+            kind.equals(ApiKey.KIND) ? kind : Kind.parse(kind).text(), fields.requiredText("name")),
         body.isEmpty() ? null : body,
         fields.whole("expected"));
   }

@@ -3,6 +3,8 @@ package io.rhizome.node.api.rest;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.rhizome.node.placement.PlacementEndpoints;
+import io.rhizome.v1.PlacementServiceGrpc;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
@@ -229,6 +231,8 @@ final class RestFixture implements AutoCloseable {
                               (name, viewer) -> new CompletableFuture<>())
                           .add(),
                   routes -> new AdminEndpoints(routes, proofs).add(),
+                  routes ->
+                      PlacementEndpoints.add(routes, new PlacementServiceGrpc.AsyncService() {}),
                   routes ->
                       new ReportEndpoints(routes, () -> CompletableFuture.completedFuture(METRICS))
                           .add(),
