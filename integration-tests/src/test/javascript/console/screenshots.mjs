@@ -1,27 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-// Draws the sample mesh in a running node's console and saves the images for the documentation.
+// Saves views of a running node's console as the documentation's images. deploy/console-images runs this file.
 import { launchBrowser } from "./browser.mjs";
-import { startProxy } from "./proxy.mjs";
-import { sampleResponses } from "./sample-mesh.mjs";
 
-const SHOTS = [
-  { name: "mesh", route: "#/mesh", colorScheme: "dark", lastElement: ".with-aside:has(.node)" },
-  { name: "why", route: "#/why?bytes=131072", colorScheme: "light", lastElement: ".decision" },
-];
+const SHOTS = {
+  overview: { route: "#/overview", colorScheme: "light", lastElement: ".halves" },
+  mesh: { route: "#/mesh", colorScheme: "dark", lastElement: ".with-aside:has(.flow)" },
+  why: { route: "#/why?model=inspector&bytes=131072", colorScheme: "light", lastElement: ".decision" },
+};
 const viewport = { width: 1280, height: 860 };
 
-const [nodeUrl, directory] = process.argv.slice(2);
-if (!directory) throw new Error("usage: node screenshots.mjs NODE_URL DIRECTORY");
-const proxy = await startProxy(nodeUrl, sampleResponses(11));
+const [nodeUrl, viewer, views] = process.argv.slice(2);
+if (!views) throw new Error("usage: node screenshots.mjs NODE_URL VIEWER_KEY VIEW[,VIEW...]");
 const browser = await launchBrowser();
-for (const { name, route, colorScheme, lastElement } of SHOTS) {
-  const page = await browser.newPage({ viewport, colorScheme, deviceScaleFactor: 1.5, reducedMotion: "reduce" });
-  await page.goto(proxy.url + route);
+// The browser does not know the test mesh's certificate authority.
+const page = await browser.newPage({
+  viewport,
+  deviceScaleFactor: 1.5,
+  reducedMotion: "reduce",
+  ignoreHTTPSErrors: true,
+});
+page.setDefaultTimeout(120_000);
+await page.addInitScript((keys) => sessionStorage.setItem("rhizome.keys:/", keys), JSON.stringify({ viewer }));
+for (const name of views.split(",")) {
+  const { route, colorScheme, lastElement } = SHOTS[name];
+  await page.emulateMedia({ colorScheme });
+  await page.goto(nodeUrl + route);
   const { y, height } = await page.locator(lastElement).boundingBox();
-  await page.screenshot({
-    path: `${directory}/console-${name}.png`,
-    clip: { x: 0, y: 0, width: viewport.width, height: y + height + 11 },
-  });
+  const clip = { x: 0, y: 0, width: viewport.width, height: y + height + 11 };
+  await page.screenshot({ path: `docs/console-${name}.png`, fullPage: true, clip });
 }
 await browser.close();
-proxy.close();
