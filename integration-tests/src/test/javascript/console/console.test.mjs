@@ -9,18 +9,35 @@ import { sampleResponses } from "./sample-mesh.mjs";
 
 const [nodeUrl, operatorKey, viewerKey, clientKey] = process.argv.slice(2);
 const MARKUP = "<img id=injected src=x>";
+// The answers of a real node of release 0.3, a minute after the site warehouse was cut off.
+const OUTAGE = readFileSync(new URL("recorded-outage.json", import.meta.url), "utf8");
+const VIEWS = [
+  "Overview",
+  "Mesh",
+  "Models",
+  "Rollouts",
+  "Pipelines",
+  "Events",
+  "Alerts",
+  "Try it",
+  "Why",
+  "Jobs",
+  "Policy",
+  "Keys",
+];
 const DESKTOP = { width: 1280, height: 800 };
 
 const responses = {};
 const proxy = await startProxy(nodeUrl, responses);
 const browser = await launchBrowser();
-const page = await browser.newPage({ viewport: DESKTOP, reducedMotion: "reduce" });
+const page = await browser.newPage({ viewport: DESKTOP, reducedMotion: "reduce", timezoneId: "UTC" });
+page.setDefaultTimeout(90_000);
 let baseUrl;
 
 // Every test also checks for script errors, policy violations, foreign requests and injected elements.
 const faults = [];
 page.on("pageerror", (error) => faults.push(error.stack));
-page.on("console", (message) => /Content.Security.Policy/i.test(message.text()) && faults.push(message.text()));
+page.on("console", (message) => /Content.Security.Policy|NaN/i.test(message.text()) && faults.push(message.text()));
 page.on("request", (request) => request.url().startsWith(baseUrl) || faults.push(`request to ${request.url()}`));
 
 afterEach(async () => {
@@ -101,6 +118,7 @@ async function sendImage() {
 test("a new user finds the slowest node, sends an image and sees why it went there", { timeout: 120_000 }, async () => {
   const response = await open(nodeUrl);
   assert.match(response.headers()["content-security-policy"], /^default-src 'self';/);
+  await follow("Mesh");
   await sees(/Memory.*B of .*B/, page.locator("aside"));
   await withSlowRequests(async () => {
     await sees(/node-3\s*(\d{3} ms|[\d.]+ s)/, region("Slowest node"));
@@ -150,7 +168,12 @@ test("an operator loads and unloads a model on another node", async () => {
   await useKey("Operator", operatorKey);
   assert.deepEqual(await page.evaluate(() => Object.values({ ...localStorage, ...sessionStorage })), ["{}"]);
   await follow("Models");
+  await follow("talk");
   await sees("attached engine", region("talk"));
+  await follow("Models");
+  await page.getByLabel("Search models").fill("senti");
+  await page.getByRole("link", { name: "talk" }).waitFor({ state: "detached" });
+  await follow("sentiment");
   page.once("dialog", (lastReplicaWarning) => lastReplicaWarning.accept());
   await click("Unload", region("sentiment"));
   await sees("node-2 has unloaded sentiment v1");
@@ -185,7 +208,128 @@ test("an operator creates, edits, restores and deletes a rule, which Why names",
   await sees("core", region("History").locator("del"));
   await click("Delete");
   await signAndApply();
-  await sees("Route/guarded (deleted)");
+  await sees("Route/guarded (deleted)", region("History"));
+});
+
+test("the morning after, the first page tells which site was away, when, and which requests failed", async () => {
+  Object.assign(responses, JSON.parse(OUTAGE));
+  await open();
+  await sees(/no node of site warehouse is in reach.*check the site's link/, region("Problems"));
+  await sees(/site warehouse.*16:43.*still away/, region("Outages"));
+  await sees(/stock.*factory.*16:42 – 16:44.*153 unavailable/, region("Failed requests").getByRole("row"));
+  await sees("the site is away", region("Failures").locator("svg:has(.gap)"));
+  await page.getByRole("combobox", { name: "Lines by" }).selectOption("model");
+  await sees(/digits.*inspector.*stock/, region("Requests"));
+  await follow("Mesh");
+  await sees("30 of 88 lost", page.locator(".map"));
+  await sees("warehouse · away", page.locator(".map"));
+  await follow("Models");
+  await sees(/stock\s*down/, page.getByRole("row"));
+
+  const { events } = responses["admin/v1/events"];
+  const away = events.find(({ kind }) => kind === "site-away");
+  const time_millis = away.time_millis + 3_600_000;
+  events.push(
+    { ...away, kind: "site-returned", time_millis },
+    { ...away, kind: "node-returned", subject: "node-6", time_millis },
+  );
+  await follow("Overview");
+  await sees(/site warehouse.*16:43.*17:43.*60 min/, region("Outages"));
+  assert.equal(await region("Outages").locator("tbody tr").count(), 1);
+});
+
+test("merges histograms to the percentile that the node computes", async () => {
+  const { percentile } = await import("../../../../../node/daemon/src/main/resources/console/history/series.js");
+  const { reports, total } = JSON.parse(OUTAGE)["admin/v1/reports"];
+  const parts = reports.flatMap(({ models }) => models).filter(({ model }) => model === "digits");
+  const { p99_micros } = total.models.find(({ model }) => model === "digits").latency;
+  assert.ok(
+    Math.abs(
+      percentile(
+        parts.map(({ latency }) => latency),
+        0.99,
+      ) /
+        p99_micros -
+        1,
+    ) < 0.001,
+  );
+});
+
+test("an operator starts and reverts a rollout, and finds it among the events", async () => {
+  await open();
+  await useKey("Operator", operatorKey);
+  await follow("Models");
+  await sees("No move is planned", region("Placement"));
+  await follow("sentiment");
+  await click("Start a rollout");
+  await signAndApply();
+  await follow("Rollouts");
+  await sees("v1 → v2 running", region("Rollout of sentiment"));
+  await click("Revert");
+  await signAndApply();
+  await sees("v1 → v2 reverted", region("Rollout of sentiment"));
+  await follow("Events");
+  await page.getByLabel("Search events").fill("node-started");
+  await sees("node-1", page.getByRole("table", { name: "Events" }));
+});
+
+test("an operator creates a key that works, and revokes it", async () => {
+  await open();
+  await useKey("Operator", operatorKey);
+  await page.getByLabel("Name", { exact: true }).fill("night-shift");
+  await region("API keys").locator("[name=role]").selectOption("viewer");
+  await page.getByLabel("Days until it expires").fill("30");
+  await click("Create");
+  await signAndApply();
+  const key = await page.getByRole("status").locator("code").innerText();
+  const status = async () =>
+    (await fetch(`${nodeUrl}admin/v1/policy`, { headers: { Authorization: `Bearer ${key}` } })).status;
+  const row = page.getByRole("row", { name: "night-shift" });
+  await row.waitFor();
+  assert.equal(await status(), 200);
+  await click("Revoke", row);
+  await signAndApply();
+  await row.waitFor({ state: "detached" });
+  assert.equal(await status(), 401);
+});
+
+test("an operator silences an alert", async () => {
+  const problem = { kind: "node-absent", subject: "node-3", site: "field", severity: "warning", summary: MARKUP };
+  const alert = { rule: "problems", problem, since_millis: 0, firing: true, receivers: ["eu"], delivered_to: ["eu"] };
+  responses["admin/v1/alerts"] = { alerts: [alert], silences: [], receivers: ["eu"], missing: [] };
+  await open();
+  await useKey("Operator", operatorKey);
+  await follow("Alerts");
+  await sees(/<img.*sent to eu/, page.getByRole("row"));
+  await click("Silence for 4 h");
+  await signAndApply();
+  delete responses["admin/v1/alerts"];
+  await sees("problems · node-3 · field", page.getByRole("table", { name: "Silences" }));
+});
+
+test("draws the latest frame of a pipeline with its boxes", async () => {
+  const findings = [{ label: MARKUP, score: 0.91, box: { xmin: 0, ymin: 0, xmax: 4, ymax: 4 } }];
+  const image = readFileSync("deploy/models/seven.png", "base64");
+  const door = {
+    name: "door",
+    source: "clip.mkv",
+    state: "running",
+    rate: 5,
+    lag_millis: 40,
+    faults: [],
+    inputs: {},
+    escalations: {},
+    sinks: [],
+  };
+  responses["admin/v1/pipelines"] = { pipelines: [door] };
+  responses["admin/v1/pipelines/door/frame"] = { image, media_type: "image/png", result: { findings } };
+  await open();
+  await follow("Pipelines");
+  await follow("door");
+  await sees(/<img.*0\.91/, region("door"));
+  await page.waitForFunction(
+    () => document.querySelector("canvas").getContext("2d").getImageData(0, 0, 1, 1).data.join() === "47,224,164,255",
+  );
 });
 
 test("names, labels and errors stay text", async () => {
@@ -198,8 +342,22 @@ test("names, labels and errors stay text", async () => {
   responses["admin/v1/jobs"] = { error: MARKUP };
   responses["admin/v1/policy"] = { version: 1, resources: [resource] };
   responses["admin/v1/policy/history"] = { records: [{ author: MARKUP, changes: [resource] }] };
+  for (const path of ["admin/v1/problems", "admin/v1/reports", "admin/v1/events"]) {
+    const fields = ["subject", "site", "model", "summary", "remedy", "text", "reason"];
+    responses[path] = JSON.parse(OUTAGE, (key, value) => (fields.includes(key) ? `${MARKUP}\`${MARKUP}\`` : value))[
+      path
+    ];
+  }
   await open();
-  const places = { Mesh: ".node", Models: ".model", Why: ".excluded", Jobs: ".notice", Policy: "ins" };
+  const places = {
+    Overview: ".chart",
+    Events: "td",
+    Mesh: ".node",
+    Models: "td",
+    Why: ".excluded",
+    Jobs: ".notice",
+    Policy: "summary",
+  };
   for (const [view, selector] of Object.entries(places)) {
     await follow(view);
     await sees(MARKUP, page.locator(selector));
@@ -210,6 +368,7 @@ test("names, labels and errors stay text", async () => {
 test("draws 100 nodes apart, distant sites further away, with traffic, transfers and jobs", async () => {
   Object.assign(responses, sampleResponses(100));
   await open();
+  await follow("Mesh");
   await sees("virginia", page.locator(".map"));
   const boxes = (selector) => page.$$eval(selector, (all) => all.map((each) => each.getBoundingClientRect().toJSON()));
   const distance = (a, b) => Math.hypot(a.x - b.x, a.y - b.y);
@@ -227,9 +386,10 @@ test("draws 100 nodes apart, distant sites further away, with traffic, transfers
 
 test("works by keyboard, in light and dark, and on a phone", async (context) => {
   await open();
+  await follow("Mesh");
   await sees("node-3", page.locator(".map"));
   const focused = page.locator(".node:focus", { hasText: "node-2" });
-  for (let presses = 0; presses < 20 && (await focused.count()) === 0; presses++) await page.keyboard.press("Tab");
+  for (let presses = 0; presses < 30 && (await focused.count()) === 0; presses++) await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
   await sees("node-2", page.locator("aside h2"));
 
@@ -243,15 +403,18 @@ test("works by keyboard, in light and dark, and on a phone", async (context) => 
   context.after(() => page.setViewportSize(DESKTOP));
   await page.setViewportSize({ width: 360, height: 740 });
   await useKey("Viewer", viewerKey);
-  for (const view of ["Mesh", "Models", "Try it", "Why", "Jobs", "Policy"]) {
+  for (const view of VIEWS) {
     await follow(view);
     await sees(view, page.locator("main:has(.card) h1"));
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360, view);
+    assert.ok(await page.$$eval(".scroll", (all) => all.every((each) => each.scrollWidth <= each.clientWidth)), view);
   }
 });
 
 test("keeps the last data and tells its age while the node is unreachable", async (context) => {
   await open();
+  await follow("Mesh");
+  await sees("3 of 3");
   await sees("Live", page.locator(".age"));
   context.after(() => page.context().setOffline(false));
   await page.context().setOffline(true);
@@ -261,6 +424,7 @@ test("keeps the last data and tells its age while the node is unreachable", asyn
 
 test("is read-only over plain HTTP off loopback, and says why", async () => {
   await open(proxy.url.replace("127.0.0.1", LAN_HOST));
+  await follow("Mesh");
   await sees("3 of 3");
   await sees(/Read-only.*plain HTTP/, page.getByRole("note"));
   await follow("Keys");

@@ -22,7 +22,7 @@ const millis = [];
 while (millis.length < Number(loads)) {
   const page = await browser.newPage(); // Each page has its own context, and so an empty cache.
   await page.addInitScript(watchFrames, Number(nodes));
-  await page.goto(proxy.url);
+  await page.goto(`${proxy.url}#/mesh`);
   millis.push(await page.evaluate(() => globalThis.painted));
   await page.close();
 }

@@ -118,7 +118,7 @@ export function sampleResponses(size) {
     condition: `if the chosen node took ${(millis(holder) - millis(chosen)).toFixed(2)} ms longer`,
   }));
   return {
-    "admin/v1/mesh": { nodes },
+    "admin/v1/mesh": { nodes, sites: [] },
     "admin/v1/jobs": { jobs: [JOB] },
     "admin/v1/explain": { router: "hot_cold", model: "detector", version: 1, chosen: chosen.node_id, holders, changes },
   };

@@ -56,7 +56,7 @@ export async function proofHeaders(operator, method, challenge, request) {
 }
 
 /** Calls an admin route that changes nothing, with the viewer's key or else the operator's. */
-export async function read(path, { query, json, keys = currentKeys() } = {}) {
+export async function read(path, { query = undefined, json = undefined, keys = currentKeys() } = {}) {
   const headers =
     keys.operator && !keys.viewer
       ? await proofHeaders(keys.operator, `${json ? "POST" : "GET"} /${path}`, await fetchJson("admin/v1/challenge"))

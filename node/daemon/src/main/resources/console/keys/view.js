@@ -6,6 +6,7 @@ import { html } from "../ui/preact.js";
 import { useAction } from "../ui/requests.js";
 import { link } from "../ui/route.js";
 import { Field, Form, Problem } from "../ui/widgets.js";
+import { ApiKeys } from "./api-keys.js";
 import { importOperatorKey } from "./operator-key.js";
 import { setKey, useKeys } from "./store.js";
 
@@ -32,7 +33,7 @@ export function OperatorHint({ task }) {
 
 export function KeysView() {
   return html`
-    <${Heading} title="Keys" summary="Keys stay in this tab." />
+    <${Heading} title="Keys" summary="The keys that you enter stay in this tab." />
     <div class="thirds">
       <${KeyCard} role="viewer" title="Viewer" Input=${ApiKeyInput} verify=${verifyViewer}>
         <p>Reads the mesh, its jobs and its policy. Policy needs a key even on loopback.</p>
@@ -47,6 +48,7 @@ export function KeysView() {
         <code>mesh/operator.key</code>
       <//>
     </div>
+    <${ApiKeys} />
   `;
 }
 

@@ -12,7 +12,7 @@ const distance = (a, b) => Math.hypot(b.x - a.x, b.y - a.y);
 
 /** Returns the point just outside a circle that faces the target. */
 function rim(circle, target) {
-  const share = (circle.radius + 4) / distance(circle, target);
+  const share = (circle.radius + 4) / (distance(circle, target) || 1);
   return { x: circle.x + (target.x - circle.x) * share, y: circle.y + (target.y - circle.y) * share };
 }
 
@@ -58,23 +58,28 @@ function bundleLinks(nodes, marks, selected) {
   return bundles.map((bundle) => ({ ...bundle[0], perSecond: sum(bundle, ({ perSecond }) => perSecond) }));
 }
 
+const Arrowhead = ({ id }) => html`
+  <marker
+    id=${id}
+    viewBox="0 0 8 8"
+    refX="6"
+    refY="4"
+    markerWidth="11"
+    markerHeight="11"
+    markerUnits="userSpaceOnUse"
+    orient="auto"
+  >
+    <path d="M0 0 8 4 0 8Z" />
+  </marker>
+`;
+
 export function Traffic({ nodes, layout, selected }) {
   const flows = bundleLinks(nodes, layout.marks, selected).sort(
     (a, b) => a.dimmed - b.dimmed || b.perSecond - a.perSecond,
   );
   return html`
-    <marker
-      id="arrow"
-      viewBox="0 0 8 8"
-      refX="6"
-      refY="4"
-      markerWidth="11"
-      markerHeight="11"
-      markerUnits="userSpaceOnUse"
-      orient="auto"
-    >
-      <path d="M0 0 8 4 0 8Z" />
-    </marker>
+    <${Arrowhead} id="arrow" />
+    <${Arrowhead} id="lost-arrow" />
     ${flows.slice(0, MAX_FLOWS).map(
       (flow, rank) => html`
         <${Flow} ...${flow} labelled=${rank < MAX_LABELLED_FLOWS && !flow.dimmed} />
@@ -83,12 +88,17 @@ export function Traffic({ nodes, layout, selected }) {
   `;
 }
 
-/** Draws traffic as a curve, so that the two directions of a link do not overlap. */
-function Flow({ from, to, perSecond, dimmed, labelled }) {
-  const bend = beside(rim(from, to), rim(to, from), distance(from, to) / 6);
+/** Returns a curve that bends to the left by a share of its length, so that the two directions of a link do not overlap. */
+function arc(from, to, bending) {
+  const bend = beside(rim(from, to), rim(to, from), distance(from, to) * bending);
   const [start, end] = [rim(from, bend), rim(to, bend)];
   const length = distance(start, end);
   const curve = `M${start.x} ${start.y} Q${bend.x} ${bend.y} ${end.x} ${end.y}`;
+  return { curve, length, labelAt: beside(start, end, (length * bending) / 2 + 20) };
+}
+
+function Flow({ from, to, perSecond, dimmed, labelled }) {
+  const { curve, length, labelAt } = arc(from, to, 1 / 6);
   return html`
     <g class="flow ${dimmed ? "dimmed" : ""}" stroke-width=${Math.min(5, 1.2 + 1.2 * Math.log10(1 + perSecond))}>
       <title>${rate(perSecond)}</title>
@@ -98,9 +108,36 @@ function Flow({ from, to, perSecond, dimmed, labelled }) {
         labelled &&
         length > MIN_LABELLED_LENGTH &&
         html`
-          <text ...${beside(start, end, length / 12 + 20)}>${rate(perSecond)}</text>
+          <text ...${labelAt}>${rate(perSecond)}</text>
         `
       }
     </g>
   `;
+}
+
+/** Draws the attempts between sites that got no answer in the last two minutes. */
+export function LostAttempts({ siteReports, layout: { groups } }) {
+  const circles = new Map(groups.map((group) => [group.site, group]));
+  const links = siteReports.flatMap(({ site, links }) => links.map((each) => ({ ...each, from: each.from || site })));
+  const lossy = links.filter(
+    ({ from, to, failed }) => failed > 0 && from !== to && circles.has(from) && circles.has(to),
+  );
+  return lossy
+    .sort((a, b) => b.failed - a.failed)
+    .slice(0, MAX_FLOWS)
+    .map(({ from, to, failed, attempts }, rank) => {
+      const { curve, labelAt } = arc(circles.get(from), circles.get(to), 0.6);
+      return html`
+        <g class="flow lost" stroke-width="2">
+          <title>${from} to ${to}: ${failed} of ${attempts} attempts were lost in the last two minutes</title>
+          <path d=${curve} marker-end="url(#lost-arrow)" />
+          ${
+            rank < MAX_LABELLED_FLOWS &&
+            html`
+              <text ...${labelAt}>${failed} of ${attempts} lost</text>
+            `
+          }
+        </g>
+      `;
+    });
 }

@@ -4,7 +4,7 @@ import { latency, percent, sum } from "../ui/format.js";
 import { html, useLayoutEffect, useMemo, useRef, useState } from "../ui/preact.js";
 import { link } from "../ui/route.js";
 import { layOut } from "./layout.js";
-import { RoundTrips, Traffic } from "./links.js";
+import { LostAttempts, RoundTrips, Traffic } from "./links.js";
 
 const MAX_NODES = 300;
 const MIN_NAMED_PITCH = 46;
@@ -14,7 +14,7 @@ const RELAYOUT_MILLIS = 10_000;
 
 const shorten = (name) => (name.length > MAX_LABEL_CHARACTERS ? `${name.slice(0, 6)}…${name.slice(-6)}` : name);
 
-export function MeshMap({ nodes, selected }) {
+export function MeshMap({ nodes, siteReports, selected }) {
   const frame = useRef();
   const [canvas, setCanvas] = useState();
   useLayoutEffect(() => {
@@ -28,7 +28,12 @@ export function MeshMap({ nodes, selected }) {
         canvas &&
         nodes.length > 0 &&
         html`
-          <${Drawing} nodes=${nodes.slice(0, MAX_NODES)} canvas=${canvas} selected=${selected} />
+          <${Drawing}
+            nodes=${nodes.slice(0, MAX_NODES)}
+            siteReports=${siteReports}
+            canvas=${canvas}
+            selected=${selected}
+          />
         `
       }
       ${
@@ -55,6 +60,10 @@ export function MeshMap({ nodes, selected }) {
         <i class="line" />
         round trip
       </span>
+      <span>
+        <i class="dashes lost" />
+        lost attempts
+      </span>
       ${
         nodes.length > MAX_NODES &&
         html`
@@ -75,7 +84,7 @@ function useLayout(nodes, canvas) {
   return layout;
 }
 
-function Drawing({ nodes, canvas, selected }) {
+function Drawing({ nodes, siteReports, canvas, selected }) {
   const layout = useLayout(nodes, canvas);
   const { groups, marks, pitch, bounds } = layout;
   const width = Math.max(bounds.width, canvas.width);
@@ -94,21 +103,26 @@ function Drawing({ nodes, canvas, selected }) {
         (group) =>
           group.site &&
           html`
-            <${Site} ...${group} groups=${groups} />
+            <${Site}
+              ...${group}
+              groups=${groups}
+              away=${!nodes.some((node) => node.up && node.site === group.members[0].site)}
+            />
           `,
       )}
       <${Traffic} nodes=${nodes} layout=${layout} selected=${selected} />
+      <${LostAttempts} siteReports=${siteReports} layout=${layout} />
       ${nodes.map(mark)}
     </svg>
   `;
 }
 
-function Site({ site, x, y, radius, groups }) {
+function Site({ site, x, y, radius, groups, away }) {
   // The name goes on the side away from nearby sites, where fewer lines arrive.
   const nameBelow = sum(groups, (other) => (y - other.y) / (1 + Math.hypot(x - other.x, y - other.y) ** 2)) > 0;
   return html`
-    <circle class="site" cx=${x} cy=${y} r=${radius} />
-    <text class="site-name" x=${x} y=${y + (radius + 13) * (nameBelow ? 1 : -1)}>${site}</text>
+    <circle class="site ${away ? "away" : ""}" cx=${x} cy=${y} r=${radius} />
+    <text class="site-name" x=${x} y=${y + (radius + 13) * (nameBelow ? 1 : -1)}>${site}${away && " · away"}</text>
   `;
 }
 

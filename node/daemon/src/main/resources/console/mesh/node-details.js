@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The panel with everything that is known about one node.
-import { bytes, count, duration, latency, rate } from "../ui/format.js";
+import { bytes, count, dateTime, duration, latency, rate } from "../ui/format.js";
 import { html, useEffect, useRef } from "../ui/preact.js";
 import { link } from "../ui/route.js";
-import { Usage } from "../ui/widgets.js";
-import { rttBetween } from "./snapshot.js";
+import { Notices, Usage } from "../ui/widgets.js";
+import { ownWarnings, rttBetween } from "./snapshot.js";
 
 const MAX_LINKS = 5;
 
@@ -33,7 +33,7 @@ export function NodeDetails({ selected, mesh }) {
     if (selected) heading.current.scrollIntoView({ block: "nearest" });
   }, [selected?.id]);
   const { info, report } = node;
-  const problems = [node.report_error, ...(report?.status.warnings ?? [])].filter(Boolean);
+  const problems = [node.report_error, ...ownWarnings(report?.status)].filter(Boolean);
   const links = node.links
     .filter((each) => each.requests_per_second > 0 && mesh.byId.has(each.peer))
     .slice(0, MAX_LINKS);
@@ -48,7 +48,7 @@ export function NodeDetails({ selected, mesh }) {
     <a
       class="badge ${node.up && state === "READY" ? "good" : "muted"}"
       title=${state.toLowerCase()}
-      href=${link("why", { model: name })}
+      href=${link("models", { model: name })}
     >
       ${name} v${version}
     </a>
@@ -59,14 +59,10 @@ export function NodeDetails({ selected, mesh }) {
         <h2 ref=${heading}>${node.name}${info.self && " (this node)"}</h2>
         <${Health} node=${node} />
       </div>
-      ${problems.map(
-        (text) => html`
-          <p class="notice warn">${text}</p>
-        `,
-      )}
+      <${Notices} texts=${problems} />
       <dl>
         ${report && reportFacts(node)} ${fact("Address", info.mesh_address || "never seen")}
-        ${info.last_seen_millis > 0 && fact("Last seen", new Date(info.last_seen_millis).toLocaleString())}
+        ${info.last_seen_millis > 0 && fact("Last seen", dateTime(info.last_seen_millis))}
         ${fact("Report", node.report_age_millis < 0 ? "none" : `${duration(node.report_age_millis)} old`)}
       </dl>
       ${

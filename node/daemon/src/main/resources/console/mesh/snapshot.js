@@ -7,6 +7,7 @@ export function parseMesh(response) {
   const nodes = response.nodes.map(parseNode).sort((a, b) => compareText(a.name, b.name));
   return {
     nodes,
+    siteReports: response.sites,
     byId: new Map(nodes.map((node) => [node.id, node])),
     self: nodes.find((node) => node.info.self),
     slowest: nodes.filter((node) => node.responseMicros > 0).sort((a, b) => b.responseMicros - a.responseMicros)[0],
@@ -40,10 +41,9 @@ function parseNode(entry) {
 const isOutdated = (entry) => entry.report_error !== "" && entry.report_age_millis > STALE_MILLIS;
 
 /** Every node reports the absent nodes and their models, which are no fault of its own. */
-function hasOwnFault(status) {
-  const problems = status?.problems ?? [];
-  const ofOthers = problems.filter(({ kind }) => kind === "node-absent" || kind === "model-down");
-  return status?.warnings.length > ofOthers.length;
+export function ownWarnings(status) {
+  const ofOthers = (status?.problems ?? []).filter(({ kind }) => /^(node-absent|site-absent|model-down)$/.test(kind));
+  return (status?.warnings ?? []).filter((text) => !ofOthers.some(({ summary }) => text.includes(summary)));
 }
 
 function health({ info, report, report_error }) {
@@ -54,7 +54,7 @@ function health({ info, report, report_error }) {
   if (info.labels.paused) return { text: "paused", tone: "muted", symbol: "–" };
   if (info.labels.drained) return { text: "drained", tone: "muted", symbol: "–" };
   if (report_error) return { text: "no report", tone: "warn", symbol: "?" };
-  if (hasOwnFault(report?.status)) return { text: "warning", tone: "warn", symbol: "!" };
+  if (ownWarnings(report?.status).length > 0) return { text: "warning", tone: "warn", symbol: "!" };
   return { text: "healthy", tone: "good", symbol: "" };
 }
 

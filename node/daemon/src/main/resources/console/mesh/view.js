@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Mesh view: totals, the map, one node's details, and a table of all nodes.
-import { count, duration, latency, rate, sum } from "../ui/format.js";
+import { count, duration, includesText, latency, rate, sum } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
 import { html, useState } from "../ui/preact.js";
+import { link } from "../ui/route.js";
 import { Table } from "../ui/table.js";
-import { Usage } from "../ui/widgets.js";
+import { Search, Usage } from "../ui/widgets.js";
 import { MeshMap } from "./map.js";
 import { Health, NodeDetails, NodeLink } from "./node-details.js";
 
@@ -31,7 +32,7 @@ const COLUMNS = [
   { title: "Site", sortBy: (node) => node.site, cell: (node) => node.site || "–" },
   {
     title: "Health",
-    sortBy: (node) => node.health.text,
+    sortBy: (node) => ["good", "muted", "warn", "bad"].indexOf(node.health.tone),
     cell: (node) => html`
       <${Health} node=${node} />
     `,
@@ -47,7 +48,12 @@ const COLUMNS = [
 
 export function MeshView({ mesh, parameters }) {
   const show = (data) => html`
-    <${Overview} mesh=${data} selected=${data.byId.get(parameters.node)} />
+    <${Nodes}
+      key=${parameters.filter}
+      initialFilter=${parameters.filter}
+      mesh=${data}
+      selected=${data.byId.get(parameters.node)}
+    />
   `;
   return html`
     <${Heading} title="Mesh" summary=${mesh.data && `As ${mesh.data.self.name} sees it.`} poll=${mesh} />
@@ -57,11 +63,11 @@ export function MeshView({ mesh, parameters }) {
 
 function matches({ name, site, health, info }, filter) {
   const texts = [name, site, health.text, ...Object.values(info.labels), ...info.models.map((model) => model.name)];
-  return texts.some((text) => text.toLowerCase().includes(filter.trim().toLowerCase()));
+  return includesText(texts, filter);
 }
 
-function Overview({ mesh, selected }) {
-  const [filter, setFilter] = useState("");
+function Nodes({ mesh, selected, initialFilter = "" }) {
+  const [filter, setFilter] = useState(initialFilter);
   const nodes = mesh.nodes.filter((node) => matches(node, filter));
   return html`
     <${Totals} mesh=${mesh} />
@@ -69,19 +75,14 @@ function Overview({ mesh, selected }) {
       <section class="card">
         <div class="row spread">
           <h2>Latency map</h2>
-          <input
-            type="search"
-            aria-label="Filter nodes"
-            placeholder="Node, site or model"
-            onInput=${(event) => setFilter(event.target.value)}
-          />
+          <${Search} label="Filter nodes" placeholder="Node, site or model" value=${filter} onSearch=${setFilter} />
         </div>
-        <${MeshMap} nodes=${nodes} selected=${selected} />
+        <${MeshMap} nodes=${nodes} siteReports=${mesh.siteReports} selected=${selected} />
       </section>
       <${NodeDetails} selected=${selected} mesh=${mesh} />
     </div>
     <section class="card">
-      <${Table} label="Nodes" columns=${COLUMNS} rows=${nodes} descendingBy="Response time" />
+      <${Table} label="Nodes" columns=${COLUMNS} rows=${nodes} descendingBy="Health" />
     </section>
   `;
 }
@@ -90,15 +91,29 @@ function Totals({ mesh: { nodes, slowest } }) {
   const alive = nodes.filter((node) => node.info.status === "ALIVE");
   const sites = new Set(nodes.map((node) => node.site));
   const copies = alive.flatMap((node) => node.info.models).filter((model) => model.state === "READY");
-  const total = (field) => rate(sum(nodes, (node) => node.report?.[field] ?? 0));
+  const total = (field) => sum(nodes, (node) => node.report?.[field] ?? 0);
+  const sitesAway = sites.size - new Set(nodes.filter((node) => node.up).map((node) => node.site)).size;
+  const failed = total("failed_per_second");
   return html`
     <div class="totals">
-      <${Total} label="Nodes alive" detail="at ${count(sites.size, "site")}">${alive.length} of ${nodes.length}<//>
       <${Total}
-        label="Requests served"
-        detail="${total("forwarded_per_second")} forwarded · ${total("failed_per_second")} failed"
+        label="Nodes alive"
+        tone=${nodes.some(({ health }) => health.tone === "bad") && "bad"}
+        detail="at ${count(sites.size, "site")}${sitesAway ? `, ${sitesAway} away` : ""}"
       >
-        ${total("served_per_second")}
+        ${alive.length} of ${nodes.length}
+      <//>
+      <${Total} label="Requests served" detail="${rate(total("forwarded_per_second"))} forwarded">
+        ${rate(total("served_per_second"))}
+      <//>
+      <${Total}
+        label="Requests failed"
+        tone=${failed > 0 && "bad"}
+        detail=${html`
+          <a href=${link("overview", { hours: 1 })}>which, and why</a>
+        `}
+      >
+        ${rate(failed)}
       <//>
       <${Total} label="Models loaded" detail=${count(copies.length, "replica")}>
         ${new Set(copies.map((model) => model.name)).size}
@@ -119,11 +134,11 @@ function Totals({ mesh: { nodes, slowest } }) {
   `;
 }
 
-function Total({ label, detail, children }) {
+function Total({ label, detail, tone, children }) {
   return html`
     <section class="card" aria-label=${label}>
       <h3>${label}</h3>
-      <strong>${children}</strong>
+      <strong class=${tone || ""}>${children}</strong>
       <small class="muted">${detail}</small>
     </section>
   `;

@@ -16,7 +16,7 @@ export function ChangeDialog({ draft, onApplied, onClose }) {
   const validate = useAction(async (json) => setPlan(await read("admin/v1/policy/plan", { json })));
   function finish(version) {
     close();
-    onApplied(version);
+    onApplied?.(version);
   }
   const editor = html`
     <${Form} class="stack" onSubmit=${validate.run}>

@@ -5,7 +5,14 @@ import { dateTime, shortId } from "../ui/format.js";
 import { Polled } from "../ui/page.js";
 import { html, useState } from "../ui/preact.js";
 import { usePoll } from "../ui/requests.js";
-import { Difference } from "./difference.js";
+import { Difference, resourceName } from "./difference.js";
+
+const NAMED_CHANGES = 3;
+
+function nameChanges(changes) {
+  const names = changes.slice(0, NAMED_CHANGES).map(resourceName).join(", ");
+  return changes.length > NAMED_CHANGES ? `${names} and ${changes.length - NAMED_CHANGES} more` : names;
+}
 
 /** `actionsFor` returns the controls beside a change. */
 export function History({ kind, name, policyVersion, actionsFor }) {
@@ -14,17 +21,20 @@ export function History({ kind, name, policyVersion, actionsFor }) {
   const query = { kind, name, before: before ?? policyVersion + 1 };
   const poll = usePoll(() => read("admin/v1/policy/history", { query }), query);
   const record = ({ version, author, stamp_millis, changes }) => html`
-    <article class="stack record" key=${version}>
-      <p class="row muted">
+    <details class="record" key=${version} open=${Boolean(kind)}>
+      <summary>
         <span class="badge">version ${version}</span>
-        ${dateTime(stamp_millis)} · by ${author.replace(/\w{52}/, shortId)}
-      </p>
-      ${changes.map(
-        (change) => html`
-          <${Difference} change=${change}>${actionsFor(change)}<//>
-        `,
-      )}
-    </article>
+        <strong>${` ${nameChanges(changes)} `}</strong>
+        ${`· ${dateTime(stamp_millis)} · by ${author.replace(/\w{52}/, shortId)}`}
+      </summary>
+      <div class="stack">
+        ${changes.map(
+          (change) => html`
+            <${Difference} change=${change}>${actionsFor(change)}<//>
+          `,
+        )}
+      </div>
+    </details>
   `;
   const show = ({ records, more }) => html`
     ${

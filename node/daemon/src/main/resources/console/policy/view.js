@@ -7,10 +7,11 @@ import { count, duration, shortId } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
 import { html, useState } from "../ui/preact.js";
 import { usePoll } from "../ui/requests.js";
-import { link } from "../ui/route.js";
 import { ChangeDialog } from "./change-dialog.js";
 import { resourceName } from "./difference.js";
 import { History } from "./history.js";
+import { ResourceIndex } from "./resource-index.js";
+import { ResourceState } from "./resource-state.js";
 
 const EXAMPLE = "kind: Site\nname: edge-1\nspec:\n  tier: edge\n  region: eu\n";
 
@@ -81,11 +82,6 @@ function Resources({ policy, wanted, onDraft }) {
     `;
   const restore = (change) =>
     change.body && change.body !== findResource(policy, change)?.body && replace("Restore", change);
-  const entry = (resource) => html`
-    <a href=${link("policy", { kind: resource.kind, name: resource.name })} aria-current=${resource === selected}>
-      ${resourceName(resource)}
-    </a>
-  `;
   return html`
     <div class="with-index">
       <section class="card">
@@ -93,10 +89,7 @@ function Resources({ policy, wanted, onDraft }) {
           <h2>Resources</h2>
           ${edit("New", EXAMPLE)}
         </div>
-        <nav class="index" aria-label="Resources">
-          <a href=${link("policy")} aria-current=${!wanted.kind}>All changes</a>
-          ${policy.resources.map(entry)}
-        </nav>
+        <${ResourceIndex} resources=${policy.resources} selected=${selected} />
         <${OperatorHint} task="change policy" />
       </section>
       <div class="stack">
@@ -112,6 +105,12 @@ function Resources({ policy, wanted, onDraft }) {
               </div>
               <pre>${selected.yaml}</pre>
             </section>
+          `
+        }
+        ${
+          selected &&
+          html`
+            <${ResourceState} resource=${selected} />
           `
         }
         <${History}

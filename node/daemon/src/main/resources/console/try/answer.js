@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Shows a model's outputs in the form that suits its task, and as raw tensors.
-import { html, useEffect, useRef } from "../ui/preact.js";
+import { BoxedImage } from "../ui/boxed-image.js";
+import { html } from "../ui/preact.js";
 import { Meter } from "../ui/widgets.js";
 
 const MAX_SHOWN_ELEMENTS = 64;
-const PREVIEW_PIXELS = 480;
 
 const dot = (a, b) => a.reduce((total, value, i) => total + value * b[i], 0);
 const cosine = (a, b) => dot(a, b) / Math.sqrt(dot(a, a) * dot(b, b));
@@ -72,7 +72,7 @@ export function Answer({ request, outputs }) {
       ${
         request.body.type.startsWith("image/") &&
         html`
-          <${Preview} file=${request.body} findings=${findings[0] ?? []} />
+          <${BoxedImage} label=${request.body.name} blob=${request.body} findings=${findings[0] ?? []} />
         `
       }
       <div class="stack">${findings.map(group)}</div>
@@ -96,32 +96,4 @@ function Finding({ label, text, score }) {
       }
     </p>
   `;
-}
-
-/** Draws the image and its boxes on a canvas, because the content security policy forbids blob: URLs. */
-function Preview({ file, findings }) {
-  const canvas = useRef();
-  useEffect(() => {
-    const target = canvas.current;
-    createImageBitmap(file).then(
-      (image) => draw(target, image, findings),
-      () => (target.hidden = true),
-    );
-  }, [file]);
-  return html`
-    <canvas ref=${canvas} role="img" aria-label=${file.name} />
-  `;
-}
-
-function draw(canvas, image, findings) {
-  const scale = PREVIEW_PIXELS / Math.max(image.width, image.height);
-  Object.assign(canvas, { width: image.width * scale, height: image.height * scale });
-  const context = canvas.getContext("2d");
-  Object.assign(context, { imageSmoothingEnabled: scale < 4, strokeStyle: "#2fe0a4", lineWidth: 4 / scale });
-  context.scale(scale, scale);
-  context.drawImage(image, 0, 0);
-  for (const { box } of findings) {
-    if (box) context.strokeRect(box.xmin, box.ymin, box.xmax - box.xmin, box.ymax - box.ymin);
-  }
-  image.close();
 }

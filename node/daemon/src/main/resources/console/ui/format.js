@@ -7,7 +7,8 @@ export const number = (value) => THREE_DIGITS.format(value);
 export const rate = (perSecond) => `${number(Math.round(perSecond * 10) / 10)}/s`;
 export const percent = (share) => `${Math.round(share * 100)}%`;
 export const count = (amount, noun) => `${amount} ${noun}${amount === 1 ? "" : "s"}`;
-export const dateTime = (millis) => new Date(millis).toLocaleString([], { dateStyle: "medium", timeStyle: "medium" });
+export const dateTime = (millis) =>
+  new Date(millis).toLocaleString([], { dateStyle: "medium", timeStyle: "medium", hourCycle: "h23" });
 export const shortId = (id) => id.slice(0, 8);
 export const sum = (items, valueOf) => items.reduce((total, item, i) => total + valueOf(item, i), 0);
 
@@ -30,4 +31,23 @@ export function duration(millis) {
 export function bytes(amount) {
   const power = Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log2(Math.max(1, amount)) / 10));
   return `${number(amount / 1024 ** power)} ${BYTE_UNITS[power]}`;
+}
+
+export const includesText = (texts, search) =>
+  texts.some((text) => text.toLowerCase().includes(search.trim().toLowerCase()));
+
+const sameDay = (a, b) => new Date(a).toDateString() === new Date(b).toDateString();
+
+/** Formats a local time by the minute, with its date unless that is the date of `reference`. */
+export function shortTime(millis, reference = Date.now()) {
+  const date = sameDay(millis, reference) ? {} : { month: "short", day: "numeric" };
+  return new Date(millis).toLocaleString([], { ...date, hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+}
+
+export const timeSpan = (from, to) => `${shortTime(from)} – ${shortTime(to, from)}`;
+
+/** Returns the smallest step of 1, 2 or 5 times a power of ten that reaches `highest` in `steps` steps. */
+export function roundStep(highest, steps) {
+  const power = 10 ** Math.floor(Math.log10(highest / steps));
+  return power * ([1, 2, 5].find((factor) => factor * power * steps >= highest) ?? 10);
 }

@@ -28,7 +28,7 @@ function Age({ poll }) {
     return () => clearInterval(timer);
   }, []);
   const age = Date.now() - poll.receivedAt;
-  const stale = poll.error || age > STALE_MILLIS;
+  const stale = poll.error || age > poll.periodMillis + STALE_MILLIS;
   return html`
     <span class="age status ${stale ? "warn" : "good"}">${stale ? "Stale" : "Live"} · ${duration(age)} old</span>
   `;

@@ -5,12 +5,16 @@ import { useLayoutEffect, useState } from "./preact.js";
 
 const POLL_MILLIS = 2000;
 
+/** The periods for calls that make the node ask a few other nodes, and for those that ask many or return much. */
+export const MEDIUM_POLL_MILLIS = 5000;
+export const SLOW_POLL_MILLIS = 15_000;
+
 /**
  * Calls `load` repeatedly while the tab is visible, and returns `{data, receivedAt, error}`. The last data survives
  * a failure. A refused key stops the polling, because nodes throttle addresses that repeat invalid keys. A change of
  * the keys or of `query` starts over.
  */
-export function usePoll(load, query) {
+export function usePoll(load, query, periodMillis = POLL_MILLIS) {
   const keys = useKeys();
   const [state, setState] = useState({});
   useLayoutEffect(() => {
@@ -18,7 +22,7 @@ export function usePoll(load, query) {
     let stopped = false;
     async function poll() {
       const result = await load().then(
-        (data) => ({ data, receivedAt: Date.now(), error: null }),
+        (data) => ({ data, receivedAt: Date.now(), periodMillis, error: null }),
         (error) => ({ error }),
       );
       if (stopped) return;
@@ -26,7 +30,7 @@ export function usePoll(load, query) {
       if (!result.error?.needsKey) schedule();
     }
     function schedule() {
-      timer = setTimeout(() => (document.hidden ? schedule() : poll()), POLL_MILLIS);
+      timer = setTimeout(() => (document.hidden ? schedule() : poll()), periodMillis);
     }
     setState({});
     poll();

@@ -9,11 +9,15 @@ const compare = (a, b) => (typeof a === "string" ? compareText(a, b) : a - b);
 
 /**
  * A column is `{title, cell, sortBy}`; `sortBy` is optional. Each row has an `id`.
- * The column whose title is `descendingBy` gives the initial order.
+ * The column whose title is `descendingBy` gives the initial order. The text `empty` replaces a table without rows.
  */
-export function Table({ label, columns, rows, descendingBy }) {
+export function Table({ label, columns, rows, descendingBy, empty }) {
   const [order, setOrder] = useState({ title: descendingBy, sign: -1 });
   const [limit, setLimit] = useState(PAGE_ROWS);
+  if (empty && rows.length === 0)
+    return html`
+      <p class="muted">${empty}</p>
+    `;
   const valueOf = columns.find(({ title }) => title === order.title)?.sortBy;
   const sorted = valueOf ? rows.toSorted((a, b) => order.sign * compare(valueOf(a), valueOf(b))) : rows;
 
@@ -33,8 +37,8 @@ export function Table({ label, columns, rows, descendingBy }) {
   const line = (row) => html`
     <tr key=${row.id}>
       ${columns.map(
-        ({ cell }) => html`
-          <td>${cell(row)}</td>
+        ({ title, cell }) => html`
+          <td data-title=${title}>${cell(row)}</td>
         `,
       )}
     </tr>

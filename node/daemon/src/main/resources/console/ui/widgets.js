@@ -73,3 +73,32 @@ export function Form({ onSubmit, ...attributes }) {
 export const NoModels = () => html`
   <p class="card empty">No model is available. Add one with “rhizome model push”.</p>
 `;
+
+/** Shows a node's message, with the parts between backticks as code. */
+export const WithCode = ({ text }) =>
+  text.split("`").map((part, i) =>
+    i % 2
+      ? html`
+          <code>${part}</code>
+        `
+      : part,
+  );
+
+export const Notices = ({ texts, tone = "warn" }) =>
+  texts.map(
+    (text) => html`
+      <p class="notice ${tone}">
+        <span><${WithCode} text=${text} /></span>
+      </p>
+    `,
+  );
+
+export const Search = ({ label, placeholder, value, onSearch }) => html`
+  <input
+    type="search"
+    aria-label=${label}
+    placeholder=${placeholder}
+    value=${value}
+    onInput=${(event) => onSearch(event.target.value)}
+  />
+`;

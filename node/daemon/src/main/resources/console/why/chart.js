@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Draws a routing decision: one stacked bar for each holder, with its verdict or the rule that excludes it.
-import { count, duration, latency, shortId, sum } from "../ui/format.js";
+import { count, duration, latency, roundStep, shortId, sum } from "../ui/format.js";
 import { html } from "../ui/preact.js";
 import { link } from "../ui/route.js";
 
@@ -19,20 +19,22 @@ const REFUSALS = {
   HOP_LIMIT: "The request has no hops left.",
 };
 
-const MAX_TICKS = 6;
+const MAX_TICKS = 5;
 
 const total = (holder) => sum(PARTS, ({ field }) => holder[field]);
+
+/** Gives the times in a node's sentence the precision of those in the chart. */
+const reformatTimes = (text) => text.replace(/(\d+\.\d+) ms/g, (_, millis) => latency(millis * 1000));
 
 export const chosenHolder = ({ holders, chosen }) => holders.find((holder) => holder.node_id === chosen);
 
 /** Returns an axis whose step is 1, 2 or 5 times a power of ten. */
 function axisFor(holders) {
   const longest = Math.max(10, ...holders.map(total));
-  const power = 10 ** Math.floor(Math.log10(longest / MAX_TICKS));
-  const step = power * [1, 2, 5, 10].find((factor) => factor * power * MAX_TICKS >= longest);
+  const step = roundStep(longest, MAX_TICKS);
   const steps = Math.ceil(longest / step);
   return {
-    ticks: Array.from({ length: steps }, (_, i) => i * step),
+    ticks: Array.from({ length: steps + 1 }, (_, i) => i * step),
     scale: (micros) => `${(100 * micros) / (steps * step)}%`,
   };
 }
@@ -66,7 +68,8 @@ export function DecisionChart({ explanation, mesh }) {
       holder=${holder}
       chosen=${chosen}
       axis=${axis}
-      site=${mesh?.byId.get(holder.node_id)?.site}
+      node=${mesh?.byId.get(holder.node_id)}
+      model=${model}
       change=${changes.find((change) => change.node_id === holder.node_id)}
     />
   `;
@@ -102,13 +105,20 @@ export function DecisionChart({ explanation, mesh }) {
             </li>
             ${chosen && row(chosen)}${others.map(row)}
           </ol>
+          <small class="muted">
+            “Run” is the figure that the router uses: the node's typical run time over all its models.
+          </small>
         `
       }
     </section>
   `;
 }
 
-function Candidate({ holder, chosen, axis, site, change }) {
+function Candidate({ holder, chosen, axis, node, model, change }) {
+  const site = node?.site;
+  const traffic = node?.report?.models.find(({ name, version }) => name === model && version === holder.version);
+  // A copy that is only stored is passed over, but is no fault.
+  const stored = holder.excluded && holder.verdict.startsWith("cold");
   const state = holder === chosen ? "chosen" : holder.excluded ? "excluded" : "";
   const age =
     holder.load_age_micros < 0
@@ -119,6 +129,12 @@ function Candidate({ holder, chosen, axis, site, change }) {
       <div class="holder">
         <a href=${link("mesh", { node: holder.node_id })}>${holder.name}</a>
         <small class="muted">${site && `${site} · `}${age}</small>
+        ${
+          traffic?.mean_micros > 0 &&
+          html`
+            <small class="muted">this model took ${latency(traffic.mean_micros)} there</small>
+          `
+        }
       </div>
       <div class="estimate">
         <div class="bar">
@@ -147,15 +163,17 @@ function Candidate({ holder, chosen, axis, site, change }) {
       </div>
       <strong>${latency(total(holder))}</strong>
       <div class="verdict">
-        <span class="badge ${{ chosen: "good", excluded: "bad" }[state] ?? "muted"}">${state || holder.verdict}</span>
+        <span class="badge ${(!stored && { chosen: "good", excluded: "bad" }[state]) || "muted"}">
+          ${stored ? "not loaded" : state || holder.verdict}
+        </span>
         ${
           holder.excluded
             ? html`
-                <small class="bad">${holder.verdict}</small>
+                <small class=${stored ? "muted" : "bad"}>${holder.verdict}</small>
               `
             : change &&
               html`
-                <small class="muted">Would win ${change.condition}</small>
+                <small class="muted">Would win ${reformatTimes(change.condition)}</small>
               `
         }
       </div>

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reads the reports and events of a scope.
+import { read } from "../api/client.js";
+import { findOutages } from "./outages.js";
+import { scopeQuery } from "./scope.js";
+import { MINUTE_MILLIS } from "./series.js";
+
+const MAX_STEPS = 150;
+const MAX_EVENTS = 2000;
+
+export const readEvents = (scope, kind) =>
+  read("admin/v1/events", { query: { ...scopeQuery(scope), kind, limit: MAX_EVENTS } });
+
+function readSteps(query) {
+  const minutes = ((query.to_millis || Date.now()) - query.from_millis) / MINUTE_MILLIS;
+  return read("admin/v1/reports", { query: { ...query, by_site: true, step_minutes: Math.ceil(minutes / MAX_STEPS) } });
+}
+
+/** Narrows the span of a mesh that is younger than it, whose graphs would otherwise be a few points at the edge. */
+async function readReports(scope) {
+  const query = { ...scopeQuery(scope), model: scope.model };
+  const answer = await readSteps(query);
+  if (scope.from || answer.reports.length === 0) return answer;
+  const start = Math.min(answer.reports[0].minute * MINUTE_MILLIS, ...answer.missing.map((gap) => gap.from_millis));
+  return start > answer.from_millis ? readSteps({ ...query, from_millis: start }) : answer;
+}
+
+export async function readHistory(scope) {
+  const [answer, all] = await Promise.all([readReports(scope), readEvents(scope)]);
+  // Other kinds of events must not push outages beyond the limit.
+  const lists = all.truncated ? await Promise.all([readEvents(scope, "site"), readEvents(scope, "node")]) : [all];
+  return { answer, events: all.events, outages: findOutages(lists.flatMap(({ events }) => events)) };
+}

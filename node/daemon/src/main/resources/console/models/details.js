@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+// The page of one model: its versions with their holders, its rollout and its placement.
+import { OperatorHint } from "../keys/view.js";
+import { RolloutButton, RolloutCard } from "../rollouts/card.js";
+import { html } from "../ui/preact.js";
+import { link } from "../ui/route.js";
+import { PlacementCard, PlacementLinks } from "./placement.js";
+import { Version } from "./version.js";
+
+export function ModelDetails({ model, nodes, placement }) {
+  const { name, replicas, state, current, placements, minimum, rollout, targets } = model;
+  const versions = [...Map.groupBy(replicas, ({ version }) => version)];
+  return html`
+    <a href=${link("models")}>← All models</a>
+    <section class="card model" aria-label=${name}>
+      <div class="row spread">
+        <div class="row">
+          <h2>${name}</h2>
+          <span class="status ${state.tone}">${state.text}</span>
+        </div>
+        <div class="row">
+          <a href=${link("overview", { model: name })}>Graphs</a>
+          <a href=${link("try", { model: name })}>Try it</a>
+          <a href=${link("why", { model: name })}>Why</a>
+          ${
+            rollout?.phase !== "RUNNING" &&
+            html`
+              <${RolloutButton} model=${name} action="start" text="Start a rollout" />
+            `
+          }
+        </div>
+      </div>
+      ${
+        placements.length > 0 &&
+        html`
+          <p class="muted">
+            ${"Placed by "}
+            <${PlacementLinks} names=${placements} />
+            , with a minimum of ${minimum}.
+          </p>
+        `
+      }
+      ${versions.map(
+        ([version, own]) => html`
+          <${Version}
+            key=${version}
+            replicas=${own}
+            current=${current.includes(version)}
+            modelRate=${model.rate}
+            nodes=${nodes}
+          />
+        `,
+      )}
+      <${OperatorHint} task="load and unload models" />
+    </section>
+    ${
+      rollout &&
+      html`
+        <${RolloutCard} rollout=${rollout} />
+      `
+    }
+    ${
+      targets.length > 0 &&
+      html`
+        <${PlacementCard} placement=${placement} targets=${targets} />
+      `
+    }
+  `;
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// Shows one version of a model with its holders, and lets an operator load and unload it.
+import { toHex, utf8 } from "../api/bytes.js";
+import { controlModel } from "../api/changes.js";
+import { useKeys } from "../keys/store.js";
+import { NodeLink } from "../mesh/node-details.js";
+import { latency, percent, rate, sum } from "../ui/format.js";
+import { html, useState } from "../ui/preact.js";
+import { useAction } from "../ui/requests.js";
+import { Table } from "../ui/table.js";
+import { Choice, Meter, Problem } from "../ui/widgets.js";
+import { isReady, requestRate } from "./catalogue.js";
+
+// EngineResidency starts the manifest id of an attached engine's model with these bytes.
+const ENGINE_MARK = toHex(utf8("engine\0\0"));
+
+export const NODE_COLUMN = {
+  title: "Node",
+  cell: ({ node }) => html`
+    <${NodeLink} node=${node} />
+  `,
+};
+
+function CopyState({ node, state, copy }) {
+  if (!node.up)
+    return html`
+      <span class="status bad">node is ${node.health.text}</span>
+    `;
+  const remark = copy?.failure || (copy?.not_counted && `not counted: ${copy.not_counted}`);
+  return html`
+    <span class="status ${state === "READY" ? "good" : "muted"}">
+      ${copy?.standby ? "standby" : state.toLowerCase()}
+    </span>
+    ${
+      copy?.pinned &&
+      html`
+        ${" "}
+        <span class="badge muted" title="Placement does not unload this copy.">pinned</span>
+      `
+    }
+    ${
+      remark &&
+      html`
+        <p class="warn">${remark}</p>
+      `
+    }
+  `;
+}
+
+const HOLDER_COLUMNS = [
+  NODE_COLUMN,
+  { title: "Site", cell: ({ node }) => node.site || "–" },
+  {
+    title: "State",
+    cell: CopyState,
+  },
+  { title: "Requests", cell: (replica) => rate(requestRate(replica)), sortBy: requestRate },
+  { title: "Mean time", cell: ({ traffic }) => latency(traffic?.mean_micros || -1) },
+  { title: "Failed", cell: ({ traffic }) => traffic?.failed ?? "–" },
+];
+
+export function Version({ replicas, current, modelRate, nodes }) {
+  const { operator } = useKeys();
+  const [{ name, version, manifest_id }] = replicas;
+  const attached = manifest_id.includes(ENGINE_MARK);
+  const controllable = operator && !attached;
+  const ready = new Set(replicas.filter(isReady).map(({ node }) => node));
+  const targets = nodes.filter((node) => node.up && !ready.has(node));
+  const share = sum(replicas, requestRate) / modelRate;
+  const control = useAction(async (action, node) => {
+    await controlModel(action, node.id, { name, version });
+    return `${node.name} has ${action}ed ${name} v${version}.`;
+  });
+
+  function unload(node) {
+    if (ready.size > 1 || confirm(`Only ${node.name} serves ${name} v${version}. Unload it?`))
+      control.run("unload", node);
+  }
+
+  const actions = {
+    title: "Action",
+    cell: ({ node }) =>
+      ready.has(node) &&
+      html`
+        <button aria-disabled=${control.busy} onClick=${() => unload(node)}>Unload</button>
+      `,
+  };
+  return html`
+    <div class="row">
+      <span class="badge">${attached ? "attached engine" : `version ${version}`}</span>
+      ${
+        current &&
+        !attached &&
+        html`
+          <span class="badge good">current</span>
+        `
+      }
+      ${
+        modelRate > 0
+          ? html`
+              <${Meter} share=${share} text="${percent(share)} of ${rate(modelRate)}" />
+            `
+          : html`
+              <span class="muted">idle</span>
+            `
+      }
+    </div>
+    <${Table}
+      label="Holders of version ${version}"
+      columns=${controllable ? [...HOLDER_COLUMNS, actions] : HOLDER_COLUMNS}
+      rows=${replicas}
+    />
+    ${
+      controllable &&
+      targets.length > 0 &&
+      html`
+        <${LoadControl} targets=${targets} control=${control} />
+      `
+    }
+    ${
+      (control.busy || control.data) &&
+      html`
+        <p class="muted" role="status">${control.data ?? "Waiting for the node…"}</p>
+      `
+    }
+    <${Problem} error=${control.error} />
+  `;
+}
+
+function LoadControl({ targets, control }) {
+  const [chosen, setChosen] = useState();
+  const target = targets.find(({ id }) => id === chosen) ?? targets[0];
+  return html`
+    <div class="controls">
+      <${Choice}
+        label="Load on"
+        options=${targets.map(({ id, name }) => [id, name])}
+        value=${target.id}
+        onChoose=${setChosen}
+      />
+      <button aria-disabled=${control.busy} onClick=${() => control.run("load", target)}>Load</button>
+    </div>
+  `;
+}

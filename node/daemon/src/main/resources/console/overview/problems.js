@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// Shows what is wrong now, with remedies.
+import { count } from "../ui/format.js";
+import { html, useState } from "../ui/preact.js";
+import { link } from "../ui/route.js";
+import { Notices, WithCode } from "../ui/widgets.js";
+
+const TONES = { critical: "bad", warning: "warn", info: "info" };
+const SHOWN_PROBLEMS = 8;
+
+export const Severity = ({ severity }) => html`
+  <span class="badge ${TONES[severity] ?? "muted"}">${severity}</span>
+`;
+
+const needingAction = (poll) => poll.data?.problems.filter(({ severity }) => severity !== "info") ?? [];
+
+/** Returns the address of the view that shows a problem's subject, if there is one. */
+function subjectLink({ kind, subject }) {
+  if (/^(model-(down|short)|rollout|drift|version)/.test(kind))
+    return link("models", { model: subject.replace(/\/(in|out)put$/, "") });
+  if (/^(node|site)-/.test(kind)) return link("mesh", { filter: subject });
+  return kind.startsWith("pipeline-") ? link("pipelines", { name: subject.split("/")[0] }) : undefined;
+}
+
+function ProblemItem({ problem }) {
+  const href = subjectLink(problem);
+  return html`
+    <li>
+      <${Severity} severity=${problem.severity} />
+      <div>
+        <p>
+          <strong>
+            ${
+              href
+                ? html`
+                    <a href=${href}>${problem.subject}</a>
+                  `
+                : problem.subject
+            }
+          </strong>
+          <${WithCode} text=${": " + problem.summary} />
+        </p>
+        <p class="muted"><${WithCode} text=${"→ " + problem.remedy} /></p>
+      </div>
+    </li>
+  `;
+}
+
+export function Problems({ problems, missing }) {
+  const [limit, setLimit] = useState(SHOWN_PROBLEMS);
+  const calm = missing.length
+    ? html`
+        <h2 class="status warn">No problems in the parts that answered</h2>
+      `
+    : html`
+        <h2 class="status good">No problems now</h2>
+      `;
+  return html`
+    <section class="card" aria-label="Problems">
+      ${
+        problems.length === 0
+          ? calm
+          : html`
+              <h2>${count(problems.length, "problem")} now</h2>
+              <ol class="problems">
+                ${problems.slice(0, limit).map(
+                  (problem) => html`
+                    <${ProblemItem} problem=${problem} />
+                  `,
+                )}
+              </ol>
+            `
+      }
+      ${
+        problems.length > limit &&
+        html`
+          <button onClick=${() => setLimit(Infinity)}>Show all ${problems.length}</button>
+        `
+      }
+      <${Notices} tone="muted" texts=${missing.map((part) => `Unknown: ${part}`)} />
+    </section>
+  `;
+}
+
+/** Names the worst problem above the views that do not list them. */
+export function ProblemBanner({ poll }) {
+  const [worst, ...others] = needingAction(poll);
+  if (!worst) return null;
+  return html`
+    <p class="notice ${TONES[worst.severity]}" aria-label="Worst problem">
+      <span>
+        <strong>${worst.subject}</strong>
+        <${WithCode} text=${": " + worst.summary} />
+      </span>
+      <a href=${link("overview")}>${others.length ? `All ${others.length + 1} problems` : "Remedy"}</a>
+    </p>
+  `;
+}

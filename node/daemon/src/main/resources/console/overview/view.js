@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// The Overview: the problems of now, then the outages, requests and failures of a span of time.
+import { EventTable } from "../events/view.js";
+import { Failures } from "../history/failures.js";
+import { Graphs } from "../history/graphs.js";
+import { Outages } from "../history/outages.js";
+import { readHistory } from "../history/queries.js";
+import { ScopeControls, scopeOf } from "../history/scope.js";
+import { Heading, Polled } from "../ui/page.js";
+import { html } from "../ui/preact.js";
+import { SLOW_POLL_MILLIS, usePoll } from "../ui/requests.js";
+import { link, navigate } from "../ui/route.js";
+import { Choice } from "../ui/widgets.js";
+import { Problems } from "./problems.js";
+
+const LATEST_EVENTS = 8;
+
+export function OverviewView({ mesh, problems, parameters }) {
+  const history = usePoll(() => readHistory(scopeOf(parameters)), scopeOf(parameters), SLOW_POLL_MILLIS);
+  const { by = "site", model = "" } = parameters;
+  const set = (name) => (value) => navigate("overview", { ...parameters, [name]: value });
+  const held = mesh.data?.nodes.flatMap((node) => node.info.models.map(({ name }) => name)) ?? [];
+  const models = [...new Set([...held, model])].filter(Boolean).sort();
+  const show = ({ answer, outages, events }) => html`
+    <${Graphs} answer=${answer} by=${by} outages=${outages} />
+    <div class="halves">
+      <${Outages} outages=${outages} parameters=${parameters} />
+      <${Failures} answer=${answer} parameters=${parameters} />
+    </div>
+    <section class="card">
+      <div class="row spread">
+        <h2>Latest events</h2>
+        <a href=${link("events", parameters)}>All events</a>
+      </div>
+      <${EventTable} events=${events.slice(-LATEST_EVENTS)} />
+    </section>
+  `;
+  return html`
+    <${Heading} title="Overview" summary=${mesh.data && `As ${mesh.data.self.name} sees it.`} poll=${problems} />
+    <${Polled}
+      poll=${problems}
+      show=${(data) => html`
+        <${Problems} ...${data} />
+      `}
+    />
+    <${ScopeControls}
+      view="overview"
+      parameters=${parameters}
+      mesh=${mesh.data}
+      reports=${history.data?.answer.reports}
+    >
+      <${Choice} label="Model" options=${[["", "all"], ...models]} value=${model} onChoose=${set("model")} />
+      <${Choice} label="Lines by" options=${["site", "region", "model"]} value=${by} onChoose=${set("by")} />
+    <//>
+    <${Polled} poll=${history} show=${show} />
+  `;
+}
