@@ -25,7 +25,10 @@ final class SteadyClients implements AutoCloseable {
             .build();
     var unused =
         timer.scheduleAtFixedRate(
-            () -> entry.http().sendAsync(request, HttpResponse.BodyHandlers.discarding()),
+            () -> {
+              var unusedResponse =
+                  entry.http().sendAsync(request, HttpResponse.BodyHandlers.discarding());
+            },
             0,
             1000 / perSecond,
             TimeUnit.MILLISECONDS);

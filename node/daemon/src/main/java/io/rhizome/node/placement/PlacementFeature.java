@@ -2,9 +2,9 @@
 package io.rhizome.node.placement;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.api.NamedModels;
 import io.rhizome.node.api.grpc.PublicService;
+import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.PeerService;

@@ -5,9 +5,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.rhizome.node.access.ApiKey;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.access.ApiKey;
 import io.rhizome.node.identity.PlainSignatures;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyRecord;
@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The JSON forms of policy on the REST API. Responses contain only the kinds that users declare, so
- * no tokens or admissions; API keys have a list of their own. Invalid input causes an {@link IllegalArgumentException}.
+ * no tokens or admissions; API keys have a list of their own. Invalid input causes an {@link
+ * IllegalArgumentException}.
  */
 public final class PolicyJson {
   static final int MAX_PAGE_RECORDS = 100;
