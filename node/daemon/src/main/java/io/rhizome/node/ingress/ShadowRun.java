@@ -120,7 +120,7 @@ final class ShadowRun implements Reply {
             System.nanoTime() + parts.defaultTimeoutNanos(),
             inbound.timers(),
             null);
-    parts.serving().serveUncounted(second, new OtherReply(answer));
+    var unused = parts.serving().serveUncounted(second, new OtherReply(answer));
   }
 
   /** Runs a step off the thread that answers clients. */

@@ -47,7 +47,7 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
             onward.path().visited(),
             onward.client().tenant(),
             onward.client().origin(),
-            onward.priority().level(),
+            node.observed() ? onward.priority().level() : HopMetadata.UNCOUNTED,
             step.target(),
             onward.alias());
     node.counters().addHop(step.to());

@@ -204,7 +204,8 @@ public final class Serving {
             dependencies.streamIdleTimeout().toNanos(),
             counters,
             clock,
-            tracing);
+            tracing,
+            true);
     this.unobserved = context.unobserved();
   }
 
@@ -237,11 +238,13 @@ public final class Serving {
   }
 
   /**
-   * Serves a request that no client waits for. This node counts neither its outcome nor its demand,
-   * so that shedding it raises no alert.
+   * Serves a request that no client waits for. No node counts its outcome or its demand, so that
+   * shedding it raises no alert.
+   *
+   * @return a handle that cancels the request
    */
-  public void serveUncounted(InboundRequest inbound, Reply reply) {
-    var unused = serve(inbound, reply, unobserved);
+  public Cancellable serveUncounted(InboundRequest inbound, Reply reply) {
+    return serve(inbound, reply, unobserved);
   }
 
   private Cancellable serve(InboundRequest inbound, Reply reply, ServingContext node) {

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param streamIdleNanos the time without progress after which a stream ends
  * @param clock monotonic time in nanoseconds
  * @param tracing null if tracing is off
+ * @param observed false if no client waits for the requests, so that no node counts them
  */
 record ServingContext(
     NodeId self,
@@ -34,7 +35,8 @@ record ServingContext(
     long streamIdleNanos,
     RequestCounters counters,
     LongSupplier clock,
-    @Nullable Tracing tracing) {
+    @Nullable Tracing tracing,
+    boolean observed) {
   /** Returns a copy whose requests appear in no statistics and begin no traces. */
   ServingContext unobserved() {
     return new ServingContext(
@@ -52,6 +54,7 @@ record ServingContext(
         streamIdleNanos,
         new RequestCounters(() -> 0, () -> 0),
         clock,
-        null);
+        null,
+        false);
   }
 }

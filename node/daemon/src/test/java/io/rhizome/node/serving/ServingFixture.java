@@ -282,6 +282,16 @@ final class ServingFixture {
     return request(request, Duration.ofSeconds(30), MESSAGE);
   }
 
+  /** Sends a request that no client waits for. */
+  Client uncounted(Request request) {
+    Client client = new Client();
+    long deadline = timers.now() + Duration.ofSeconds(30).toNanos();
+    client.running =
+        serving.serveUncounted(
+            new InboundRequest(MESSAGE, request, deadline, timers, null), client);
+    return client;
+  }
+
   private Client request(Request request, Duration budget, byte[] message) {
     Client client = new Client();
     client.running =

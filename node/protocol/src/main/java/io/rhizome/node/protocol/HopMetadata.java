@@ -59,6 +59,12 @@ public record HopMetadata(
   /** The maximum path length, regardless of the hop limit. */
   public static final int MAX_VISITED = 16;
 
+  /**
+   * The priority of a request that no client waits for, and that nodes leave out of their
+   * statistics. Older nodes read it as the lowest class.
+   */
+  public static final int UNCOUNTED = 255;
+
   /** The priority assumed if the sender omits the field. */
   private static final int MIDDLE_PRIORITY = 1;
 

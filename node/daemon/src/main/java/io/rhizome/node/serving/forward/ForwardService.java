@@ -142,11 +142,15 @@ public final class ForwardService {
     }
     long budget = Math.min(TimeUnit.MICROSECONDS.toNanos(hop.budgetMicros()), MAX_BUDGET_NANOS);
     Request request = request(hop, message.length);
+    InboundRequest inbound =
+        new InboundRequest(
+            message, request, arrived + budget, loops.timers(), serving.caller(headers));
+    GrpcReply reply =
+        new GrpcReply(call, error -> trailers(serving.report(request, error, arrived)));
     Cancellable running =
-        serving.serve(
-            new InboundRequest(
-                message, request, arrived + budget, loops.timers(), serving.caller(headers)),
-            new GrpcReply(call, error -> trailers(serving.report(request, error, arrived))));
+        hop.priority() == HopMetadata.UNCOUNTED
+            ? serving.serveUncounted(inbound, reply)
+            : serving.serve(inbound, reply);
     return running::cancel;
   }
 
