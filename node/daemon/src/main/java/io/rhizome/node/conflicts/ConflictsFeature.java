@@ -60,6 +60,23 @@ public final class ConflictsFeature implements Feature {
     thread.close();
   }
 
+  /** Returns one problem for each model of which a usable member has an overruled manifest. */
+  static List<Problem> findProblems(
+      MembershipView members, List<Residency> own, VersionManifests manifests) {
+    Map<String, Problem> byModel = new TreeMap<>();
+    for (Member member : members.members().values()) {
+      // A node that has both manifests advertises only one, so it alone knows of the other.
+      for (Residency held : member.id().equals(members.self()) ? own : member.state().models()) {
+        if (member.status().usable() && manifests.isOverruled(held)) {
+          String holder = member.state().labels().getOrDefault("name", member.id().shortName());
+          String chosen = manifests.manifest(held.model(), held.version()).orElseThrow();
+          byModel.put(held.model(), problem(held, chosen, holder));
+        }
+      }
+    }
+    return List.copyOf(byModel.values());
+  }
+
   private static Problem problem(Residency overruled, String chosen, String holder) {
     return ProblemKind.VERSION_CONFLICT.of(
         overruled.model(),
@@ -118,21 +135,11 @@ public final class ConflictsFeature implements Feature {
           own.stream()
               .filter(held -> held.state().isServed() && manifests.isOverruled(held))
               .toList();
-      Map<String, Problem> byModel = new TreeMap<>();
-      for (Member member : members.members().values()) {
-        // A node that has both manifests advertises only one, so it alone knows of the other.
-        for (Residency held : member.id().equals(members.self()) ? own : member.state().models()) {
-          if (member.status().usable() && manifests.isOverruled(held)) {
-            String holder = member.state().labels().getOrDefault("name", member.id().shortName());
-            String chosen = manifests.manifest(held.model(), held.version()).orElseThrow();
-            byModel.put(held.model(), problem(held, chosen, holder));
-          }
-        }
-      }
-      byModel.values().stream()
+      List<Problem> current = findProblems(members, own, manifests);
+      current.stream()
           .filter(found -> !problems.contains(found))
           .forEach(found -> log.warn("{}", found.text()));
-      problems = List.copyOf(byModel.values());
+      problems = current;
     }
 
     private void replace(Residency held) {

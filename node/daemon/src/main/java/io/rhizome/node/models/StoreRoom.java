@@ -2,6 +2,8 @@
 package io.rhizome.node.models;
 
 import io.rhizome.node.models.ModelException.Code;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
@@ -72,8 +74,22 @@ public final class StoreRoom {
   /** The number of further versions that a store takes, and their bytes. */
   public record Room(int slots, long bytes) {}
 
+  /** The problem {@code store-full}, if the store cannot make room. Thread-safe. */
+  public Optional<Problem> problem() {
+    return recentRefusal()
+        .or(
+            () ->
+                Optional.of("it holds as many versions as it can")
+                    .filter(full -> inventory.freeSlots() <= 0 && available().slots() <= 0))
+        .map(
+            why ->
+                ProblemKind.STORE_FULL.ofThisNode(
+                    "the model store cannot make room: " + why,
+                    "unload the versions that you no longer need, and run `rhizome model gc --old-versions`"));
+  }
+
   /** The reason why the store refused a model recently, unless it has taken one since. */
-  public Optional<String> recentRefusal() {
+  private Optional<String> recentRefusal() {
     return Optional.ofNullable(refusal)
         .filter(last -> System.nanoTime() - last.nanos() < REFUSAL_LIFE.toNanos())
         .map(Refusal::message);

@@ -9,9 +9,7 @@ import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.PeerService;
 import io.rhizome.node.models.Models;
-import io.rhizome.node.models.StoreRoom;
 import io.rhizome.node.problem.Problem;
-import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.node.sites.SitesFeature;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.placement.Obstacle;
@@ -113,19 +111,7 @@ public final class PlacementFeature implements Feature {
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(counts.problems());
     rules.ruleProblem().ifPresent(problems::add);
-    StoreRoom room = node.models().room();
-    room.recentRefusal()
-        .or(
-            () ->
-                Optional.of("it holds as many versions as it can")
-                    .filter(
-                        full -> node.models().freeSlots() <= 0 && room.available().slots() <= 0))
-        .map(
-            why ->
-                ProblemKind.STORE_FULL.ofThisNode(
-                    "the model store cannot make room: " + why,
-                    "unload the versions that you no longer need, and run `rhizome model gc --old-versions`"))
-        .ifPresent(problems::add);
+    node.models().room().problem().ifPresent(problems::add);
     return problems;
   }
 

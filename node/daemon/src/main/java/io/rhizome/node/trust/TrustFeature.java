@@ -13,7 +13,10 @@ import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.node.runtime.BackgroundTask;
 import io.rhizome.store.SignedManifest;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Follows the operators, revocations and certificates that this node's work depends on. */
 public final class TrustFeature implements Feature {
@@ -34,10 +37,15 @@ public final class TrustFeature implements Feature {
 
   @Override
   public void addMetrics(PrometheusMeterRegistry registry) {
-    if (certificates.firstExpiry().isPresent()) {
+    addExpiry(registry, certificates::firstExpiry);
+  }
+
+  /** Registers the gauge of the certificates, unless no port has one. */
+  static void addExpiry(PrometheusMeterRegistry registry, Supplier<Optional<Instant>> firstExpiry) {
+    if (firstExpiry.get().isPresent()) {
       Gauge.builder(
               "rhizome.certificate.expiry.timestamp",
-              () -> certificates.firstExpiry().orElseThrow().getEpochSecond())
+              () -> firstExpiry.get().orElseThrow().getEpochSecond())
           .description("The Unix time when the first certificate of the client ports expires")
           .baseUnit("seconds")
           .register(registry);

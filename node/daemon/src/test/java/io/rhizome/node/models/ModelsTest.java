@@ -14,6 +14,7 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.models.LoadProgress.Stage;
 import io.rhizome.node.models.ModelException.Code;
+import io.rhizome.node.problem.Problem;
 import io.rhizome.store.BlobWriter;
 import io.rhizome.store.Chunk;
 import io.rhizome.store.DamagedFileException;
@@ -208,7 +209,7 @@ class ModelsTest {
     push(second, "better");
     SignedManifest third = signed("digits", 3, "best");
     assertThat(failure(models.importModel(third, List.of())).code()).isEqualTo(Code.FULL);
-    assertThat(models.room().recentRefusal()).isPresent();
+    assertThat(models.room().problem().map(Problem::kind)).contains("store-full");
 
     List<Long> deleted = new CopyOnWriteArrayList<>();
     models
@@ -224,7 +225,10 @@ class ModelsTest {
     source.holder(1, fourth, "latest");
     done(models.place("digits", 4, true, progress::add));
     assertThat(models.resident()).extracting(Residency::version).containsExactly(3L, 4L);
-    assertThat(models.room().recentRefusal()).isEmpty();
+    assertThat(models.room().problem().orElseThrow().summary())
+        .contains("as many versions as it can");
+    models.room().setPolicy(byHand -> List.of(third.id()), old -> {});
+    assertThat(models.room().problem()).isEmpty();
   }
 
   @Test
