@@ -3,16 +3,20 @@ package io.rhizome.node.placement;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.WithdrawCopiesRequest;
 import io.rhizome.mesh.v1.WithdrawCopiesResponse;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.placement.CopyMarks.Mark;
+import io.rhizome.node.placement.MissedWithdrawals.Withdrawal;
 import io.rhizome.scheduler.placement.Replica;
 import io.rhizome.scheduler.placement.VersionKey;
 import io.rhizome.store.Digest;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
@@ -24,7 +28,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes an operator's unload and removal stick under a Placement that only protects. Placement does
  * not bring the version back to this node. If no pinned copy is left, the copies that placement
- * made on other nodes go as well, before the operation ends. Thread-safe; does not wait for peers.
+ * made on other nodes go as well, before the operation ends. A holder that is away is told when it
+ * is back. Thread-safe; does not wait for peers.
  */
 final class CopyWithdrawal {
   private static final Logger log = LoggerFactory.getLogger(CopyWithdrawal.class);
@@ -32,20 +37,32 @@ final class CopyWithdrawal {
   private final Models models;
   private final LivePlacementPolicy policy;
   private final CopyMarks marks;
+  private final MissedWithdrawals missed;
   private final Supplier<MembershipView> membership;
   private final PlacementPeers peers;
   private final Executor blocking;
+
+  /**
+   * The reach of a withdrawal.
+   *
+   * @param keepsInUse true for a peer's copy that keeps its version from being withdrawn
+   * @param remembered the versions that are withdrawn later from holders that miss it now
+   */
+  private record Reach(
+      Predicate<Replica> keepsInUse, boolean deleteFiles, List<VersionKey> remembered) {}
 
   CopyWithdrawal(
       Models models,
       LivePlacementPolicy policy,
       CopyMarks marks,
+      MissedWithdrawals missed,
       Supplier<MembershipView> membership,
       PlacementPeers peers,
       Executor blocking) {
     this.models = models;
     this.policy = policy;
     this.marks = marks;
+    this.missed = missed;
     this.membership = membership;
     this.peers = peers;
     this.blocking = blocking;
@@ -62,17 +79,17 @@ final class CopyWithdrawal {
     List<VersionKey> all = keys(own.stream());
     Predicate<Replica> keepsInUse =
         copy -> copy.state().isServed() && (copy.pinned() || !leading.contains(copy.key()));
+    Reach reach = new Reach(keepsInUse, false, leading);
     // Standbys go first, or requests would load them. The second pass sees the unloads that ran on
     // other nodes at the same time.
-    return withdraw(model, leading, keepsInUse, false)
+    return withdraw(model, leading, reach)
         .thenComposeAsync(
             first -> {
               marks.reconcile(models);
               return models.unload(model, version);
             },
             blocking)
-        .thenComposeAsync(
-            count -> decline(model, all, keepsInUse, false).thenApply(done -> count), blocking);
+        .thenComposeAsync(count -> decline(model, all, reach).thenApply(done -> count), blocking);
   }
 
   /** Deletes a version, or all for 0, and completes with the number that this node had. */
@@ -87,17 +104,43 @@ final class CopyWithdrawal {
             count -> {
               // The number stays if only an overruled manifest was deleted.
               gone.removeAll(keys(held(model, version).stream()));
-              return decline(model, gone, copy -> copy.state().isServed(), true)
+              return decline(model, gone, new Reach(copy -> copy.state().isServed(), true, gone))
                   .thenApply(done -> count);
             },
             blocking);
   }
 
+  /** Repeats the withdrawals that a node missed, once it is back. Call it periodically. Blocks. */
+  void repeatMissed() {
+    for (Withdrawal due : missed.tick()) {
+      VersionKey key = due.key();
+      boolean deleteFiles = due.deleteFiles();
+      boolean usedHere =
+          held(key.model(), key.version()).stream()
+              .filter(held -> held.state().isServed())
+              .anyMatch(held -> deleteFiles || models.isPinned(Digest.parse(held.manifest())));
+      if (usedHere || !policy.hasStandbys(key.model())) {
+        continue;
+      }
+      Predicate<Replica> keepsInUse =
+          copy -> copy.state().isServed() && (deleteFiles || copy.pinned());
+      // Placement may have copied the returned node's version to this one.
+      var unused =
+          withdraw(key.model(), List.of(key), new Reach(keepsInUse, deleteFiles, List.of()))
+              .thenCompose(ended -> onRequest(request(key.model(), ended, deleteFiles)))
+              .whenComplete(
+                  (done, error) -> {
+                    if (error != null) {
+                      log.debug("{} is not withdrawn yet", key, error);
+                    }
+                  });
+    }
+  }
+
   /** Keeps versions off this node for as long as other nodes keep them. */
-  private CompletableFuture<Void> decline(
-      String model, List<VersionKey> keys, Predicate<Replica> keepsInUse, boolean deleteFiles) {
+  private CompletableFuture<Void> decline(String model, List<VersionKey> keys, Reach reach) {
     marks.add(Mark.DECLINED, keys);
-    return withdraw(model, keys, keepsInUse, deleteFiles)
+    return withdraw(model, keys, reach)
         .thenAcceptAsync(
             ended -> {
               marks.hold(ended);
@@ -112,7 +155,7 @@ final class CopyWithdrawal {
    * @return the withdrawn versions; after a deletion, only those that no peer has any more
    */
   private CompletableFuture<List<VersionKey>> withdraw(
-      String model, List<VersionKey> keys, Predicate<Replica> keepsInUse, boolean deleteFiles) {
+      String model, List<VersionKey> keys, Reach reach) {
     List<Member> holders =
         usablePeers().filter(peer -> !keys.isEmpty() && advertises(peer, model)).toList();
     return answers(holders.stream().map(peer -> peers.reportOf(peer.id())).toList())
@@ -121,34 +164,49 @@ final class CopyWithdrawal {
               List<VersionKey> unused = new ArrayList<>(keys);
               reports.stream()
                   .flatMap(report -> report.replicas().stream())
-                  .filter(keepsInUse)
+                  .filter(reach.keepsInUse())
                   .forEach(copy -> unused.remove(copy.key()));
               return unused.isEmpty()
                   ? CompletableFuture.completedFuture(unused)
-                  : tellPeers(model, unused, deleteFiles);
+                  : tellPeers(model, unused, reach);
             });
   }
 
   /** Tells every peer, because any of them may be about to fetch a copy. */
   private CompletableFuture<List<VersionKey>> tellPeers(
+      String model, List<VersionKey> keys, Reach reach) {
+    WithdrawCopiesRequest request = request(model, keys, reach.deleteFiles());
+    Map<NodeId, CompletableFuture<WithdrawCopiesResponse>> calls = new HashMap<>();
+    usablePeers().forEach(peer -> calls.put(peer.id(), peers.withdraw(peer.id(), request)));
+    return answers(List.copyOf(calls.values()))
+        .thenApplyAsync(
+            answers -> {
+              calls.values().removeIf(call -> !call.isCompletedExceptionally());
+              missed.add(
+                  keys.stream()
+                      .filter(reach.remembered()::contains)
+                      .map(key -> new Withdrawal(key, reach.deleteFiles()))
+                      .toList(),
+                  calls.keySet());
+              return keys.stream()
+                  .filter(
+                      key ->
+                          !reach.deleteFiles()
+                              || answers.stream()
+                                  .noneMatch(
+                                      answer -> answer.getHeldList().contains(key.version())))
+                  .toList();
+            },
+            blocking);
+  }
+
+  private static WithdrawCopiesRequest request(
       String model, List<VersionKey> keys, boolean deleteFiles) {
-    WithdrawCopiesRequest request =
-        WithdrawCopiesRequest.newBuilder()
-            .setModel(model)
-            .addAllVersions(keys.stream().map(VersionKey::version).toList())
-            .setDeleteFiles(deleteFiles)
-            .build();
-    return answers(usablePeers().map(peer -> peers.withdraw(peer.id(), request)).toList())
-        .thenApply(
-            answers ->
-                keys.stream()
-                    .filter(
-                        key ->
-                            !deleteFiles
-                                || answers.stream()
-                                    .noneMatch(
-                                        answer -> answer.getHeldList().contains(key.version())))
-                    .toList());
+    return WithdrawCopiesRequest.newBuilder()
+        .setModel(model)
+        .addAllVersions(keys.stream().map(VersionKey::version).toList())
+        .setDeleteFiles(deleteFiles)
+        .build();
   }
 
   /** Withdraws this node's copies for a peer. Pinned copies stay. */

@@ -10,12 +10,14 @@ import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.PeerService;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.problem.Problem;
+import io.rhizome.node.runtime.BackgroundTask;
 import io.rhizome.node.sites.SitesFeature;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
 import io.rhizome.store.Manifest;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +26,8 @@ import java.util.function.Function;
 
 /** Loads and unloads models on this node, as the Placement documents of policy ask. */
 public final class PlacementFeature implements Feature {
+  private static final Duration REPEAT_PERIOD = Duration.ofSeconds(2);
+
   private final FeatureContext node;
   private final LivePlacementPolicy rules;
   private final LocalReplicas replicas;
@@ -53,8 +57,12 @@ public final class PlacementFeature implements Feature {
     CopyMarks marks = new CopyMarks(node.config().data().resolve("copy-marks"), System::nanoTime);
     PlacementPeers peers = new PlacementPeers(node.peers());
     Function<String, Holders> holders = node.serving()::holders;
+    MissedWithdrawals missed =
+        new MissedWithdrawals(
+            node.config().data().resolve("missed-withdrawals"), node.members()::all);
     withdrawal =
-        new CopyWithdrawal(node.models(), rules, marks, node.membership(), peers, node.blocking());
+        new CopyWithdrawal(
+            node.models(), rules, marks, missed, node.membership(), peers, node.blocking());
     counts = new CopyCounts(rules, node.membership(), holders);
     pushWarnings = new PushWarnings(rules, node.membership(), holders);
     replicas =
@@ -144,6 +152,8 @@ public final class PlacementFeature implements Feature {
   @Override
   public void start() {
     driver.start();
+    node.loops()
+        .every(REPEAT_PERIOD, new BackgroundTask(node.blocking(), withdrawal::repeatMissed)::start);
   }
 
   @Override

@@ -17,6 +17,7 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.manifest.ManifestJson;
+import io.rhizome.store.BlobWriter;
 import io.rhizome.store.Chunk;
 import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.Digest;
@@ -77,6 +78,26 @@ public final class Fakes {
 
   public static SignedManifest signed(String name, long version, String... contents) {
     return model(OPERATOR, name, version, contents);
+  }
+
+  /** Opens the models of a node to which version 1 of a model was pushed. */
+  public static Models pushed(Path directory, String name) throws Exception {
+    Models models =
+        Models.open(
+            directory,
+            ModelsConfig.DEFAULT,
+            new Models.Dependencies(
+                new Engine(),
+                new Source(),
+                Fakes::trusted,
+                new Membership()::view,
+                held -> {},
+                () -> false));
+    SignedManifest manifest = signed(name, 1, "weights");
+    BlobWriter writer = models.stage(manifest, manifest.manifest().files().get(0));
+    writer.write(ByteBuffer.wrap(bytes("weights")));
+    done(models.importModel(manifest, List.of(writer)));
+    return models;
   }
 
   static SignedManifest signedByAStranger(String name, long version, String... contents) {
