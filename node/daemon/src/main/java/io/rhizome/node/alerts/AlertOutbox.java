@@ -47,6 +47,10 @@ final class AlertOutbox {
   final LongAdder sent = new LongAdder();
   private volatile @Nullable String failure;
   private long triedMillis;
+  private @Nullable AlertReceiver triedReceiver;
+
+  /** The number of next notices that leave alone, because the receiver refused them together. */
+  private int sendSingly;
 
   /**
    * Creates an outbox.
@@ -98,6 +102,11 @@ final class AlertOutbox {
 
   /** Sends the notices that are due and that no other owner has delivered. Blocks. */
   void deliver(AlertReceiver receiver, long nowMillis) {
+    if (!receiver.equals(triedReceiver)) {
+      // An operator has changed the receiver, so its last failure says nothing any more.
+      triedReceiver = receiver;
+      failure = null;
+    }
     if (failure != null && Math.abs(nowMillis - triedMillis) < RETRY_MILLIS) {
       return;
     }
@@ -149,6 +158,7 @@ final class AlertOutbox {
     // The absolute value lets a notice leave after the clock was set back.
     List<AlertNotice> due =
         oldest.stream()
+            .limit(sendSingly > 0 ? 1 : MAX_IN_MESSAGE)
             .takeWhile(
                 notice ->
                     Math.abs(nowMillis - notice.getTimeMillis()) >= notice.getDelayMillis()
@@ -162,6 +172,10 @@ final class AlertOutbox {
         due.stream().filter(notice -> !deliveries.covers(receiver, notice)).toList();
     int status = news.isEmpty() ? 200 : sender.send(receiver, news);
     if (HttpPoster.refusesBody(status)) {
+      if (news.size() > 1) {
+        sendSingly = due.size();
+        return deliverFirst(receiver, due, nowMillis);
+      }
       lost.add(news.size());
       fail(receiver, "HTTP status " + status);
     } else if (status / 100 == 2) {
@@ -171,6 +185,7 @@ final class AlertOutbox {
     } else {
       throw new IOException("HTTP status " + status);
     }
+    sendSingly = Math.max(0, sendSingly - due.size());
     return due.size();
   }
 

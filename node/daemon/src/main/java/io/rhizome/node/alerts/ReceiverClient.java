@@ -59,10 +59,21 @@ final class ReceiverClient implements AlertOutbox.Sender {
                         "the secret '"
                             + receiver.urlSecret()
                             + "' must hold an HTTP URL without a user or password"));
-    String path = url.getRawPath().replaceFirst("/+$", "");
-    return receiver.alertmanager() && !path.endsWith(ALERTS_PATH)
-        ? url.resolve(path + ALERTS_PATH)
-        : url;
+    return receiver.alertmanager() ? alertsUrl(url) : url;
+  }
+
+  /**
+   * Adds the path of alerts to an Alertmanager's base URL. {@link URI#resolve} would drop the
+   * query, and take a path that starts with two slashes for another host.
+   */
+  static URI alertsUrl(URI base) {
+    String path = base.getRawPath().replaceFirst("/+$", "");
+    return URI.create(
+        base.getScheme()
+            + "://"
+            + base.getRawAuthority()
+            + (path.endsWith(ALERTS_PATH) ? path : path + ALERTS_PATH)
+            + (base.getRawQuery() == null ? "" : "?" + base.getRawQuery()));
   }
 
   private Map<String, String> headers(AlertReceiver receiver) throws IOException {
