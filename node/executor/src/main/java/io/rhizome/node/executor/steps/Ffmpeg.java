@@ -131,8 +131,11 @@ public final class Ffmpeg {
   }
 
   private static Process start(List<String> command) throws IOException {
+    ProcessBuilder builder = new ProcessBuilder(command);
+    // The program parses clients' files, so it does not get the node's secrets.
+    builder.environment().keySet().removeIf(name -> name.startsWith("RHIZOME_"));
     try {
-      return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+      return builder.redirectError(ProcessBuilder.Redirect.DISCARD).start();
     } catch (IOException e) {
       throw new IOException(
           "decoding it needs the program ffmpeg, which is not on this node's PATH; install it there",
