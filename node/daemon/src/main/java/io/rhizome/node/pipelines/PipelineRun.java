@@ -34,6 +34,13 @@ final class PipelineRun implements AutoCloseable {
           ErrorCode.MODEL_FAILED,
           ErrorCode.INTERNAL);
 
+  /** Errors that come from an outage, or from an input that runs too long or ends its node. */
+  private static final Set<ErrorCode> AMBIGUOUS =
+      Set.of(ErrorCode.DEADLINE_EXCEEDED, ErrorCode.MAY_HAVE_RUN);
+
+  /** An input is given up after this many such errors in a row, if another runs after each. */
+  static final int MAX_LONE_FAILURES = 5;
+
   private static final long FIRST_RETRY_MILLIS = 50;
   private static final long MAX_RETRY_MILLIS = 2_000;
 
@@ -48,6 +55,9 @@ final class PipelineRun implements AutoCloseable {
   private final InputWindow<Task> window;
 
   private @Nullable StepResult lastResult;
+
+  /** The latest input that passed all steps. */
+  private @Nullable SourceInput lastKept;
 
   /** An input, and its steps; null before they start, and for a frame that is skipped. */
   private static final class Task {
@@ -163,6 +173,7 @@ final class PipelineRun implements AutoCloseable {
 
   private void publish(Task task, CompletableFuture<StepResult> first) throws InterruptedException {
     CompletableFuture<StepResult> attempt = first;
+    int loneFailures = 0;
     for (long retryMillis = FIRST_RETRY_MILLIS;
         ;
         retryMillis = Math.min(MAX_RETRY_MILLIS, 2 * retryMillis)) {
@@ -170,6 +181,7 @@ final class PipelineRun implements AutoCloseable {
         StepResult result = attempt.get();
         stats.onResult(result, System.nanoTime());
         lastResult = result;
+        lastKept = result.kept() ? task.input : lastKept;
         publisher.publish(task.input, result, false);
         return;
       } catch (ExecutionException e) {
@@ -178,7 +190,9 @@ final class PipelineRun implements AutoCloseable {
         // Such an error may quote the input, which only operators may see.
         stats.onFailure(
             blamesInput ? "the models refuse the inputs or fail on them" : error.message());
-        if (live || blamesInput) {
+        boolean failedAlone = !live && AMBIGUOUS.contains(error.code()) && runsAnother(task);
+        loneFailures = failedAlone ? loneFailures + 1 : 0;
+        if (live || blamesInput || loneFailures == MAX_LONE_FAILURES) {
           fail(task, error);
           return;
         }
@@ -186,6 +200,30 @@ final class PipelineRun implements AutoCloseable {
         attempt = start(task);
       }
     }
+  }
+
+  /** Tests the steps with another input than the one that failed, and discards the result. */
+  private boolean runsAnother(Task failed) throws InterruptedException {
+    SourceInput other = lastKept != null ? lastKept : inputAfter(failed).orElse(null);
+    if (other == null) {
+      return false;
+    }
+    CompletableFuture<StepResult> probe = steps.apply(other);
+    try {
+      return probe.get().kept();
+    } catch (ExecutionException e) {
+      // The steps fail for other inputs too, which the caller has recorded as their fault.
+      return false;
+    } finally {
+      probe.cancel(false);
+    }
+  }
+
+  private synchronized Optional<SourceInput> inputAfter(Task oldest) {
+    return window.running().stream()
+        .filter(task -> !task.equals(oldest))
+        .map(task -> task.input)
+        .findFirst();
   }
 
   private void fail(Task task, ServingError error) throws InterruptedException {

@@ -83,6 +83,29 @@ class PipelineRunTest {
   }
 
   @Test
+  void aMessageThatAloneRunsTooLongGetsAnErrorButWaitsOutAnOutage() throws Exception {
+    RefusedException late = new RefusedException(ErrorCode.DEADLINE_EXCEEDED, "too late");
+    try (PipelineRun run = start("{mqtt: 'mqtt://broker', topic: t}")) {
+      run.offer(input("good"));
+      nextCall().complete(RESULT);
+      run.offer(input("endless"));
+      // In an outage, the input that ran before fails too.
+      nextCall().completeExceptionally(late);
+      nextCall().completeExceptionally(late);
+
+      for (int i = 0; i < PipelineRun.MAX_LONE_FAILURES; i++) {
+        nextCall().completeExceptionally(late);
+        assertThat(acknowledged).containsExactly("good");
+        nextCall().complete(RESULT);
+      }
+
+      await().atMost(1, TimeUnit.MINUTES).until(() -> acknowledged.contains("endless"));
+      assertThat(recent.after("").getResultsList()).hasSize(2);
+      assertThat(recent.after("").getResults(1)).contains("\"error\":\"too late\"");
+    }
+  }
+
+  @Test
   void aCameraDropsTheFramesThatCameDuringARun() throws Exception {
     try (PipelineRun run = start("{rtsp: 'rtsp://camera/1'}")) {
       run.offer(input("1"));
