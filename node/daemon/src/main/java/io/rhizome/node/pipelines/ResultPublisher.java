@@ -110,8 +110,22 @@ final class ResultPublisher {
         feed.queue().spec().snapshot() && isImage(input)
             ? json.deepCopy().put("snapshot", input.content().toByteArray())
             : json;
-    return feed.queue()
-        .append(record.toString().getBytes(StandardCharsets.UTF_8), !source.isLive());
+    byte[] bytes = encode(record);
+    if (!feed.queue().canHold(bytes)) {
+      // The input is acknowledged next, so the sink must hear of it.
+      String error =
+          "the result has %d bytes, more than the queue of sink '%s' holds; raise its queueMb"
+              .formatted(bytes.length, feed.queue().spec().name());
+      bytes = encode(json.deepCopy().put("error", error));
+      if (!feed.queue().canHold(bytes)) {
+        bytes = encode(describe(input).put("error", error));
+      }
+    }
+    return feed.queue().append(bytes, !source.isLive());
+  }
+
+  private static byte[] encode(ObjectNode json) {
+    return json.toString().getBytes(StandardCharsets.UTF_8);
   }
 
   private static boolean isImage(SourceInput input) {

@@ -2,7 +2,6 @@
 package io.rhizome.node.pipelines.sinks;
 
 import io.rhizome.node.queue.DiskQueue;
-import io.rhizome.node.queue.QueueFullException;
 import io.rhizome.node.resources.PipelineSpec;
 import io.rhizome.node.runtime.WorkerThread;
 import io.rhizome.v1.PipelineSinkInfo;
@@ -72,15 +71,18 @@ public final class SinkQueue implements AutoCloseable {
         return true;
       } catch (IOException e) {
         appendFault = String.valueOf(e.getMessage());
-        boolean neverFits =
-            e instanceof QueueFullException && result.length + 2L * Long.BYTES > spec.queueBytes();
-        if (!waits || neverFits) {
+        if (!waits || !canHold(result)) {
           dropped.incrementAndGet();
           return false;
         }
         Thread.sleep(FIRST_RETRY_MILLIS);
       }
     }
+  }
+
+  /** Tests whether a result fits into the queue when that is empty. */
+  public boolean canHold(byte[] result) {
+    return result.length + 2L * Long.BYTES <= spec.queueBytes();
   }
 
   private void deliverAll() throws InterruptedException {
