@@ -5,6 +5,7 @@ import com.hivemq.client.internal.mqtt.MqttClientConnectionConfig;
 import com.hivemq.client.mqtt.MqttClient;
 import com.hivemq.client.mqtt.MqttClientBuilder;
 import com.hivemq.client.mqtt.MqttClientSslConfig;
+import com.hivemq.client.mqtt.exceptions.MqttEncodeException;
 import com.hivemq.client.mqtt.lifecycle.MqttClientConnectedContext;
 import io.netty.channel.Channel;
 import io.reactivex.disposables.Disposable;
@@ -149,6 +150,11 @@ public final class BrokerConnection implements AutoCloseable {
                 .toArray(CompletableFuture<?>[]::new)));
   }
 
+  /** Tests whether publishing failed on the Maximum Packet Size that the broker announced. */
+  public static boolean isTooLarge(IOException failure) {
+    return rootCause(failure) instanceof MqttEncodeException;
+  }
+
   public boolean isLost() {
     return lost.isDone();
   }
@@ -172,11 +178,16 @@ public final class BrokerConnection implements AutoCloseable {
   }
 
   private static String describe(Throwable failure) {
+    Throwable root = rootCause(failure);
+    return Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
+  }
+
+  private static Throwable rootCause(Throwable failure) {
     Throwable root = failure;
     while (root.getCause() != null) {
       root = root.getCause();
     }
-    return Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
+    return root;
   }
 
   /** Disconnects without waiting. The broker keeps all messages that are not acknowledged. */

@@ -17,6 +17,9 @@ final class MqttOutlet implements Outlet {
   private final NodeSecrets secrets;
   private @Nullable BrokerConnection connection;
 
+  /** The results of a failed batch go singly, so that one bad result repeats no others. */
+  private int singlesLeft;
+
   MqttOutlet(PipelineSpec.Topic topic, NodeSecrets secrets) {
     this.topic = topic;
     this.secrets = secrets;
@@ -25,7 +28,7 @@ final class MqttOutlet implements Outlet {
   /** Brokers commonly allow 20 messages in flight. */
   @Override
   public int batchSize() {
-    return 20;
+    return singlesLeft > 0 ? 1 : 20;
   }
 
   @Override
@@ -39,8 +42,18 @@ final class MqttOutlet implements Outlet {
       connection = open;
       open.connect();
     }
-    open.publish(topic.topic(), results);
-    return Optional.empty();
+    Optional<String> refusal = Optional.empty();
+    try {
+      open.publish(topic.topic(), results);
+    } catch (IOException e) {
+      if (results.size() > 1 || !BrokerConnection.isTooLarge(e)) {
+        singlesLeft = Math.max(singlesLeft, results.size());
+        throw e;
+      }
+      refusal = Optional.of("a result was dropped: " + e.getMessage());
+    }
+    singlesLeft = Math.max(0, singlesLeft - 1);
+    return refusal;
   }
 
   @Override

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.pipelines.sinks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rhizome.node.resources.PipelineSpec;
+import io.rhizome.node.secret.NodeSecrets;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MqttOutletTest {
+  /** A CONNACK of MQTT 5 with a Maximum Packet Size of 100 bytes. */
+  private static final byte[] CONNACK = HexFormat.of().parseHex("20080000052700000064");
+
+  private static final int CONNECT = 0x10;
+  private static final int PUBLISH_AT_QOS_1 = 0x32;
+
+  /** Answers one client, whose packets are below 128 bytes and whose topic has one letter. */
+  private static void serve(ServerSocket server) {
+    try (Socket client = server.accept()) {
+      InputStream in = client.getInputStream();
+      for (int type = in.read(); type >= 0; type = in.read()) {
+        byte[] body = in.readNBytes(in.read());
+        if (type == CONNECT) {
+          client.getOutputStream().write(CONNACK);
+        } else if (type == PUBLISH_AT_QOS_1) {
+          client.getOutputStream().write(new byte[] {0x40, 2, body[3], body[4]});
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Test
+  void aResultAboveTheBrokersLimitIsRefusedAloneAndTheOthersGoOn(@TempDir Path dir)
+      throws Exception {
+    try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Thread answering = new Thread(() -> serve(server));
+      answering.setDaemon(true);
+      answering.start();
+      PipelineSpec.Broker broker =
+          new PipelineSpec.Broker(
+              URI.create("mqtt://127.0.0.1:" + server.getLocalPort()),
+              new PipelineSpec.Login("", ""),
+              true,
+              "");
+      byte[] large = new byte[200];
+      byte[] small = new byte[10];
+
+      try (MqttOutlet outlet =
+          new MqttOutlet(new PipelineSpec.Topic(broker, "t"), new NodeSecrets(dir, Map.of()))) {
+        assertThatThrownBy(() -> outlet.deliver(List.of(large, small)))
+            .isInstanceOf(IOException.class);
+        assertThat(outlet.batchSize()).isEqualTo(1);
+        assertThat(outlet.deliver(List.of(large)).orElseThrow()).contains("maximum packet size");
+        assertThat(outlet.deliver(List.of(small))).isEmpty();
+        assertThat(outlet.batchSize()).isGreaterThan(1);
+      }
+    }
+  }
+}
