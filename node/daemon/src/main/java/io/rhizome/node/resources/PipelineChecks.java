@@ -140,10 +140,15 @@ final class PipelineChecks {
             "does not apply to " + type + "; remove it");
       }
     }
+    boolean inPath = object.path("rtsp").asText().contains("$PASSWORD");
     require(
-        object.has("username") || !object.has("passwordSecret"),
+        inPath || object.has("username") || !object.has("passwordSecret"),
         at + "/passwordSecret",
         "needs a username");
+    require(
+        !inPath || object.has("passwordSecret"),
+        at + "/rtsp",
+        "has $PASSWORD; name the secret that replaces it in passwordSecret");
   }
 
   private void checkBroker(String at, JsonNode broker) {

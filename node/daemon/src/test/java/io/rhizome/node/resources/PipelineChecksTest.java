@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.resources;
 
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -20,6 +22,7 @@ class PipelineChecksTest {
           source: {rtsp: 'rtsp://cam/1 x'}                                       | must be rtsp://
           source: {rtsp: 'rtsp://cam/1', password: hunter2}                      | unknown key
           source: {rtsp: 'rtsp://cam/1', passwordSecret: cam}                    | needs a username
+          source: {rtsp: 'rtsp://cam/1?pwd=$PASSWORD'}                           | name the secret
           source: {rtsp: 'rtsp://cam/1', topic: t}                               | does not apply to rtsp
           source: {file: ../a.mp4}                                               | spec.source.file
           source: {file: 'concat:a'}                                             | spec.source.file
@@ -40,6 +43,14 @@ class PipelineChecksTest {
     assertThatThrownBy(() -> ResourceYaml.parse("p.yaml", yaml))
         .hasMessageContaining(fault)
         .hasMessageNotContaining("hunter2");
+  }
+
+  @Test
+  void aPasswordInThePathNeedsNoUsername() {
+    String yaml =
+        "{kind: Pipeline, name: p, spec: {steps: [{model: m}], source: {rtsp: 'rtsp://cam/$PASSWORD', passwordSecret: cam}}}";
+
+    assertThatCode(() -> ResourceYaml.parse("p.yaml", yaml)).doesNotThrowAnyException();
   }
 
   @ParameterizedTest
