@@ -55,6 +55,7 @@
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <jackson.version>2.21.8</jackson.version>
     <preact.version>10.28.0</preact.version>
+    <!-- BrokerMessage and BrokerConnection use internals of this release. Run PipelinesIT after a change. -->
     <hivemq.version>1.4.2</hivemq.version>
     <htm.version>3.1.1</htm.version>
     <jsdiff.version>4.0.4</jsdiff.version>
