@@ -3,6 +3,8 @@ package io.rhizome.scheduler.routers;
 
 import io.rhizome.scheduler.Router;
 import java.util.Collections;
+import java.util.Objects;
+import java.util.ServiceConfigurationError;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -86,7 +88,7 @@ public final class Routers {
    * Creates a router that shares no state with other instances.
    *
    * @throws IllegalArgumentException if the name is unknown, or a parameter is unknown or out of
-   *     range
+   *     range, or a custom router fails to take the parameters
    */
   public Router create(String name, SortedMap<String, String> parameters) {
     Supplier<? extends Router> factory = byName.get(name);
@@ -94,6 +96,14 @@ public final class Routers {
       throw new IllegalArgumentException(
           "there is no router '" + name + "'; there are " + byName.keySet());
     }
-    return factory.get().with(parameters);
+    try {
+      return Objects.requireNonNull(factory.get().with(parameters), "with() returned null");
+    } catch (IllegalArgumentException refusal) {
+      throw refusal;
+    } catch (RuntimeException | LinkageError | ServiceConfigurationError e) {
+      // A node must apply the limits of all Routes, whatever a custom router does.
+      throw new IllegalArgumentException(
+          "router '%s' fails with the parameters %s: %s".formatted(name, parameters, e), e);
+    }
   }
 }

@@ -19,6 +19,7 @@ import io.rhizome.scheduler.examples.QRouting;
 import java.util.Arrays;
 import java.util.List;
 import java.util.ServiceLoader;
+import java.util.SortedMap;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
@@ -74,6 +75,37 @@ class RoutersTest {
 
     assertThat(Draws.counts(one, views.from(0), 100)).containsOnlyKeys(7);
     assertThat(Draws.counts(other, views.from(0), 100)).hasSizeGreaterThan(20);
+  }
+
+  @Test
+  void reportsAnyFaultOfACustomRouterAsARefusalOfItsParameters() {
+    class Careless implements Router {
+      @Override
+      public String name() {
+        return "careless";
+      }
+
+      @Override
+      public Router with(SortedMap<String, String> parameters) {
+        if (parameters.firstKey().equals("library")) {
+          throw new NoClassDefFoundError("com/example/Library");
+        }
+        return this;
+      }
+
+      @Override
+      public RouteDecision route(Request request, ClusterView view, RandomGenerator random) {
+        return Candidates.of(request, view).refuse();
+      }
+    }
+    Routers all = new Routers(List.<Supplier<Router>>of(() -> new Careless()));
+
+    assertThatThrownBy(() -> all.create("careless", Draws.parameters()))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContainingAll("careless", "NoSuchElementException");
+    assertThatThrownBy(() -> all.create("careless", Draws.parameters("library", "1")))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("com/example/Library");
   }
 
   @Test
