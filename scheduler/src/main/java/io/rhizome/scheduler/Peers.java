@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -165,7 +166,12 @@ public final class Peers {
 
   /** Returns the ejected peers that are due for a load probe. Call a few times per second. */
   public List<NodeId> onTick(long nowNanos) {
-    routers.get().forEach(router -> router.onTick(nowNanos));
+    return onTick(nowNanos, router -> router.onTick(nowNanos));
+  }
+
+  /** Does the same as {@link #onTick(long)}, but leaves the call of each router to {@code tick}. */
+  public List<NodeId> onTick(long nowNanos, Consumer<Router> tick) {
+    routers.get().forEach(tick);
     return toAsk(nowNanos, outliers.dueForAsking(nowNanos));
   }
 

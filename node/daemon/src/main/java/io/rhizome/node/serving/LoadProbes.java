@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.serving.view.ClusterViewBuilder;
 import io.rhizome.node.serving.view.RouterPayloads;
+import io.rhizome.node.serving.view.RouterTicks;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;
 import io.rhizome.scheduler.prompts.CacheReport;
@@ -28,6 +29,7 @@ final class LoadProbes {
   private final Forwarder forwarder;
   private final Consumer<NodeId> onUnreachable;
   private final LongSupplier clock;
+  private final RouterTicks routerTicks = new RouterTicks();
 
   /**
    * Creates the probes of one load domain.
@@ -69,7 +71,9 @@ final class LoadProbes {
 
   /** Probes ejected peers to detect their recovery. Call a few times a second. */
   void tick() {
-    peers.onTick(clock.getAsLong()).forEach(peer -> probe(peer, model, "", CacheQuestion.NONE));
+    routerTicks
+        .tick(peers, clock.getAsLong())
+        .forEach(peer -> probe(peer, model, "", CacheQuestion.NONE));
   }
 
   /**
