@@ -5,6 +5,9 @@ import io.rhizome.text.ConfigException;
 import io.rhizome.text.InputException;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.NoSuchFileException;
 import picocli.CommandLine;
 
 /** Runs the command line of a tool, with the error messages and exit statuses of the launcher. */
@@ -29,12 +32,23 @@ public final class ToolCommands {
               || e instanceof IOException)) {
             throw e;
           }
-          err.println("rhizome: " + e.getMessage());
+          err.println("rhizome: " + e.getMessage() + omittedCause(e));
           return 1;
         });
     int status = commands.execute(args);
     out.flush();
     err.flush();
     return status;
+  }
+
+  /** Returns the cause for those exceptions whose message is only a path. */
+  private static String omittedCause(Exception failure) {
+    if (failure instanceof FileAlreadyExistsException) {
+      return ": is not a directory; choose another name";
+    }
+    if (failure instanceof AccessDeniedException) {
+      return ": permission denied";
+    }
+    return failure instanceof NoSuchFileException ? ": no such file" : "";
   }
 }

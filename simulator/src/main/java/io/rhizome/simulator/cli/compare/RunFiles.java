@@ -25,6 +25,10 @@ import java.util.stream.Stream;
 
 /** Writes the CSV files of a comparison. Each row begins with the columns that name its variant. */
 public final class RunFiles implements Closeable {
+  /** The files that a comparison of mesh scenarios writes. */
+  static final List<String> OF_MESH =
+      List.of("requests.csv", "links.csv", "runs.csv", "summary.csv");
+
   private final Path directory;
   private final Map<String, PrintWriter> open = new LinkedHashMap<>();
 

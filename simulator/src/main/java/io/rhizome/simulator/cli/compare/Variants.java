@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.cli.compare;
 
+import io.rhizome.simulator.cli.input.InputFiles;
+import io.rhizome.simulator.cli.input.MeshFiles;
 import io.rhizome.simulator.mesh.NamedChoices;
 import io.rhizome.simulator.scenario.AnyScenario;
 import io.rhizome.simulator.scenario.MeshScenario;
@@ -41,7 +43,7 @@ public final class Variants {
   /**
    * Returns the variants. Those with the same swept values follow each other.
    *
-   * @param csv the directory for the requests of routing scenarios; null for none
+   * @param csv the directory for CSV files; null for none
    * @throws InputException if a file, or a value for one of its fields, is invalid
    * @throws IllegalArgumentException if an option is invalid
    */
@@ -134,6 +136,7 @@ public final class Variants {
       Variant.Runner runner;
       String shownRouter = router;
       if (scenario instanceof MeshScenario mesh) {
+        requireSpared(MeshFiles.tables(file, mesh));
         runner = meshes.prepare(file, mesh, fullRouter, fullPlacement, fields);
       } else if (scenario instanceof RoutingScenario routing
           && placement.isEmpty()
@@ -148,6 +151,14 @@ public final class Variants {
       return new Variant(arm, name, shownRouter, placement, point, arguments, runner);
     } catch (InputException e) {
       throw fields.isEmpty() ? e : new InputException("with " + fields + ": " + e.getMessage(), e);
+    }
+  }
+
+  private void requireSpared(List<Path> inputs) throws IOException {
+    if (csv != null) {
+      for (Path input : inputs) {
+        InputFiles.requireSpared(input, "--csv", csv, RunFiles.OF_MESH);
+      }
     }
   }
 

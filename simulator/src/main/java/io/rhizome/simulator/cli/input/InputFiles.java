@@ -6,11 +6,12 @@ import io.rhizome.text.table.SavedText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /** Opens the files that a user named. */
-final class InputFiles {
+public final class InputFiles {
   private static final Pattern PACKED = Pattern.compile("(?i).*\\.(xz|gz|bz2|zst|zip)");
   private static final Pattern GAP = Pattern.compile("(?i)|[-–—?*x]|#?n/?a|nan|null|none|inf");
 
@@ -24,6 +25,23 @@ final class InputFiles {
       throw new InputException(file + ": is compressed; unpack it first");
     }
     return SavedText.of(file.toString(), file, warn);
+  }
+
+  /**
+   * Checks that none of the named files in an output directory is an input.
+   *
+   * @throws InputException if writing one of them would destroy the input
+   */
+  public static void requireSpared(Path input, String option, Path directory, List<String> names)
+      throws IOException {
+    for (String name : names) {
+      Path output = directory.resolve(name);
+      if (Files.exists(output) && Files.exists(input) && Files.isSameFile(input, output)) {
+        throw new InputException(
+            "%s %s would overwrite the input %s; choose another directory"
+                .formatted(option, directory, input));
+      }
+    }
   }
 
   /** Returns whether a cell says that its value is missing. */

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.ServiceLoader;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the files that a mesh scenario names. */
@@ -58,6 +59,15 @@ public final class MeshFiles {
             ? List.of()
             : TraceFile.read(files.path(workload.trace()), unit(workload.unit()), warn),
         policy(documents(file, scenario), warn));
+  }
+
+  /** Returns the matrix, the table of places and the trace, as far as the scenario names them. */
+  public static List<Path> tables(String file, MeshScenario scenario) {
+    MeshFiles files = of(file, warning -> {});
+    return Stream.of(scenario.latencies().file(), scenario.places(), scenario.workload().trace())
+        .filter(name -> !name.isEmpty())
+        .map(files::path)
+        .toList();
   }
 
   private static MeshFiles of(String file, Consumer<String> warn) {

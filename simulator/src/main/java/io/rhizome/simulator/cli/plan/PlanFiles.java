@@ -23,14 +23,19 @@ import java.util.stream.Collectors;
  */
 record PlanFiles(PlanInput input, SiteProblem problem, List<String> names, BitSet sites) {
   private static final String ROUND_TRIPS = "round-trips.csv";
+  private static final String DOCUMENTS = "sites.yaml";
+  private static final String SCENARIO = "scenario.yaml";
+
+  /** The files that a plan may write. */
+  static final List<String> ALL = List.of(DOCUMENTS, SCENARIO, ROUND_TRIPS);
 
   /** Writes the files, and returns a message that says how to use them. */
   String write(Path directory) throws IOException {
     Files.createDirectories(directory);
-    Path documents = directory.resolve("sites.yaml");
+    Path documents = directory.resolve(DOCUMENTS);
     Files.writeString(
         documents, sites.stream().mapToObj(this::document).collect(Collectors.joining("---\n")));
-    Path scenario = directory.resolve("scenario.yaml");
+    Path scenario = directory.resolve(SCENARIO);
     boolean measured = input.matrix() != null && sites.cardinality() > 1 && isConnected();
     Files.writeString(scenario, scenario(measured));
     if (measured) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.cli.plan;
 
+import io.rhizome.simulator.cli.input.InputFiles;
 import io.rhizome.simulator.cli.input.MatrixFile;
 import io.rhizome.simulator.cli.input.PlaceFile;
 import io.rhizome.simulator.cli.input.TimeScale;
@@ -109,6 +110,9 @@ final class PlanSitesCommand implements Callable<Integer> {
     PrintWriter out = spec.commandLine().getOut();
     PrintWriter err = spec.commandLine().getErr();
     SiteGoal goal = goal();
+    if (directory != null && latencies != null) {
+      InputFiles.requireSpared(latencies, "--out", directory, PlanFiles.ALL);
+    }
     PlanInput input = read(err::println);
     SiteProblem problem = input.problem(survive ? 2 : 1);
     if (!goal.affords(problem.price(problem.existing()))) {

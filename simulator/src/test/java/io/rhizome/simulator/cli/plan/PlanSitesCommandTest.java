@@ -83,4 +83,19 @@ class PlanSitesCommandTest {
     assertThat(plan("--budget", "9", "--survive")).isOne();
     assertThat(err.toString()).contains("'Berlin' needs 2 of the candidates in zone 'eu'");
   }
+
+  @Test
+  void refusesToOverwriteTheMatrixThatItReads() throws IOException {
+    Path matrix = Files.writeString(directory.resolve("round-trips.csv"), "measured");
+
+    assertThat(plan("--budget", "9", "--latencies", "" + matrix, "--out", "" + directory)).isOne();
+    assertThat(err.toString()).contains("would overwrite the input " + matrix);
+    assertThat(matrix).hasContent("measured");
+  }
+
+  @Test
+  void saysThatTheOutputIsNotADirectory() {
+    assertThat(plan("--budget", "9", "--out", directory.resolve("demand.csv").toString())).isOne();
+    assertThat(err.toString()).contains("demand.csv: is not a directory");
+  }
 }

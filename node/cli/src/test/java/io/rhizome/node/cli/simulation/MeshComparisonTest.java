@@ -95,6 +95,17 @@ class MeshComparisonTest {
         .doesNotContain("<b>", "NaN", "http", "<script");
   }
 
+  @Test
+  void refusesToOverwriteAnInputWithResults() throws IOException {
+    Path matrix = Files.writeString(directory.resolve("links.csv"), "from,to,rtt\nnear,far,20");
+
+    SimOutput output = run("--set latencies=links.csv --csv " + directory);
+
+    assertThat(output.status()).isOne();
+    assertThat(output.err()).contains("would overwrite the input " + matrix);
+    assertThat(matrix).hasContent("from,to,rtt\nnear,far,20");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
