@@ -57,6 +57,7 @@
     <preact.version>10.28.0</preact.version>
     <!-- BrokerMessage and BrokerConnection use internals of this release. Run PipelinesIT after a change. -->
     <hivemq.version>1.4.2</hivemq.version>
+    <jeromq.version>0.6.0</jeromq.version>
     <htm.version>3.1.1</htm.version>
     <jsdiff.version>4.0.4</jsdiff.version>
     <jmdns.version>3.6.5</jmdns.version>
@@ -296,6 +297,11 @@
         <groupId>org.mvnpm</groupId>
         <artifactId>diff</artifactId>
         <version>${jsdiff.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.zeromq</groupId>
+        <artifactId>jeromq</artifactId>
+        <version>${jeromq.version}</version>
       </dependency>
       <dependency>
         <groupId>com.hivemq</groupId>

@@ -22,6 +22,7 @@ import io.rhizome.node.events.PendingEvents;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
+import io.rhizome.node.frigate.FrigateFeature;
 import io.rhizome.node.identity.enrollment.JoinHandler;
 import io.rhizome.node.members.recall.MembersFeature;
 import io.rhizome.node.mesh.GossipStreams;
@@ -158,6 +159,7 @@ public final class Node implements AutoCloseable {
     PlacementFeature placement = add(new PlacementFeature(node, sites));
     add(new RolloutFeature(node, placement));
     add(new PipelinesFeature(node));
+    add(new FrigateFeature(node));
     OverviewFeature overview = add(new OverviewFeature(node, sites, events));
     add(new AdminFeature(node, placement, overview));
 

@@ -50,6 +50,7 @@ import org.jspecify.annotations.Nullable;
  * @param policy policy replication settings
  * @param jobs batch job settings
  * @param plugins {@code plugins}; the absolute paths of jars with routers and placement rules
+ * @param frigate the port for Frigate's ZeroMQ detector
  */
 public record NodeConfig(
     String name,
@@ -74,7 +75,8 @@ public record NodeConfig(
     Telemetry telemetry,
     Policy policy,
     Jobs jobs,
-    List<Path> plugins) {
+    List<Path> plugins,
+    Frigate frigate) {
   /** The default file name. */
   public static final String FILE = "rhizome.yaml";
 
@@ -221,6 +223,21 @@ public record NodeConfig(
       Duration forgetNodeAfter) {}
 
   /**
+   * The port for Frigate's ZeroMQ detector.
+   *
+   * @param bind {@code frigate.bind}; the address to listen on
+   * @param port {@code frigate.port}; 0 for none
+   * @param model {@code frigate.model}; the model, alias or pipeline that detects objects
+   * @param labels {@code frigate.labels}; a copy of Frigate's label map; null for its default
+   */
+  public record Frigate(String bind, int port, String model, @Nullable Path labels) {
+    /** True if only this machine reaches the port. */
+    public boolean onLoopback() {
+      return isLoopback(bind);
+    }
+  }
+
+  /**
    * Model download limits.
    *
    * @param maxRate {@code transfer.maxRate}; bytes per second, 0 for no limit
@@ -307,7 +324,8 @@ public record NodeConfig(
             settings.choice("telemetry.statsdFlavor", List.of("datadog", "telegraf", "etsy"))),
         new Policy(settings.duration("policy.replaceVoterAfter", Duration.ofSeconds(60))),
         jobs(settings, mesh.port()),
-        plugins(settings, base));
+        plugins(settings, base),
+        frigate(settings, base));
   }
 
   private static List<Path> plugins(Settings settings, Path base) {
@@ -317,6 +335,22 @@ public record NodeConfig(
         .stream()
         .map(jar -> base.resolve(jar).normalize())
         .toList();
+  }
+
+  private static Frigate frigate(Settings settings, Path base) {
+    Frigate frigate =
+        new Frigate(
+            settings.text("frigate.bind", LOOPBACK),
+            settings.port("frigate.port", 0),
+            settings.text("frigate.model", "detection"),
+            settings.optionalPath("frigate.labels", base));
+    if (frigate.port() != 0 && !frigate.onLoopback()) {
+      settings.warning(
+          "frigate.bind",
+          "Frigate's protocol has no keys and no TLS, so all who reach %s can run model '%s'; restrict port %d with a firewall"
+              .formatted(frigate.bind(), frigate.model(), frigate.port()));
+    }
+    return frigate;
   }
 
   private static int largestRequest(Settings settings) {

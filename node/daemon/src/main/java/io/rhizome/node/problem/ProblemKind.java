@@ -37,6 +37,7 @@ public enum ProblemKind {
   PIPELINE_BEHIND(Severity.WARNING),
   PIPELINE_ESCALATION(Severity.WARNING),
   PIPELINE_SINK(Severity.WARNING),
+  FRIGATE_FAILING(Severity.WARNING),
   DRIFT(Severity.WARNING);
 
   private final Severity severity;

@@ -50,6 +50,11 @@ public final class WorkerThread implements AutoCloseable {
   @Override
   public void close() {
     thread.interrupt();
+    awaitEnd();
+  }
+
+  /** Waits a few seconds for the work's end. */
+  public void awaitEnd() {
     try {
       thread.join(STOP_MILLIS);
     } catch (InterruptedException e) {

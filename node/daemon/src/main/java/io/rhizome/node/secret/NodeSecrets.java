@@ -29,6 +29,16 @@ public final class NodeSecrets {
     this.environment = environment;
   }
 
+  /** True if a variable or a file exists for a secret that is optional. Blocks. */
+  public boolean has(String name) {
+    return !environment.getOrDefault(variable(name), "").isBlank()
+        || Files.exists(directory.resolve(name));
+  }
+
+  private static String variable(String name) {
+    return "RHIZOME_SECRET_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
+  }
+
   /**
    * Returns a secret without surrounding white space. Blocks. Call it for each use, so that a
    * replaced file needs no restart. Keep the result out of logs and errors.
@@ -40,7 +50,7 @@ public final class NodeSecrets {
       throw new IOException(
           "a secret's name has at most 63 lower-case letters, digits and hyphens, such as pager-token");
     }
-    String variable = "RHIZOME_SECRET_" + name.toUpperCase(Locale.ROOT).replace('-', '_');
+    String variable = variable(name);
     Path file = directory.resolve(name);
     String value = environment.getOrDefault(variable, "").strip();
     if (value.isEmpty() && Files.isRegularFile(file)) {

@@ -53,7 +53,8 @@ class NodeConfigTest {
                 new NodeConfig.Telemetry("", false, Duration.ZERO, null, "datadog"),
                 new NodeConfig.Policy(Duration.ofSeconds(60)),
                 new NodeConfig.Jobs(true, 7701, 7702, 4L << 30, false, Duration.ofMinutes(5)),
-                List.of()));
+                List.of(),
+                new NodeConfig.Frigate("127.0.0.1", 0, "detection", null)));
   }
 
   @Test
@@ -171,7 +172,8 @@ class NodeConfigTest {
                     "http://collector:4318", true, Duration.ofMillis(500), null, "datadog"),
                 new NodeConfig.Policy(Duration.ofMinutes(5)),
                 new NodeConfig.Jobs(false, 7801, 7802, 1L << 30, true, Duration.ofMinutes(1)),
-                List.of()));
+                List.of(),
+                new NodeConfig.Frigate("127.0.0.1", 0, "detection", null)));
     assertThat(config.mesh().advertised("10.0.0.7")).isEqualTo(new Endpoint("one.example", 7710));
   }
 

@@ -2,22 +2,14 @@
 package io.rhizome.node.executor.steps;
 
 import java.awt.image.BufferedImage;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import javax.imageio.IIOImage;
-import javax.imageio.ImageIO;
-import javax.imageio.ImageWriteParam;
-import javax.imageio.ImageWriter;
-import javax.imageio.stream.MemoryCacheImageOutputStream;
 
 /** An image as a detector sees it, for cutting out boxes and comparing frames. Immutable. */
 public final class UprightImage {
   /** A larger image is reduced while it is decoded. A frame of 2,560 by 1,440 pixels fits. */
   private static final long MAX_DECODED_BYTES = 12 << 20;
-
-  private static final float JPEG_QUALITY = 0.9f;
 
   /** The colours of the reduced image as 0xRRGGBB, in the order in which they were stored. */
   private final int[] stored;
@@ -68,7 +60,7 @@ public final class UprightImage {
       }
       box.getRaster().setDataElements(0, y - top, row.length, 1, row);
     }
-    return toJpeg(box);
+    return JpegEncoder.encode(box);
   }
 
   /** Returns the mean brightness, 0 to 255, of each cell of a square grid, row by row. */
@@ -94,20 +86,5 @@ public final class UprightImage {
 
   private static int clamp(int value, int least, int most) {
     return Math.max(least, Math.min(most, value));
-  }
-
-  private static byte[] toJpeg(BufferedImage image) throws IOException {
-    ImageWriter writer = ImageIO.getImageWritersByFormatName("jpeg").next();
-    ByteArrayOutputStream file = new ByteArrayOutputStream();
-    try (MemoryCacheImageOutputStream out = new MemoryCacheImageOutputStream(file)) {
-      ImageWriteParam quality = writer.getDefaultWriteParam();
-      quality.setCompressionMode(ImageWriteParam.MODE_EXPLICIT);
-      quality.setCompressionQuality(JPEG_QUALITY);
-      writer.setOutput(out);
-      writer.write(null, new IIOImage(image, null, null), quality);
-    } finally {
-      writer.dispose();
-    }
-    return file.toByteArray();
   }
 }
