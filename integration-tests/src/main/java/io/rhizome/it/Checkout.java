@@ -48,6 +48,11 @@ public record Checkout(Path root) {
     return root.resolve("deploy/models/digits.pt");
   }
 
+  /** The weak model for digits, with which a cascade begins. */
+  public Path smallDigitsModel() {
+    return digitsModel().resolveSibling("digits-small.onnx");
+  }
+
   /** The held-out digits with their labels and PyTorch's own logits. */
   public Path digitsTest() {
     return root.resolve("deploy/models/digits-test.json");

@@ -89,8 +89,18 @@ public final class Mosquitto implements AutoCloseable {
 
   /** Stops the broker cleanly, so that it saves its sessions, and starts it again. */
   public void restart() throws IOException, InterruptedException {
+    stop();
+    start();
+  }
+
+  /** Stops the broker cleanly. */
+  public void stop() throws InterruptedException {
     broker.destroy();
     broker.waitFor();
+  }
+
+  /** Starts the stopped broker with its saved sessions. */
+  public void start() throws IOException {
     broker = launch();
   }
 
@@ -118,8 +128,19 @@ public final class Mosquitto implements AutoCloseable {
 
   /** Subscribes with a persistent session, which loses nothing in a restart. */
   public Messages watch(String topic) throws IOException {
+    return watch(topic, "%p");
+  }
+
+  /**
+   * Like {@link #watch}, but wraps each {@code message} with its {@code arrival} in Unix seconds.
+   */
+  public Messages watchArrivals(String topic) throws IOException {
+    return watch(topic, "{\"arrival\":%U,\"message\":%p}");
+  }
+
+  private Messages watch(String topic, String format) throws IOException {
     String name = "watcher-" + watchers.size();
-    watchers.add(host.start(name, "mosquitto_sub", options(topic, "-c", "-i", name)));
+    watchers.add(host.start(name, "mosquitto_sub", options(topic, "-c", "-i", name, "-F", format)));
     host.awaitLogged(LOG, name + " 1 " + topic, 0);
     return () -> {
       List<JsonNode> messages = new ArrayList<>();
@@ -128,6 +149,11 @@ public final class Mosquitto implements AutoCloseable {
       }
       return messages;
     };
+  }
+
+  /** Waits until a client has subscribed to the topic at QoS 1. */
+  public void awaitSubscriber(String topic) {
+    host.awaitLogged(LOG, " 1 " + topic, 0);
   }
 
   private List<String> options(String topic, String... more) {

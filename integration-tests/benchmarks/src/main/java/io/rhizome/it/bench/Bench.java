@@ -10,6 +10,7 @@ import io.rhizome.it.bench.policy.PolicyBench;
 import io.rhizome.it.bench.research.ResearchBench;
 import io.rhizome.it.bench.routing.RoutingBench;
 import io.rhizome.it.bench.serve.ServeBench;
+import io.rhizome.it.bench.sources.SourcesBench;
 import io.rhizome.it.bench.stream.StreamBench;
 import io.rhizome.it.bench.swarm.SwarmBench;
 import io.rhizome.it.bench.wan.WanBench;
@@ -65,6 +66,7 @@ public final class Bench {
         new ResearchBench(
             scale, files.get("--trace"), files.get("--matrix"), files.get("--cities")),
         new SwarmBench(scale),
+        new SourcesBench(scale),
         new ServeBench(scale));
   }
 

@@ -8,7 +8,8 @@ import java.time.Duration;
  *
  * <p>A quick run repeats the same method less often. It has fewer rounds, seeds or measured
  * requests, but the same rows, meshes, loads, faults, warm-up and compilers as a full run. Only
- * {@code wan} also shortens its faults and waits, which take minutes, and {@code swarm} its files.
+ * {@code wan} and {@code sources} also shorten their faults and waits, which take minutes, and
+ * {@code swarm} its files.
  *
  * @param quick true for fewer repetitions
  * @param seed the random seed

@@ -29,13 +29,13 @@ import java.util.concurrent.TimeUnit;
  * The best that ONNX Runtime's Java API does with a model on this machine: it runs the same tensors
  * again and again, one thread for each call, with a node's session options.
  */
-final class ReferenceLoop implements AutoCloseable {
+public final class ReferenceLoop implements AutoCloseable {
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
   private final OrtSession session;
 
   /** Loads a model. */
-  ReferenceLoop(Path model) throws IOException {
+  public ReferenceLoop(Path model) throws IOException {
     OrtEnvironment environment =
         OrtEnvironment.getEnvironment(OrtLoggingLevel.ORT_LOGGING_LEVEL_ERROR);
     try (OrtSession.SessionOptions options = new OrtSession.SessionOptions()) {
@@ -55,7 +55,7 @@ final class ReferenceLoop implements AutoCloseable {
    * @param rowsPerSecond the throughput of all threads
    * @param cpuMillis the CPU time per row
    */
-  record Speed(double rowsPerSecond, double cpuMillis) {}
+  public record Speed(double rowsPerSecond, double cpuMillis) {}
 
   /**
    * Repeats a request for the given time.
@@ -63,7 +63,7 @@ final class ReferenceLoop implements AutoCloseable {
    * @param rows how many copies of the request a call has
    * @param threads how many calls run at once
    */
-  Speed run(ModelInferRequest request, int rows, int threads, Duration time)
+  public Speed run(ModelInferRequest request, int rows, int threads, Duration time)
       throws IOException, InterruptedException {
     ExecutorService workers = Executors.newFixedThreadPool(threads);
     try {

@@ -182,7 +182,7 @@ public record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements
   }
 
   /** Returns the seconds until the condition holds, or NaN if it does not within the limit. */
-  static double secondsUntil(Duration limit, Callable<Boolean> condition) {
+  public static double secondsUntil(Duration limit, Callable<Boolean> condition) {
     long began = System.nanoTime();
     try {
       Awaitility.await()
@@ -200,7 +200,7 @@ public record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements
   }
 
   /** Waits for a state that a row starts from, or aborts the row. */
-  static void require(String state, Callable<Boolean> condition) {
+  public static void require(String state, Callable<Boolean> condition) {
     if (Double.isNaN(secondsUntil(SETTLE_LIMIT, condition))) {
       throw new IllegalStateException("waited " + SETTLE_LIMIT.toSeconds() + " s for " + state);
     }
