@@ -98,7 +98,8 @@ start_docker() {
 install_clients_and_engines() {
   python3 -m venv "$work/venv"
   "$work/venv/bin/pip" install --quiet --no-compile --disable-pip-version-check \
-    'tritonclient[grpc,http]==2.73.0' numpy openai==3.74.1 anthropic==2.25.0 ollama==0.6.5 huggingface_hub==2.8.0
+    'tritonclient[grpc,http]==2.73.0' numpy openai==3.74.1 anthropic==2.25.0 ollama==0.6.5 huggingface_hub==2.8.0 \
+    pyzmq==27.3.0
   npm install --silent --no-audit --no-fund --prefix "$work/npm" openai@7.79.0 playwright-core@1.64.1
   if command -v micromamba >/dev/null; then
     .ci/install-engines "$RHIZOME_REAL_ENGINES" "$work/venv/bin/python"
@@ -125,6 +126,7 @@ make_base_image() {
 prepare_tests() {
   start_docker
   export RHIZOME_TRITON_PYTHON="$work/venv/bin/python"
+  export RHIZOME_ZMQ_PYTHON="$work/venv/bin/python"
   export RHIZOME_OPENAI_PYTHON="$work/venv/bin/python"
   export RHIZOME_REAL_ENGINES="$work/engines"
   export RHIZOME_OPENAI_NODE_PATH="$work/npm/node_modules"

@@ -82,7 +82,8 @@ final class GuardTableIT {
       WayIn.rest("POST /v1/chat/completions", "", CHAT, WorstBodies.JSON, CHAT_BODY);
   private static final Pattern ANSWERED =
       Pattern.compile("the new one has answered (\\d+), the old one (\\d+)");
-  private static final List<String> ROLLED_OUT = List.of(TENSORS, DETECTOR, EMBEDDER);
+  private static final List<String> ROLLED_OUT =
+      List.of(TENSORS, DETECTOR, EMBEDDER, GuardedNode.FINDER);
 
   private final ExecutorService background = Executors.newSingleThreadExecutor();
   private final Map<String, String> keysByTenant = new HashMap<>();
@@ -122,6 +123,8 @@ final class GuardTableIT {
   private static List<Row> table() throws TextFormat.ParseException {
     List<Row> rows = new ArrayList<>(tensorRows());
     rows.addAll(engineRows());
+    rows.add(
+        new Row(WayIn.frigate(), OF_TENSORS).except(Guard.PRIORITY, "Frigate cannot name a class"));
     String texts = "{\"model\":\"embedding\",\"input\":\"the cat\"}";
     rows.add(
         new Row(
@@ -279,6 +282,7 @@ final class GuardTableIT {
   void everyRouteAndMethodThatRunsAModelHasARow() throws Exception {
     Set<String> entries = new TreeSet<>(node.routes());
     entries.addAll(node.methods());
+    entries.add(WayIn.FRIGATE);
     entries.removeIf(NO_INFERENCE.asMatchPredicate());
 
     assertThat(new TreeSet<>(table().stream().map(row -> row.way().entry()).toList()))

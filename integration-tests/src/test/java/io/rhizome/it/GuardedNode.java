@@ -29,6 +29,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,6 +54,9 @@ final class GuardedNode implements AutoCloseable {
   /** Echoes its image, so it detects nothing in the image {@code []}. */
   static final String DETECTOR = "detection";
 
+  /** A YOLO file that finds a person in each bright image. It serves Frigate. */
+  static final String FINDER = "finder";
+
   /** Embeds texts within the node. */
   static final String EMBEDDER = "embedding";
 
@@ -71,6 +75,7 @@ final class GuardedNode implements AutoCloseable {
   private final List<String> arguments = new ArrayList<>();
   private final MockEngine engine;
   private final LocalMesh mesh;
+  private final int frigatePort = PortPlan.freeTcpPort();
   private String viewerKey = "";
 
   /** The HTTP status and the body of a response. */
@@ -99,6 +104,8 @@ final class GuardedNode implements AutoCloseable {
     mesh.useQuickJit();
     arguments.addAll(List.of("--set", "engines=" + engine.url()));
     arguments.addAll(List.of("--set", "api.allowModelControl=true"));
+    arguments.addAll(
+        List.of("--set", "frigate.port=" + frigatePort, "--set", "frigate.model=" + FINDER));
     for (String setting : settings) {
       arguments.addAll(List.of("--set", setting));
     }
@@ -118,6 +125,8 @@ final class GuardedNode implements AutoCloseable {
     Path folder =
         Checkout.find().root().resolve("node/executor/src/test/resources/tasks/embedding");
     mesh.operate(1, "model", "push", folder.toString(), "--name", EMBEDDER);
+    Path yolo = Checkout.find().root().resolve("node/executor/src/test/resources/models/yolo.onnx");
+    mesh.operate(1, "model", "push", yolo.toString(), "--name", FINDER);
   }
 
   /** Kills the node and starts it again. */
@@ -137,6 +146,18 @@ final class GuardedNode implements AutoCloseable {
 
   MockEngine engine() {
     return engine;
+  }
+
+  /** Gives the node the key for Frigate's requests, or none, and returns its ZeroMQ endpoint. */
+  String frigateEndpoint(String key) throws IOException {
+    Path secret =
+        Files.createDirectories(process().directory().resolve("secrets")).resolve("frigate-key");
+    Files.deleteIfExists(secret);
+    if (!key.isEmpty()) {
+      Files.setPosixFilePermissions(
+          Files.writeString(secret, key), PosixFilePermissions.fromString("rw-------"));
+    }
+    return "tcp://127.0.0.1:" + frigatePort;
   }
 
   String viewerKey() {

@@ -19,6 +19,9 @@ import io.rhizome.v1.JobSpec;
 import io.rhizome.v1.SubmitJobRequest;
 import java.util.List;
 import java.util.Map;
+import org.zeromq.SocketType;
+import org.zeromq.ZContext;
+import org.zeromq.ZMQ;
 
 /**
  * One way to have a node run a model.
@@ -29,6 +32,9 @@ import java.util.Map;
 record WayIn(String entry, String form, String model, Sender sender) {
   /** The status of a refusal that comes within a stream or a job, and so has only a text. */
   static final int WITHIN = 0;
+
+  /** The entry of Frigate's port, which is neither a route nor a method. */
+  static final String FRIGATE = "ZeroMQ";
 
   private static final String SUBMIT = "POST /v1/jobs";
 
@@ -77,6 +83,25 @@ record WayIn(String entry, String form, String model, Sender sender) {
           Reply reply = call(node, method, key, headers, request.toByteArray());
           String error = ModelStreamInferResponse.parseFrom(reply.message()).getErrorMessage();
           return error.isEmpty() ? answer(reply) : new Answer(WITHIN, error);
+        });
+  }
+
+  /** Sends a frame of one pixel as Frigate does. The key becomes the node's secret. */
+  static WayIn frigate() {
+    return new WayIn(
+        FRIGATE,
+        "",
+        GuardedNode.FINDER,
+        (node, key, headers) -> {
+          try (ZContext context = new ZContext()) {
+            ZMQ.Socket socket = context.createSocket(SocketType.REQ);
+            socket.setReceiveTimeOut((int) GuardedNode.LIMIT.toMillis());
+            socket.connect(node.frigateEndpoint(key));
+            socket.sendMore("{\"shape\":[1,1,1,3],\"dtype\":\"uint8\"}");
+            socket.send(new byte[3]);
+            String header = socket.recvStr();
+            return new Answer(header.contains("error") ? WITHIN : 200, header);
+          }
         });
   }
 
