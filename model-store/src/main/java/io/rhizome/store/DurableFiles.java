@@ -30,8 +30,13 @@ public final class DurableFiles {
 
   /** Replaces {@code target} by a text that only its owner can ever read. Creates its directory. */
   public static void replacePrivate(Path target, String text) throws IOException {
+    replacePrivate(target, text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** Replaces {@code target} by bytes that only its owner can ever read. Creates its directory. */
+  public static void replacePrivate(Path target, byte[] content) throws IOException {
     Files.createDirectories(directoryOf(target));
-    write(target, text.getBytes(StandardCharsets.UTF_8), FileModes.ownerOnly(target));
+    write(target, content, FileModes.ownerOnly(target));
   }
 
   private static void write(Path target, byte[] content, FileAttribute<?>... attributes)

@@ -20,6 +20,7 @@ import io.rhizome.node.identity.Signing;
 import io.rhizome.node.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.identity.enrollment.InitialEnrollments;
 import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.members.KnownMembers;
 import io.rhizome.node.members.Sightings;
@@ -34,6 +35,7 @@ import io.rhizome.node.runtime.BlockingThreads;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.runtime.ShutdownSequence;
 import io.rhizome.node.sites.GossipTraffic;
+import io.rhizome.node.storage.NodeSealing;
 import io.rhizome.node.telemetry.LogFormat;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,6 +55,7 @@ final class ClusterWiring {
 
   final NodeConfig config;
   final ShutdownSequence shutdown;
+  final DiskSeal seal;
   final Identity identity;
   final NodeId id;
   final String meshId;
@@ -77,8 +80,16 @@ final class ClusterWiring {
   ClusterWiring(NodeConfig config, ShutdownSequence shutdown) throws IOException {
     this.config = config;
     this.shutdown = shutdown;
-    identity = Identity.loadOrCreate(config.data().resolve("identity/node.key"));
-    enrollmentFile = new EnrollmentFile(config.data().resolve("policy"));
+    seal = NodeSealing.key(config, System.getenv());
+    NodeSealing.seal(config, seal);
+    if (seal.hasKey()) {
+      NodeSealing.keysOutside(config)
+          .forEach(
+              file ->
+                  log.warn("{} is not sealed, because it lies outside the node's directory", file));
+    }
+    identity = Identity.loadOrCreate(config.data().resolve("identity/node.key"), seal);
+    enrollmentFile = new EnrollmentFile(config.data().resolve("policy"), seal);
     enrollments =
         InitialEnrollments.load(
             enrollmentFile, config.identity().roster(), config.identity().meshKey());
@@ -99,7 +110,7 @@ final class ClusterWiring {
     advertisement =
         new NodeAdvertisement(config, address, NodeAdvertisement.labels(config, id, enrolled));
     LogFormat.name(name());
-    certificates = new PortCertificates(config, identity, advertisement);
+    certificates = new PortCertificates(config, identity, advertisement, seal);
     signing = new Signing(identity, enrolled);
     tls = new MeshTls(identity, enrolled);
     loops = shutdown.add(new EventLoops(Runtime.getRuntime().availableProcessors()));

@@ -39,6 +39,7 @@ import io.rhizome.node.resources.KnownRules;
 import io.rhizome.node.rollout.RolloutFeature;
 import io.rhizome.node.runtime.PrivateDirectory;
 import io.rhizome.node.runtime.ShutdownSequence;
+import io.rhizome.node.secret.NodeSecrets;
 import io.rhizome.node.serving.forward.ForwardService;
 import io.rhizome.node.sites.SitesFeature;
 import io.rhizome.node.telemetry.LogFormat;
@@ -211,7 +212,8 @@ public final class Node implements AutoCloseable {
         requests.ingress,
         status::now,
         this::problems,
-        events);
+        events,
+        new NodeSecrets(config.data(), System.getenv(), cluster.seal));
   }
 
   private MeshServer startMeshServer(ApiWiring ports) throws IOException {

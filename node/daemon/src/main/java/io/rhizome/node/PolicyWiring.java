@@ -33,6 +33,7 @@ import io.rhizome.node.resources.KnownRules;
 import io.rhizome.node.resources.ResourceRules;
 import io.rhizome.node.routing.PolicyRouting;
 import io.rhizome.node.runtime.BlockingThreads;
+import io.rhizome.node.storage.NodeSealing;
 import java.io.IOException;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
@@ -92,7 +93,8 @@ final class PolicyWiring {
     QuorumDependencies.VoterOpening opening =
         (directory, label, otherVoters, welcome, gone, thread) ->
             AtomixPolicyStore.start(
-                VoterConfig.of(directory, cluster.id, otherVoters, welcome, gone),
+                VoterConfig.of(directory, cluster.id, otherVoters, welcome, gone)
+                    .sealedBy(NodeSealing.cipherIfSealed(cluster.seal, directory)),
                 new FencedTransport(voters, epochs, label),
                 rules,
                 thread,
@@ -104,7 +106,8 @@ final class PolicyWiring {
             cluster.enrollments.known().founder().orElseThrow(),
             new BootstrapDecision(
                 cluster.id, cluster.isFirstStart(), cluster.enrollments.known().nodes().size() > 1),
-            cluster.config.policy().replaceVoterAfter()),
+            cluster.config.policy().replaceVoterAfter(),
+            cluster.seal),
         new QuorumDependencies(
             new GrpcPolicySource(cluster.channels, epochs, blocking),
             opening,

@@ -211,6 +211,7 @@ final class ServingWiring {
         EngineRegistry.open(
             cluster.config.engines(),
             cluster.config.data().resolve("engines.json"),
+            cluster.seal,
             new EngineRegistry.Dependencies(
                 new ParserThreads(cluster.loops, cluster.blocking),
                 cluster.membership,

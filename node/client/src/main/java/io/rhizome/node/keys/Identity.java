@@ -2,10 +2,10 @@
 package io.rhizome.node.keys;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.store.DurableFiles;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -51,13 +51,18 @@ public final class Identity {
    * Reads the key file, or makes a new key pair and writes it, forced to disk, if there is none.
    */
   public static Identity loadOrCreate(Path file) throws IOException {
+    return loadOrCreate(file, DiskSeal.NONE);
+  }
+
+  /** Reads or creates a key file that is sealed if the seal has a key. */
+  public static Identity loadOrCreate(Path file, DiskSeal seal) throws IOException {
     if (Files.exists(file)) {
-      return load(file);
+      return load(file, seal);
     }
     Identity created = generate();
-    DurableFiles.replacePrivate(
-        file,
-        Pem.block(KEY, created.privateKey.getEncoded()) + Pem.certificate(created.certificate));
+    String pem =
+        Pem.block(KEY, created.privateKey.getEncoded()) + Pem.certificate(created.certificate);
+    seal.write(file, pem.getBytes(StandardCharsets.US_ASCII));
     return created;
   }
 
@@ -68,7 +73,12 @@ public final class Identity {
    *     users
    */
   public static Identity load(Path file) throws IOException {
-    return parse(file.toString(), SecretFile.read(file));
+    return load(file, DiskSeal.NONE);
+  }
+
+  /** Reads a key file that may be sealed. */
+  public static Identity load(Path file, DiskSeal seal) throws IOException {
+    return parse(file.toString(), SecretFile.read(file, seal));
   }
 
   /** Reads the text of a key file; errors begin with {@code origin}. */

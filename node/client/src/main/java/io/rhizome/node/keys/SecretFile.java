@@ -4,6 +4,7 @@ package io.rhizome.node.keys;
 import io.rhizome.store.platform.FileModes;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -17,6 +18,11 @@ public final class SecretFile {
 
   /** Reads a secret; {@link ConfigException} if others can read it too, or it is absent. */
   public static String read(Path file) throws IOException {
+    return read(file, DiskSeal.NONE);
+  }
+
+  /** Reads a secret that may be sealed. */
+  public static String read(Path file, DiskSeal seal) throws IOException {
     try {
       if (FileModes.isShared(file)) {
         throw new ConfigException(
@@ -25,7 +31,10 @@ public final class SecretFile {
       if (Files.size(file) > MAX_SECRET_BYTES) {
         throw new ConfigException(file + ": too large for a key file");
       }
-      return Files.readString(file, StandardCharsets.US_ASCII);
+      return StandardCharsets.US_ASCII
+          .newDecoder()
+          .decode(ByteBuffer.wrap(seal.read(file)))
+          .toString();
     } catch (NoSuchFileException e) {
       throw new ConfigException(file + ": no such file; `rhizome init` writes one", e);
     } catch (java.nio.charset.CharacterCodingException e) {

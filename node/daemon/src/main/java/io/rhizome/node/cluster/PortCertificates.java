@@ -7,6 +7,7 @@ import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.config.NodeConfig.PemFiles;
 import io.rhizome.node.identity.NodeCertificate;
 import io.rhizome.node.identity.PortCertificate;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
@@ -37,6 +38,7 @@ public final class PortCertificates {
   private static final Duration REMINDER_PERIOD = Duration.ofDays(1);
 
   private final Identity node;
+  private final DiskSeal seal;
   private final NodeAdvertisement advertisement;
   private final Path issued;
   private final Set<PortCertificate> used = new CopyOnWriteArraySet<>();
@@ -48,7 +50,9 @@ public final class PortCertificates {
   private String unsaved = "";
   private Instant reminded = Instant.EPOCH;
 
-  public PortCertificates(NodeConfig config, Identity node, NodeAdvertisement advertisement) {
+  public PortCertificates(
+      NodeConfig config, Identity node, NodeAdvertisement advertisement, DiskSeal seal) {
+    this.seal = seal;
     this.node = node;
     this.advertisement = advertisement;
     this.issued = config.data().resolve("identity").resolve(NodeCertificate.FILE);
@@ -68,7 +72,7 @@ public final class PortCertificates {
   /** Returns a port's certificate from the files, or the node's own if {@code files} is null. */
   public PortCertificate of(@Nullable PemFiles files) throws IOException {
     PortCertificate certificate =
-        files == null ? own() : PortCertificate.ofFiles(files.certificate(), files.key());
+        files == null ? own() : PortCertificate.ofFiles(files.certificate(), files.key(), seal);
     used.add(certificate);
     return certificate;
   }

@@ -51,6 +51,7 @@ import org.jspecify.annotations.Nullable;
  * @param jobs batch job settings
  * @param plugins {@code plugins}; the absolute paths of jars with routers and placement rules
  * @param frigate the port for Frigate's ZeroMQ detector
+ * @param storage the protection of the data directory
  */
 public record NodeConfig(
     String name,
@@ -76,7 +77,8 @@ public record NodeConfig(
     Policy policy,
     Jobs jobs,
     List<Path> plugins,
-    Frigate frigate) {
+    Frigate frigate,
+    Storage storage) {
   /** The default file name. */
   public static final String FILE = "rhizome.yaml";
 
@@ -238,6 +240,15 @@ public record NodeConfig(
   }
 
   /**
+   * The protection of the data directory.
+   *
+   * @param sealKey {@code storage.sealKey}; the key that seals secrets; null for systemd's
+   *     credential, or none
+   * @param encrypted {@code storage.encrypted}; whether the device is encrypted; null to detect it
+   */
+  public record Storage(@Nullable Path sealKey, @Nullable Boolean encrypted) {}
+
+  /**
    * Model download limits.
    *
    * @param maxRate {@code transfer.maxRate}; bytes per second, 0 for no limit
@@ -325,7 +336,8 @@ public record NodeConfig(
         new Policy(settings.duration("policy.replaceVoterAfter", Duration.ofSeconds(60))),
         jobs(settings, mesh.port()),
         plugins(settings, base),
-        frigate(settings, base));
+        frigate(settings, base),
+        storage(settings, base));
   }
 
   private static List<Path> plugins(Settings settings, Path base) {
@@ -351,6 +363,13 @@ public record NodeConfig(
               .formatted(frigate.bind(), frigate.model(), frigate.port()));
     }
     return frigate;
+  }
+
+  private static Storage storage(Settings settings, Path base) {
+    String encrypted = settings.choice("storage.encrypted", List.of("detect", "true", "false"));
+    return new Storage(
+        settings.optionalPath("storage.sealKey", base),
+        encrypted.equals("detect") ? null : Boolean.valueOf(encrypted));
   }
 
   private static int largestRequest(Settings settings) {

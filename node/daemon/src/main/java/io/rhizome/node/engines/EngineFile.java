@@ -6,7 +6,7 @@ import static java.util.Objects.requireNonNullElse;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.rhizome.store.DurableFiles;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.store.NewerFormatException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,6 +31,7 @@ final class EngineFile {
       JsonMapper.builder().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
 
   private final Path file;
+  private final DiskSeal seal;
 
   private record Entries(long format, List<Entry> engines) {}
 
@@ -52,7 +53,8 @@ final class EngineFile {
     }
   }
 
-  EngineFile(Path file) {
+  EngineFile(Path file, DiskSeal seal) {
+    this.seal = seal;
     this.file = file;
   }
 
@@ -64,7 +66,7 @@ final class EngineFile {
     if (!Files.exists(file)) {
       return List.of();
     }
-    byte[] bytes = Files.readAllBytes(file);
+    byte[] bytes = seal.read(file);
     try {
       JsonNode root = JSON.readTree(bytes);
       NewerFormatException.refuseAbove(FORMAT, root.path("format").asLong());
@@ -101,8 +103,8 @@ final class EngineFile {
                         engine.scope().only(),
                         engine.scope().paths()))
             .toList();
-    DurableFiles.replacePrivate(
+    seal.write(
         file,
-        JSON.writerWithDefaultPrettyPrinter().writeValueAsString(new Entries(FORMAT, entries)));
+        JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(new Entries(FORMAT, entries)));
   }
 }

@@ -22,6 +22,7 @@ import io.rhizome.node.engines.call.StreamHandle;
 import io.rhizome.node.engines.tenants.TenantIsolation;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.executor.devices.Gpu;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.scheduler.Load;
 import io.rhizome.text.Excerpt;
@@ -108,9 +109,9 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
    *
    * @param kept the file of the latter
    */
-  public static EngineRegistry open(List<EngineEntry> entries, Path kept, Dependencies ports)
-      throws IOException {
-    return new EngineRegistry(entries, new EngineFile(kept), ports);
+  public static EngineRegistry open(
+      List<EngineEntry> entries, Path kept, DiskSeal seal, Dependencies ports) throws IOException {
+    return new EngineRegistry(entries, new EngineFile(kept, seal), ports);
   }
 
   private AttachedEngine newEngine(EngineSettings settings) {

@@ -46,6 +46,7 @@ import java.util.function.Supplier;
  * @param status the node's current status, with the problems of all features
  * @param problems the faults that this node sees now
  * @param events records events in the history of the mesh
+ * @param secrets the secrets that policy may name
  */
 public record FeatureContext(
     NodeConfig config,
@@ -74,16 +75,12 @@ public record FeatureContext(
     Ingress ingress,
     Supplier<StatusResponse> status,
     Supplier<List<Problem>> problems,
-    EventSink events) {
+    EventSink events,
+    NodeSecrets secrets) {
 
   /** What is known of the links to peers. */
   public LinkProfiles links() {
     return channels.links();
-  }
-
-  /** The secrets that policy may name. */
-  public NodeSecrets secrets() {
-    return new NodeSecrets(config.data(), System.getenv());
   }
 
   /** Resolves the model names that clients use. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.identity;
 
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.SecretFile;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.text.ConfigException;
@@ -34,7 +35,12 @@ public final class MeshKey {
 
   /** Reads a key file; {@link ConfigException} if it is absent, damaged, or open to others. */
   public static MeshKey load(Path file) throws IOException {
-    String text = SecretFile.read(file).trim();
+    return load(file, DiskSeal.NONE);
+  }
+
+  /** Reads a key file that may be sealed. */
+  public static MeshKey load(Path file, DiskSeal seal) throws IOException {
+    String text = SecretFile.read(file, seal).trim();
     try {
       byte[] bytes = HexFormat.of().parseHex(text);
       if (bytes.length == BYTES) {

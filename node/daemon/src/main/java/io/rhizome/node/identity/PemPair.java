@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.identity;
 
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.SelfSigned;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
@@ -37,9 +38,10 @@ final class PemPair {
    *
    * @throws ConfigException naming the file, what is wrong with it and the remedy
    */
-  static PrivateKeyEntry read(Path certificateFile, Path keyFile) throws IOException {
+  static PrivateKeyEntry read(Path certificateFile, Path keyFile, DiskSeal seal)
+      throws IOException {
     List<X509Certificate> chain = new ArrayList<>();
-    for (Object block : blocks(certificateFile)) {
+    for (Object block : blocks(certificateFile, seal)) {
       if (block instanceof X509CertificateHolder holder) {
         chain.add(certificate(certificateFile, holder));
       }
@@ -47,7 +49,7 @@ final class PemPair {
     if (chain.isEmpty()) {
       throw new ConfigException(certificateFile + ": no certificate in PEM form in it");
     }
-    PrivateKey key = key(keyFile);
+    PrivateKey key = key(keyFile, seal);
     X509Certificate own = chain.get(0);
     if (!isPair(own, key)) {
       throw new ConfigException(
@@ -66,8 +68,8 @@ final class PemPair {
     }
   }
 
-  private static PrivateKey key(Path file) throws IOException {
-    for (Object block : blocks(file)) {
+  private static PrivateKey key(Path file, DiskSeal seal) throws IOException {
+    for (Object block : blocks(file, seal)) {
       if (block instanceof PEMEncryptedKeyPair || block instanceof PKCS8EncryptedPrivateKeyInfo) {
         throw new ConfigException(
             "%s: the key in it is encrypted, and a node cannot prompt for the password; write it without one: openssl pkey -in %s -out NEW_FILE"
@@ -97,13 +99,13 @@ final class PemPair {
     }
   }
 
-  private static List<Object> blocks(Path file) throws IOException {
+  private static List<Object> blocks(Path file, DiskSeal seal) throws IOException {
     try {
       if (Files.size(file) > MAX_BYTES) {
         throw new ConfigException(file + ": too large for a PEM file");
       }
       // Latin-1 decodes any byte, so text between the blocks cannot cause an error.
-      String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+      String text = new String(seal.read(file), StandardCharsets.ISO_8859_1);
       List<Object> blocks = new ArrayList<>();
       try (PEMParser parser = new PEMParser(new StringReader(text))) {
         for (Object block = parser.readObject(); block != null; block = parser.readObject()) {

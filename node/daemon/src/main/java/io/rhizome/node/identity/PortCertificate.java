@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.identity;
 
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.SelfSigned;
@@ -63,7 +64,8 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
   }
 
   /** The chain and the key of these PEM files; {@link ConfigException} if they do not fit. */
-  public static PortCertificate ofFiles(Path certificate, Path key) throws IOException {
+  public static PortCertificate ofFiles(Path certificate, Path key, DiskSeal seal)
+      throws IOException {
     return new PortCertificate(
         new Source() {
           @Override
@@ -73,7 +75,7 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
 
           @Override
           public PrivateKeyEntry load() throws IOException {
-            return PemPair.read(certificate, key);
+            return PemPair.read(certificate, key, seal);
           }
 
           @Override

@@ -1,23 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum;
 
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.policy.ImageFile;
-import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
 /** A small file of the policy directory, which is replaced as a whole. */
-public record PolicyCopyFile(Path file) implements ImageFile {
+public record PolicyCopyFile(Path file, DiskSeal seal) implements ImageFile {
+  /** Creates a file that is not sealed. */
+  public PolicyCopyFile(Path file) {
+    this(file, DiskSeal.NONE);
+  }
+
   @Override
   public Optional<byte[]> load() throws IOException {
-    return Files.isRegularFile(file) ? Optional.of(Files.readAllBytes(file)) : Optional.empty();
+    return Files.isRegularFile(file) ? Optional.of(seal.read(file)) : Optional.empty();
   }
 
   @Override
   public void save(byte[] encoded) throws IOException {
-    DurableFiles.replace(file, encoded);
+    seal.write(file, encoded);
   }
 
   /** The path, for messages. */

@@ -2,6 +2,7 @@
 package io.rhizome.node.quorum;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.DiskSeal;
 import java.nio.file.Path;
 import java.time.Duration;
 
@@ -12,10 +13,12 @@ import java.time.Duration;
  * @param founder the node that may bootstrap policy; followed while no other voter is known
  * @param bootstrap decides whether this node bootstraps policy
  * @param replaceVoterAfter how long a voter must be unreachable before it is replaced
+ * @param seal seals the copies of policy
  */
 public record QuorumConfig(
     Path directory,
     NodeId self,
     NodeId founder,
     BootstrapDecision bootstrap,
-    Duration replaceVoterAfter) {}
+    Duration replaceVoterAfter,
+    DiskSeal seal) {}

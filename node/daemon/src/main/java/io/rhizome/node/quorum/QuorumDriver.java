@@ -86,7 +86,7 @@ final class QuorumDriver {
     this.thread = thread;
     this.nanoTime = nanoTime;
     directory = VoterDirectory.in(config.directory());
-    recovery = new Recovery(self, config.directory(), directory, epochs);
+    recovery = new Recovery(self, config.directory(), directory, epochs, config.seal());
     state = new QuorumState(self, config.founder(), epochs.current().orElse(null));
     probe =
         new BootstrapProbe(

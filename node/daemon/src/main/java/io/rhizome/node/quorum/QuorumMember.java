@@ -79,7 +79,7 @@ public final class QuorumMember implements AutoCloseable {
     this.ports = ports;
     this.thread = thread;
     Files.createDirectories(config.directory());
-    PolicyCopyFile copy = new PolicyCopyFile(config.directory().resolve("copy"));
+    PolicyCopyFile copy = new PolicyCopyFile(config.directory().resolve("copy"), config.seal());
     stores = new PolicyStores(ports.source(), copy, thread, elapsedNanos);
     snapshots = new PolicySnapshotWriter(stores, blocking, nanoTime);
     planner =

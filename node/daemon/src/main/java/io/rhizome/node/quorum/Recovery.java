@@ -2,6 +2,7 @@
 package io.rhizome.node.quorum;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicyCodec;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * @param policy the policy directory
  * @param directory the voter's directory
  */
-record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epochs) {
+record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epochs, DiskSeal seal) {
   private static final Logger log = LoggerFactory.getLogger(Recovery.class);
   private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -56,12 +57,12 @@ record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epoch
   }
 
   private PolicyCopyFile image(EpochStatement epoch) {
-    return new PolicyCopyFile(policy.resolve("recovering-" + epoch.number()));
+    return new PolicyCopyFile(policy.resolve("recovering-" + epoch.number()), seal);
   }
 
   /** The file of an earlier release, which did not name the epoch. */
   private PolicyCopyFile unnumberedImage() {
-    return new PolicyCopyFile(policy.resolve("recovering"));
+    return new PolicyCopyFile(policy.resolve("recovering"), seal);
   }
 
   /** Saves an epoch's initial image. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.secret;
 
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.SecretFile;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
@@ -22,9 +23,11 @@ public final class NodeSecrets {
   public static final Pattern NAME = Pattern.compile("^[a-z0-9][a-z0-9-]{0,62}$");
 
   private final Path directory;
+  private final DiskSeal seal;
   private final Map<String, String> environment;
 
-  public NodeSecrets(Path nodeDirectory, Map<String, String> environment) {
+  public NodeSecrets(Path nodeDirectory, Map<String, String> environment, DiskSeal seal) {
+    this.seal = seal;
     this.directory = nodeDirectory.resolve("secrets");
     this.environment = environment;
   }
@@ -55,7 +58,7 @@ public final class NodeSecrets {
     String value = environment.getOrDefault(variable, "").strip();
     if (value.isEmpty() && Files.isRegularFile(file)) {
       try {
-        value = SecretFile.read(file).strip();
+        value = SecretFile.read(file, seal).strip();
       } catch (ConfigException e) {
         throw new IOException(e.getMessage(), e);
       }

@@ -9,6 +9,7 @@ import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.discovery.OwnAddress;
 import io.rhizome.node.discovery.SystemInterfaces;
 import io.rhizome.node.identity.NodeCertificate;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -52,7 +53,7 @@ class PortCertificatesTest {
     try (OwnAddress address = new OwnAddress(new SystemInterfaces(), false, List.of())) {
       PortCertificates certificates =
           new PortCertificates(
-              config, node, new NodeAdvertisement(config, address, new TreeMap<>()));
+              config, node, new NodeAdvertisement(config, address, new TreeMap<>()), DiskSeal.NONE);
 
       certificates.refresh(policy, Instant.now());
       Files.delete(file);

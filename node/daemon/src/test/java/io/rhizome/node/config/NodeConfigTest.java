@@ -54,7 +54,8 @@ class NodeConfigTest {
                 new NodeConfig.Policy(Duration.ofSeconds(60)),
                 new NodeConfig.Jobs(true, 7701, 7702, 4L << 30, false, Duration.ofMinutes(5)),
                 List.of(),
-                new NodeConfig.Frigate("127.0.0.1", 0, "detection", null)));
+                new NodeConfig.Frigate("127.0.0.1", 0, "detection", null),
+                new NodeConfig.Storage(null, null)));
   }
 
   @Test
@@ -68,6 +69,9 @@ class NodeConfigTest {
             identity:
               roster: ../roster.yaml
               meshKey: /etc/mesh.key
+            storage:
+              sealKey: /etc/seal.key
+              encrypted: true
             mesh:
               bind: 10.0.0.1
               port: 7710
@@ -173,7 +177,8 @@ class NodeConfigTest {
                 new NodeConfig.Policy(Duration.ofMinutes(5)),
                 new NodeConfig.Jobs(false, 7801, 7802, 1L << 30, true, Duration.ofMinutes(1)),
                 List.of(),
-                new NodeConfig.Frigate("127.0.0.1", 0, "detection", null)));
+                new NodeConfig.Frigate("127.0.0.1", 0, "detection", null),
+                new NodeConfig.Storage(Path.of("/etc/seal.key"), true)));
     assertThat(config.mesh().advertised("10.0.0.7")).isEqualTo(new Endpoint("one.example", 7710));
   }
 

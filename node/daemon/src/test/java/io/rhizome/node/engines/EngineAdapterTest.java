@@ -20,6 +20,7 @@ import io.rhizome.node.engines.call.ErrorResponse;
 import io.rhizome.node.engines.call.Requester;
 import io.rhizome.node.engines.call.ResponseOrigin;
 import io.rhizome.node.executor.ModelServer;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.runtime.ParserThreads;
 import java.io.IOException;
@@ -164,6 +165,7 @@ class EngineAdapterTest {
         EngineRegistry.open(
             List.of(),
             dir.resolve("engines.json"),
+            DiskSeal.NONE,
             new EngineRegistry.Dependencies(
                 new ParserThreads(LOOPS, Runnable::run),
                 () -> members,

@@ -18,6 +18,7 @@ import io.rhizome.node.engines.call.EngineModel;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.engines.call.Requester;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.runtime.EventLoops;
 import io.rhizome.node.runtime.ParserThreads;
 import io.rhizome.scheduler.prompts.Prompt;
@@ -75,6 +76,7 @@ class EngineRegistryTest {
         EngineRegistry.open(
             List.of(),
             dir.resolve("engines.json"),
+            DiskSeal.NONE,
             new EngineRegistry.Dependencies(
                 new ParserThreads(LOOPS, Runnable::run),
                 () -> members,

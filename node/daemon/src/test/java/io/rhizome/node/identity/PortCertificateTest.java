@@ -4,6 +4,7 @@ package io.rhizome.node.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Pem;
@@ -64,7 +65,8 @@ final class PortCertificateTest {
   }
 
   private PortCertificate open() throws IOException {
-    return PortCertificate.ofFiles(dir.resolve("server.pem"), dir.resolve("server.key"));
+    return PortCertificate.ofFiles(
+        dir.resolve("server.pem"), dir.resolve("server.key"), DiskSeal.NONE);
   }
 
   /** Opens a port whose certificate file was replaced by that of a new node, but not its key. */

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicyStatus.Role;
@@ -87,7 +88,8 @@ class QuorumMemberTest {
             SELF,
             SELF,
             new BootstrapDecision(SELF, true, false),
-            Duration.ofMinutes(1)),
+            Duration.ofMinutes(1),
+            DiskSeal.NONE),
         VirtualMember.ports(epochs, opening),
         executor);
   }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicyStatus.Role;
@@ -100,7 +101,8 @@ class RetiredVoterTest {
             LEADER,
             LEADER,
             new BootstrapDecision(LEADER, true, false),
-            Duration.ofMinutes(1));
+            Duration.ofMinutes(1),
+            DiskSeal.NONE);
     try (QuorumMember member =
         new QuorumMember(
             config,

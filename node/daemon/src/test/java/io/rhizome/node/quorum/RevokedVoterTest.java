@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Epochs;
@@ -110,7 +111,8 @@ class RevokedVoterTest {
             STAYS,
             STAYS,
             new BootstrapDecision(STAYS, true, false),
-            Duration.ofMinutes(1));
+            Duration.ofMinutes(1),
+            DiskSeal.NONE);
     QuorumDependencies ports =
         VirtualMember.ports(
             epochs,

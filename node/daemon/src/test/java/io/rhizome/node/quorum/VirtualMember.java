@@ -10,6 +10,7 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.coordinate.Coordinate;
 import io.rhizome.node.identity.EnrolledMembers;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicySource;
@@ -71,7 +72,8 @@ final class VirtualMember {
                 SELF,
                 founder ? SELF : node(2),
                 new BootstrapDecision(SELF, true, false),
-                Duration.ofMinutes(1)),
+                Duration.ofMinutes(1),
+                DiskSeal.NONE),
             ports(
                 new Others(votings),
                 epochs,

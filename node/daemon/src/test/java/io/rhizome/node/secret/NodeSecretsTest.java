@@ -4,6 +4,7 @@ package io.rhizome.node.secret;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,7 +20,7 @@ class NodeSecretsTest {
 
   @Test
   void readsTheVariableOrElseTheCurrentFile() throws IOException {
-    NodeSecrets secrets = new NodeSecrets(node, Map.of("RHIZOME_SECRET_A_B", "one"));
+    NodeSecrets secrets = new NodeSecrets(node, Map.of("RHIZOME_SECRET_A_B", "one"), DiskSeal.NONE);
     assertThat(secrets.read("a-b")).isEqualTo("one");
     assertThatThrownBy(() -> secrets.read("c")).hasMessageContaining("RHIZOME_SECRET_C");
     DurableFiles.replacePrivate(node.resolve("secrets/c"), "two\n");
@@ -31,14 +32,14 @@ class NodeSecretsTest {
     DurableFiles.replacePrivate(node.resolve("other"), "one");
     Files.createDirectory(node.resolve("secrets"));
     for (String name : List.of("../other", node.resolve("other").toString(), "", "a\n")) {
-      assertThatThrownBy(() -> new NodeSecrets(node, Map.of()).read(name))
+      assertThatThrownBy(() -> new NodeSecrets(node, Map.of(), DiskSeal.NONE).read(name))
           .hasMessageContaining("a secret's name");
     }
   }
 
   @Test
   void refusesAnUnusableSecretWithoutQuotingIt() throws IOException {
-    NodeSecrets secrets = new NodeSecrets(node, Map.of());
+    NodeSecrets secrets = new NodeSecrets(node, Map.of(), DiskSeal.NONE);
     Path file = node.resolve("secrets/a");
     DurableFiles.replacePrivate(file, "hunter\n2");
     assertThatThrownBy(() -> secrets.read("a"))

@@ -7,12 +7,14 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.policy.CommittedLine;
 import io.rhizome.node.config.DirectoryLock;
+import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.identity.Proposals;
 import io.rhizome.node.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.identity.enrollment.Enrollments;
 import io.rhizome.node.identity.enrollment.EntryBody;
 import io.rhizome.node.identity.enrollment.SuccessionRules;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.FollowerPolicyStore;
@@ -24,6 +26,7 @@ import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.quorum.PolicyCopyFile;
 import io.rhizome.node.quorum.VoterDirectory;
+import io.rhizome.node.storage.NodeSealing;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.PolicyStatusResponse;
@@ -34,6 +37,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -64,8 +68,14 @@ public final class ReplaceKeyCommand implements Callable<Integer> {
     }
     DirectoryLock lock = DirectoryLock.acquire(dir);
     try (NodeClient client = node.connect()) {
-      Identity old = Identity.load(keyFile);
-      EnrollmentFile file = new EnrollmentFile(dir.resolve("policy"));
+      DiskSeal seal =
+          NodeSealing.isSealed(dir)
+              ? NodeSealing.key(
+                  NodeConfig.load(dir.resolve(NodeConfig.FILE), System.getenv(), new TreeMap<>()),
+                  System.getenv())
+              : DiskSeal.NONE;
+      Identity old = Identity.load(keyFile, seal);
+      EnrollmentFile file = new EnrollmentFile(dir.resolve("policy"), seal);
       Enrollments known =
           file.load()
               .orElseThrow(
@@ -74,7 +84,7 @@ public final class ReplaceKeyCommand implements Callable<Integer> {
           client.policy().policyStatus(PolicyStatusRequest.getDefaultInstance());
       List<NodeId> voters = otherVoters(status, old.nodeId());
       // Reused across attempts, because the mesh may already have committed this key.
-      Identity next = Identity.loadOrCreate(nextFile);
+      Identity next = Identity.loadOrCreate(nextFile, seal);
       long version = status.getVersion();
       if (!known.isNode(next.nodeId())) {
         Proposal replacing = proposal(known, status.getVersion(), old, next);

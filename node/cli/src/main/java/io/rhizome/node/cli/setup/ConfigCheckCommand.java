@@ -7,6 +7,7 @@ import io.rhizome.node.config.ConfigReport;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.identity.enrollment.InitialEnrollments;
+import io.rhizome.node.storage.NodeSealing;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -52,7 +53,8 @@ final class ConfigCheckCommand implements Callable<Integer> {
     try {
       var unused =
           InitialEnrollments.load(
-              new EnrollmentFile(config.data().resolve("policy")),
+              new EnrollmentFile(
+                  config.data().resolve("policy"), NodeSealing.key(config, System.getenv())),
               config.identity().roster(),
               config.identity().meshKey());
       return Optional.empty();

@@ -14,8 +14,8 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.config.NodeConfig.PemFiles;
-import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.PublicKeys;
+import io.rhizome.node.storage.NodeSealing;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -81,7 +81,7 @@ public final class HealthCommand implements Callable<Integer> {
   private static NodeId shownKey(NodeConfig config) throws IOException {
     PemFiles files = config.apiCertificate();
     return files == null
-        ? Identity.load(config.data().resolve("identity/node.key")).nodeId()
+        ? NodeSealing.nodeId(config.data())
         : PublicKeys.idInCertificate(files.certificate());
   }
 }

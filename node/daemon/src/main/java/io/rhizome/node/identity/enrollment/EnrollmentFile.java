@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.identity.enrollment;
 
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
-import io.rhizome.store.DurableFiles;
 import io.rhizome.store.NewerFormatException;
 import io.rhizome.store.platform.FileModes;
 import io.rhizome.text.ConfigException;
@@ -24,9 +24,16 @@ public final class EnrollmentFile {
   private static final String OWNER_ONLY = "rwx------";
 
   private final Path file;
+  private final DiskSeal seal;
 
   /** The file of that policy directory, which is made if it is absent. */
   public EnrollmentFile(Path directory) throws IOException {
+    this(directory, DiskSeal.NONE);
+  }
+
+  /** The file of a node that may be sealed. */
+  public EnrollmentFile(Path directory, DiskSeal seal) throws IOException {
+    this.seal = seal;
     Files.createDirectories(directory);
     FileModes.set(directory, OWNER_ONLY);
     this.file = directory.resolve("admissions");
@@ -37,7 +44,7 @@ public final class EnrollmentFile {
     if (!Files.isRegularFile(file)) {
       return Optional.empty();
     }
-    byte[] stored = Files.readAllBytes(file);
+    byte[] stored = seal.read(file);
     try {
       NewerFormatException.refuseAbove(FORMAT, stored.length == 0 ? 0 : stored[0]);
       return Optional.of(Enrollments.of(PolicyCodec.image(stored).snapshot()));
@@ -53,7 +60,11 @@ public final class EnrollmentFile {
 
   /** Saves the membership and syncs it to disk. */
   public synchronized void save(Enrollments enrollments) throws IOException {
-    DurableFiles.replace(file, encode(enrollments));
+    seal.write(file, encode(enrollments));
+  }
+
+  DiskSeal seal() {
+    return seal;
   }
 
   /** The content of a file for {@link #load}. */

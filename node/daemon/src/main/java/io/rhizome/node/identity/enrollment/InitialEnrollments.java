@@ -36,7 +36,7 @@ public record InitialEnrollments(Enrollments known, @Nullable Founding founding)
               + " or join one with `rhizome join TOKEN DIR`");
     }
     Founding founding =
-        Founding.of(Roster.load(roster), MeshKey.load(meshKey))
+        Founding.of(Roster.load(roster), MeshKey.load(meshKey, file.seal()))
             .with(DefaultPlacement.foundingChanges(roster));
     return new InitialEnrollments(Enrollments.of(founding.policy()), founding);
   }

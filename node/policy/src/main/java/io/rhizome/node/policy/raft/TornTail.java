@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
  * header, entries (length, CRC-32, bytes) and zeros.
  */
 final class TornTail {
-  private static final int HEADER_BYTES = 64;
-  private static final int ENTRY_HEADER_BYTES = 2 * Integer.BYTES;
+  static final int HEADER_BYTES = 64;
+  static final int ENTRY_HEADER_BYTES = 2 * Integer.BYTES;
 
   private static final Logger log = LoggerFactory.getLogger(TornTail.class);
 
@@ -43,7 +43,7 @@ final class TornTail {
   static OptionalInt in(Path segment) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(segment));
     int at = HEADER_BYTES;
-    while (at + ENTRY_HEADER_BYTES <= bytes.capacity() && isWhole(bytes, at)) {
+    while (isWhole(bytes, at)) {
       at += ENTRY_HEADER_BYTES + bytes.getInt(at);
     }
     for (int i = at; i < bytes.capacity(); i++) {
@@ -54,7 +54,11 @@ final class TornTail {
     return OptionalInt.empty();
   }
 
-  private static boolean isWhole(ByteBuffer bytes, int at) {
+  /** Returns whether an entry with a valid checksum starts at that offset of a segment. */
+  static boolean isWhole(ByteBuffer bytes, int at) {
+    if (at + ENTRY_HEADER_BYTES > bytes.capacity()) {
+      return false;
+    }
     int length = bytes.getInt(at);
     int from = at + ENTRY_HEADER_BYTES;
     if (length <= 0 || length > bytes.capacity() - from) {

@@ -14,6 +14,7 @@ import io.atomix.protocols.raft.protocol.RaftResponse;
 import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.atomix.protocols.raft.storage.RaftStorage;
 import io.atomix.protocols.raft.storage.snapshot.Snapshot;
+import io.atomix.protocols.raft.storage.snapshot.SnapshotStore;
 import io.atomix.protocols.raft.storage.system.Configuration;
 import io.atomix.storage.StorageException;
 import io.atomix.storage.StorageLevel;
@@ -50,7 +51,7 @@ import org.slf4j.LoggerFactory;
 final class Voter implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Voter.class);
   private static final int SEGMENT_BYTES = 1 << 20;
-  private static final int ENTRY_BYTES = 64 << 10;
+  static final int ENTRY_BYTES = 64 << 10;
 
   /**
    * The maximum election time-out while joining. Atomix retries a join only after two time-outs,
@@ -156,13 +157,16 @@ final class Voter implements AutoCloseable {
   }
 
   private RaftContext open() throws IOException {
+    LogCipher cipher = config.cipher();
+    SnapshotStore sealed = cipher == null ? null : new SealedSnapshots(config.directory(), cipher);
     try {
       RaftStorage storage =
           RaftStorage.builder()
               .withPrefix(PolicyReplica.NAME)
               .withDirectory(config.directory().toFile())
               .withStorageLevel(StorageLevel.DISK)
-              .withNamespace(RaftNamespaces.RAFT_STORAGE)
+              .withNamespace(
+                  cipher == null ? RaftNamespaces.RAFT_STORAGE : SealedLog.format(cipher))
               .withMaxSegmentSize(SEGMENT_BYTES)
               .withMaxEntrySize(ENTRY_BYTES)
               .withDynamicCompaction(false)
@@ -176,7 +180,12 @@ final class Voter implements AutoCloseable {
               storage,
               new PolicyPrimitiveRegistry(replica),
               ThreadModel.SHARED_THREAD_POOL.factory("raft-policy-%d", 1, log),
-              true);
+              true) {
+            @Override
+            public SnapshotStore getSnapshotStore() {
+              return sealed == null ? super.getSnapshotStore() : sealed;
+            }
+          };
       opened.setElectionTimeout(config.election());
       opened.setHeartbeatInterval(config.heartbeat());
       return opened;

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SortedSet;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of a voter.
@@ -18,6 +19,7 @@ import java.util.function.Predicate;
  * @param propose how long a proposal is retried
  * @param mayVote tests for nodes that may join
  * @param dead tests for voters that this node has seen dead for long, or no longer needs
+ * @param cipher encrypts the log and its snapshot; null to store them plain
  */
 public record VoterConfig(
     Path directory,
@@ -28,7 +30,8 @@ public record VoterConfig(
     Duration call,
     Duration propose,
     Predicate<NodeId> mayVote,
-    Predicate<NodeId> dead) {
+    Predicate<NodeId> dead,
+    @Nullable LogCipher cipher) {
   /** The time-outs for voters whose round trips are short. */
   public static VoterConfig of(
       Path directory,
@@ -45,6 +48,13 @@ public record VoterConfig(
         Duration.ofMillis(1500),
         Duration.ofSeconds(30),
         mayVote,
-        dead);
+        dead,
+        null);
+  }
+
+  /** Returns a copy with a cipher. {@link SealedLog#seal} must have sealed an existing log. */
+  public VoterConfig sealedBy(@Nullable LogCipher other) {
+    return new VoterConfig(
+        directory, self, seeds, election, heartbeat, call, propose, mayVote, dead, other);
   }
 }

@@ -57,7 +57,8 @@ public final class RandomFaultWalk extends WalkedMesh {
         Duration.ofMillis(700),
         Duration.ofSeconds(5),
         any -> true,
-        any -> false);
+        any -> false,
+        null);
   }
 
   private void wander(int steps) throws IOException {

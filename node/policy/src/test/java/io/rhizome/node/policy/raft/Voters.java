@@ -37,6 +37,7 @@ final class Voters implements AutoCloseable {
   final InMemoryVoterNetwork wires = new InMemoryVoterNetwork();
   final SortedMap<NodeId, AtomixPolicyStore> stores = new TreeMap<>();
   final Map<NodeId, String> labels = new ConcurrentSkipListMap<>();
+  final Map<NodeId, LogCipher> ciphers = new ConcurrentSkipListMap<>();
   final ConcurrentSkipListSet<NodeId> dead = new ConcurrentSkipListSet<>();
   private final Map<NodeId, Epochs> epochs = new ConcurrentSkipListMap<>();
   private final ScheduledExecutorService scheduler = Executors.newScheduledThreadPool(2);
@@ -75,7 +76,8 @@ final class Voters implements AutoCloseable {
             Duration.ofMillis(700),
             Duration.ofSeconds(30),
             any -> true,
-            dead::contains);
+            dead::contains,
+            ciphers.get(node));
     AtomixPolicyStore store =
         AtomixPolicyStore.start(
             config,

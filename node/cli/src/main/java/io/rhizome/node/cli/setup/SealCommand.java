@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.setup;
+
+import io.rhizome.node.config.DirectoryLock;
+import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.storage.NodeSealing;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome seal}: seals a stopped node, as its next start with the key would. */
+@Command(
+    name = "seal",
+    description =
+        "Encrypt the secrets of a stopped node with the key that 'storage.sealKey' names. It then starts only with that key.")
+public final class SealCommand implements Callable<Integer> {
+  @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin ConfigFile file = new ConfigFile();
+
+  @Override
+  public Integer call() throws IOException {
+    NodeConfig config = file.read().config();
+    DiskSeal seal = NodeSealing.key(config, System.getenv());
+    if (!seal.hasKey()) {
+      throw new ConfigException(
+          "there is no sealing key; set 'storage.sealKey' to a file of 32 random bytes, or pass the systemd credential "
+              + DiskSeal.CREDENTIAL);
+    }
+    DirectoryLock lock = DirectoryLock.acquire(config.data());
+    try {
+      NodeSealing.seal(config, seal);
+    } finally {
+      lock.close();
+    }
+    spec.commandLine().getOut().println("sealed " + config.data().normalize());
+    PrintWriter err = spec.commandLine().getErr();
+    for (Path plain : NodeSealing.keysOutside(config)) {
+      err.println(
+          "warning: " + plain + " is not sealed, because it lies outside the node's directory");
+    }
+    return 0;
+  }
+}
