@@ -3,7 +3,7 @@ package io.rhizome.scheduler;
 
 /**
  * A node's location, taken from its admission record and its site's policy resource, never from the
- * node's own claims. Unknown strings are empty.
+ * node's own claims, except for {@code encrypted}. Unknown strings are empty.
  *
  * @param region such as {@code eu-west}
  * @param site such as {@code plant-7}
@@ -14,6 +14,7 @@ package io.rhizome.scheduler;
  * @param energyWeight the energy cost of a run, on an operator-defined scale; {@link
  *     #NO_ENERGY_WEIGHT} if not set
  * @param link the state of the link from the local site
+ * @param encrypted true if the node reports that its data lies on an encrypted device
  */
 public record Place(
     String region,
@@ -23,7 +24,8 @@ public record Place(
     int securityLevel,
     double pricePerGb,
     double energyWeight,
-    LinkState link) {
+    LinkState link,
+    boolean encrypted) {
   /** The weight of a site that sets none. Higher than any configured weight. */
   public static final double NO_ENERGY_WEIGHT = Double.POSITIVE_INFINITY;
 
@@ -47,20 +49,41 @@ public record Place(
     this(region, site, tier, zone, securityLevel, pricePerGb, energyWeight, LinkState.OPEN);
   }
 
+  /** Creates a place without an encrypted device. */
+  public Place(
+      String region,
+      String site,
+      String tier,
+      String zone,
+      int securityLevel,
+      double pricePerGb,
+      double energyWeight,
+      LinkState link) {
+    this(region, site, tier, zone, securityLevel, pricePerGb, energyWeight, link, false);
+  }
+
+  /** Returns a copy with or without an encrypted device. */
+  public Place withEncrypted(boolean is) {
+    return is == encrypted
+        ? this
+        : new Place(region, site, tier, zone, securityLevel, pricePerGb, energyWeight, link, is);
+  }
+
   /** Returns a copy with the given link state. */
   public Place withLink(LinkState state) {
     return state == link
         ? this
-        : new Place(region, site, tier, zone, securityLevel, pricePerGb, energyWeight, state);
+        : new Place(
+            region, site, tier, zone, securityLevel, pricePerGb, energyWeight, state, encrypted);
   }
 
   /** Returns a copy with the given link price. */
   public Place withPrice(double perGb) {
-    return new Place(region, site, tier, zone, securityLevel, perGb, energyWeight, link);
+    return new Place(region, site, tier, zone, securityLevel, perGb, energyWeight, link, encrypted);
   }
 
   /** Returns a copy with the given energy weight. */
   public Place withEnergyWeight(double weight) {
-    return new Place(region, site, tier, zone, securityLevel, pricePerGb, weight, link);
+    return new Place(region, site, tier, zone, securityLevel, pricePerGb, weight, link, encrypted);
   }
 }

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  *     {@code cheapest}
  * @param loadOnDemand true if a cold holder may load the model for the request
  * @param closed the reason why the request may not run anywhere now; empty if it may
+ * @param encrypted true if every node on the path must keep its data on an encrypted device
  */
 public record RouteRules(
     List<String> zones,
@@ -32,7 +33,8 @@ public record RouteRules(
     boolean cheapest,
     boolean leastEnergy,
     boolean loadOnDemand,
-    String closed) {
+    String closed,
+    boolean encrypted) {
   /** No constraints. */
   public static final RouteRules NONE = new RouteRules(List.of(), List.of(), 0);
 
@@ -45,21 +47,73 @@ public record RouteRules(
     latencyBounds = Collections.unmodifiableSortedMap(new TreeMap<>(latencyBounds));
   }
 
+  /** Creates rules that allow unencrypted devices. */
+  public RouteRules(
+      List<String> zones,
+      List<String> tiers,
+      int minSecurityLevel,
+      SortedMap<String, Long> latencyBounds,
+      boolean cheapest,
+      boolean leastEnergy,
+      boolean loadOnDemand,
+      String closed) {
+    this(
+        zones,
+        tiers,
+        minSecurityLevel,
+        latencyBounds,
+        cheapest,
+        leastEnergy,
+        loadOnDemand,
+        closed,
+        false);
+  }
+
   /** Creates location rules without loading on demand. */
   public RouteRules(List<String> zones, List<String> tiers, int minSecurityLevel) {
     this(zones, tiers, minSecurityLevel, Collections.emptySortedMap(), false, false, false, "");
   }
 
+  /** Returns a copy that does or does not require encrypted devices. */
+  public RouteRules requiringEncryption(boolean required) {
+    return new RouteRules(
+        zones,
+        tiers,
+        minSecurityLevel,
+        latencyBounds,
+        cheapest,
+        leastEnergy,
+        loadOnDemand,
+        closed,
+        required);
+  }
+
   /** Returns a copy that allows or forbids loading on demand. */
   public RouteRules loadingOnDemand(boolean may) {
     return new RouteRules(
-        zones, tiers, minSecurityLevel, latencyBounds, cheapest, leastEnergy, may, closed);
+        zones,
+        tiers,
+        minSecurityLevel,
+        latencyBounds,
+        cheapest,
+        leastEnergy,
+        may,
+        closed,
+        encrypted);
   }
 
   /** Returns a copy that excludes all nodes for the given reason, unless the reason is empty. */
   public RouteRules closedFor(String why) {
     return new RouteRules(
-        zones, tiers, minSecurityLevel, latencyBounds, cheapest, leastEnergy, loadOnDemand, why);
+        zones,
+        tiers,
+        minSecurityLevel,
+        latencyBounds,
+        cheapest,
+        leastEnergy,
+        loadOnDemand,
+        why,
+        encrypted);
   }
 
   /** Combines two rule sets so that both apply. Either may allow loading on demand. */
@@ -76,7 +130,8 @@ public record RouteRules(
         cheapest || other.cheapest,
         leastEnergy || other.leastEnergy,
         loadOnDemand || other.loadOnDemand,
-        closed.isEmpty() ? other.closed : closed);
+        closed.isEmpty() ? other.closed : closed,
+        encrypted || other.encrypted);
   }
 
   private static List<String> intersect(List<String> some, List<String> others) {
@@ -94,6 +149,9 @@ public record RouteRules(
     }
     if (!zones.isEmpty() && !zones.contains(place.zone())) {
       return "residencyZones " + zones + " exclude zone '" + place.zone() + "'";
+    }
+    if (encrypted && !place.encrypted()) {
+      return "residencyZones require an encrypted device, and it reports none";
     }
     if (place.securityLevel() < minSecurityLevel) {
       return "minSecurityLevel " + minSecurityLevel + " is above its " + place.securityLevel();

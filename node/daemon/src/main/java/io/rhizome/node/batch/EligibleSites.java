@@ -27,6 +27,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -42,14 +43,23 @@ final class EligibleSites implements Function<Job, List<Offer>> {
   private final ModelNames names;
   private final String site;
   private final String region;
+  private final BooleanSupplier siteEncrypted;
 
   /**
    * Creates a source of offers from this node's view.
    *
    * @param site this node's site
    * @param region the origin of jobs that name none
+   * @param siteEncrypted true if all nodes of the site, which share its jobs, have encrypted
+   *     devices
    */
-  EligibleSites(Supplier<ClusterView> view, ModelNames names, String site, String region) {
+  EligibleSites(
+      Supplier<ClusterView> view,
+      ModelNames names,
+      String site,
+      String region,
+      BooleanSupplier siteEncrypted) {
+    this.siteEncrypted = siteEncrypted;
     this.view = view;
     this.names = names;
     this.site = site;
@@ -70,7 +80,12 @@ final class EligibleSites implements Function<Job, List<Offer>> {
     ClusterView now = view.get();
     return target(spec)
         .map(found -> now.rules(request(spec, found)).closedFor(""))
-        .flatMap(rules -> now.node(now.self()).map(here -> rules.objectionToPass(here.place())));
+        .flatMap(
+            rules ->
+                rules.encrypted() && !siteEncrypted.getAsBoolean()
+                    ? Optional.of(
+                        "residencyZones require an encrypted device on every node of the site, which all store its jobs")
+                    : now.node(now.self()).map(here -> rules.objectionToPass(here.place())));
   }
 
   /** Returns the rule for the relays that a job's items and results may pass through. */

@@ -26,6 +26,7 @@ import io.rhizome.node.mesh.PeerService;
 import io.rhizome.node.mesh.RelayRule;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.problem.ProblemKind;
+import io.rhizome.node.resources.Places;
 import io.rhizome.node.runtime.BlockingThreads;
 import io.rhizome.node.runtime.EventLoops;
 import java.io.IOException;
@@ -114,7 +115,14 @@ public final class JobsFeature implements Feature {
     String region = labels.getOrDefault("region", "");
     EligibleSites offers =
         new EligibleSites(
-            () -> node.serving().view().current(System.nanoTime()), node.names(), name, region);
+            () -> node.serving().view().current(System.nanoTime()),
+            node.names(),
+            name,
+            region,
+            () ->
+                node.members().all().stream()
+                    .filter(member -> member.site().equals(node.traffic().site()))
+                    .allMatch(member -> Places.isEncrypted(member.labels())));
     InferenceItemRunner items =
         new InferenceItemRunner(
             node.ingress(),

@@ -12,6 +12,8 @@ import io.rhizome.node.discovery.LanDiscovery;
 import io.rhizome.node.discovery.OwnAddress;
 import io.rhizome.node.engines.call.EngineResidency;
 import io.rhizome.node.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.resources.Places;
+import io.rhizome.node.storage.EncryptedDevices;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -51,6 +53,9 @@ public final class NodeAdvertisement {
     String name =
         config.name().isEmpty() ? enrolled.name(id).orElse(id.shortName()) : config.name();
     all.put("name", name);
+    all.compute(
+        Places.ENCRYPTED_LABEL,
+        (label, configured) -> EncryptedDevices.holdDataOf(config) ? "true" : null);
     return all;
   }
 

@@ -66,6 +66,7 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
       if (!both.zones().equals(own.zones())
           || !both.tiers().equals(own.tiers())
           || both.minSecurityLevel() != own.minSecurityLevel()
+          || both.encrypted() != own.encrypted()
           || !both.closed().equals(own.closed())) {
         return Optional.of(
             "a Route restricts pipeline '%s' more than its step '%s'; add the same Route for that name"

@@ -243,7 +243,8 @@ final class PlacementDocuments implements PlacementPolicy {
   }
 
   private static RouteRules locationRules(RouteRules all) {
-    return new RouteRules(all.zones(), all.tiers(), all.minSecurityLevel());
+    return new RouteRules(all.zones(), all.tiers(), all.minSecurityLevel())
+        .requiringEncryption(all.encrypted());
   }
 
   /** The reason why a node must not load a model, which need not have a Placement. */

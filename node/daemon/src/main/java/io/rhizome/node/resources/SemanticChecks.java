@@ -103,6 +103,14 @@ final class SemanticChecks {
   }
 
   private static Optional<Fault> route(JsonNode spec) {
+    JsonNode zones = spec.path("residencyZones");
+    long encrypted =
+        zones.valueStream().filter(zone -> zone.asText().startsWith(Places.ENCRYPTED_ZONE)).count();
+    if (encrypted > 0 && encrypted < zones.size()) {
+      return fault(
+          "/spec/residencyZones",
+          "write '" + Places.ENCRYPTED_ZONE + "' before all zones or before none");
+    }
     RouterSpec router = RouterSpec.of(spec);
     if (router.name().isEmpty()) {
       return Optional.empty();

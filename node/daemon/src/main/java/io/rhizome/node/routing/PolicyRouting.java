@@ -267,6 +267,7 @@ public final class PolicyRouting implements Routing {
   private Place place(Member member) {
     Map<String, String> labels = member.state().labels();
     Site site = rules.sites().get(labels.getOrDefault("site", ""));
-    return site != null ? site.place() : Places.ofLabels(labels);
+    return (site != null ? site.place() : Places.ofLabels(labels))
+        .withEncrypted(Places.isEncrypted(labels));
   }
 }

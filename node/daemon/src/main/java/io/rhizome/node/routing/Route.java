@@ -2,6 +2,7 @@
 package io.rhizome.node.routing;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.resources.Places;
 import io.rhizome.node.resources.RouterSpec;
 import io.rhizome.node.serving.view.RouteLimits;
 import io.rhizome.node.text.Glob;
@@ -96,15 +97,17 @@ record Route(
           TimeUnit.NANOSECONDS.convert(duration(bound.path("atMost"))),
           Math::min);
     }
-    return new RouteRules(
-        texts(spec.path("residencyZones")),
-        texts(spec.path("tiers")),
-        spec.path("minSecurityLevel").asInt(0),
-        bounds,
-        spec.path("objective").asText().equals("cost"),
-        spec.path("objective").asText().equals("energy"),
-        spec.path("loadOnDemand").asBoolean(false),
-        "");
+    return Places.rulesOf(spec)
+        .and(
+            new RouteRules(
+                List.of(),
+                List.of(),
+                0,
+                bounds,
+                spec.path("objective").asText().equals("cost"),
+                spec.path("objective").asText().equals("energy"),
+                spec.path("loadOnDemand").asBoolean(false),
+                ""));
   }
 
   private static Duration duration(JsonNode text) {

@@ -65,7 +65,14 @@ class EligibleSitesTest {
 
   private static Optional<String> objection(String zone, RouteRules rules) {
     ModelNames names = ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE);
-    return new EligibleSites(() -> new Alone(zone, rules), names, "south", "").objection(SPEC);
+    return new EligibleSites(() -> new Alone(zone, rules), names, "south", "", () -> false)
+        .objection(SPEC);
+  }
+
+  @Test
+  void storesNoJobThatNeedsEncryptionUnlessTheWholeSiteHasIt() {
+    RouteRules rules = RouteRules.NONE.requiringEncryption(true);
+    assertThat(objection("eu", rules)).get().asString().contains("every node of the site");
   }
 
   @Test
@@ -130,7 +137,8 @@ class EligibleSitesTest {
             JobSource.UNKNOWN,
             new JobPlacement(objective, Optional.empty(), false));
     ModelNames names = ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE);
-    return new EligibleSites(() -> new Placed(places, List.of(cut)), names, "south", "")
+    return new EligibleSites(
+            () -> new Placed(places, List.of(cut)), names, "south", "", () -> false)
         .avoided(spec, Request.entering("digits", 0, 9));
   }
 
@@ -154,7 +162,7 @@ class EligibleSitesTest {
     SortedMap<NodeId, Place> places = new TreeMap<>();
     ModelNames names = ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE);
     EligibleSites sites =
-        new EligibleSites(() -> new Placed(places, List.of()), names, "south", "");
+        new EligibleSites(() -> new Placed(places, List.of()), names, "south", "", () -> false);
     Job job = new Job(SPEC, 1, 0);
     places.put(node(1), place("north", 0, 0).withLink(LinkState.CAP_SPENT));
     assertThat(sites.apply(job)).extracting("site").containsExactly("north");

@@ -131,6 +131,29 @@ final class PolicyRoutingTest {
         .isEqualTo(new Place("eu-west", "plant-8", "", "", 0));
   }
 
+  @Test
+  void aRouteCanRequireAnEncryptedDeviceInAnyZoneOrInSome() {
+    policy.put("Site", "a", "{\"residencyZone\":\"eu\"}");
+    policy.put("Route", "any", "{\"models\":\"*\",\"residencyZones\":[\"encrypted:*\"]}");
+    policy.put("Route", "eu", "{\"models\":\"e\",\"residencyZones\":[\"encrypted:eu\"]}");
+    RouteRules anywhere = routing.rules(request("m", "")).loadingOnDemand(true).closedFor("");
+    RouteRules inEurope = routing.rules(request("e", ""));
+
+    assertThat(anywhere.objectionToPass(routing.place(member("a"), member("a"))))
+        .contains("encrypted device");
+    assertThat(anywhere.objectionToRun(routing.place(encrypted("b"), member("a")))).isNull();
+    assertThat(inEurope.objectionToRun(routing.place(encrypted("a"), member("b")))).isNull();
+    assertThat(inEurope.objectionToRun(routing.place(encrypted("b"), member("a"))))
+        .contains("exclude zone");
+    assertThat(routing.hasLocationRules("m")).isTrue();
+  }
+
+  private static Member encrypted(String site) {
+    Member plain = member(site);
+    return plain.withState(
+        plain.state().withLabels(new TreeMap<>(Map.of("site", site, "rhizome.encrypted", "true"))));
+  }
+
   private static Member member(String site) {
     SortedMap<String, String> labels = new TreeMap<>();
     labels.put("site", site);

@@ -43,9 +43,9 @@ final class Fleet {
                 .put(key.name(), spec));
     specs(Kind.SITE).forEach((name, spec) -> sites.put(name, Places.ofSite(name, spec)));
     for (JsonNode route : specs(Kind.ROUTE).values()) {
-      if (!route.has("tenants") && !locationRules(route).equals(RouteRules.NONE)) {
+      if (!route.has("tenants") && !Places.rulesOf(route).equals(RouteRules.NONE)) {
         restrictions.add(
-            new Restriction(Glob.compile(route.path("models").asText()), locationRules(route)));
+            new Restriction(Glob.compile(route.path("models").asText()), Places.rulesOf(route)));
       }
     }
   }
@@ -57,7 +57,8 @@ final class Fleet {
 
   Place place(FleetNode node) {
     Place site = sites.get(node.site());
-    return site == null ? Places.ofLabels(node.labels()) : site;
+    return (site == null ? Places.ofLabels(node.labels()) : site)
+        .withEncrypted(Places.isEncrypted(node.labels()));
   }
 
   /** The locations of all nodes, and of sites that have only a document, as for an engine. */
@@ -76,13 +77,6 @@ final class Fleet {
         .filter(restriction -> Glob.matchesAny(restriction.models(), names))
         .map(Restriction::rules)
         .reduce(RouteRules.NONE, RouteRules::and);
-  }
-
-  static RouteRules locationRules(JsonNode route) {
-    return new RouteRules(
-        texts(route.path("residencyZones")),
-        texts(route.path("tiers")),
-        route.path("minSecurityLevel").asInt(0));
   }
 
   /** The model that a name or an alias stands for. */

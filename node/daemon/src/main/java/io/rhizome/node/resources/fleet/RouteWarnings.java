@@ -3,6 +3,7 @@ package io.rhizome.node.resources.fleet;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.engines.call.EngineResidency;
+import io.rhizome.node.resources.Places;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.RouteRules;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ final class RouteWarnings {
     String pattern = spec.path("models").asText();
     List<String> warnings = new ArrayList<>();
     fleet.unknownModel("spec.models", pattern).forEach(warnings::add);
-    for (String zone : Fleet.texts(spec.path("residencyZones"))) {
+    for (String zone : Places.rulesOf(spec).zones()) {
       Fleet.unknown(
               "spec.residencyZones: no site has the zone", zone, fleet.places().map(Place::zone))
           .forEach(warning -> warnings.add(warning + zoneRemedy(zone, fleet)));
@@ -30,7 +31,7 @@ final class RouteWarnings {
       Fleet.unknown("no site has the tier", tier, fleet.places().map(Place::tier))
           .forEach(warnings::add);
     }
-    RouteRules own = Fleet.locationRules(spec);
+    RouteRules own = Places.rulesOf(spec);
     if (own.equals(RouteRules.NONE)) {
       return warnings;
     }
