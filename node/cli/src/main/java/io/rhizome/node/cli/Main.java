@@ -11,6 +11,7 @@ import io.rhizome.node.cli.access.RotateKeyCommand;
 import io.rhizome.node.cli.access.TokenCommand;
 import io.rhizome.node.cli.alert.AlertCommand;
 import io.rhizome.node.cli.connect.ConnectCommand;
+import io.rhizome.node.cli.doctor.DoctorCommand;
 import io.rhizome.node.cli.engine.EngineCommand;
 import io.rhizome.node.cli.infer.ExplainCommand;
 import io.rhizome.node.cli.infer.InferCommand;
@@ -45,6 +46,7 @@ import io.rhizome.node.cli.setup.ConfigCommand;
 import io.rhizome.node.cli.setup.HealthCommand;
 import io.rhizome.node.cli.setup.InitCommand;
 import io.rhizome.node.cli.setup.JoinCommand;
+import io.rhizome.node.cli.setup.SealCommand;
 import io.rhizome.node.cli.setup.UpCommand;
 import io.rhizome.text.ConfigException;
 import java.io.PrintWriter;
@@ -92,6 +94,8 @@ public final class Main implements Runnable {
           HealthCommand.class,
           AlertCommand.class,
           ConfigCommand.class,
+          DoctorCommand.class,
+          SealCommand.class,
           ModelCommand.class,
           EngineCommand.class,
           PlacementCommand.class,

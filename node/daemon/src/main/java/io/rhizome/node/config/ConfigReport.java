@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * The result of merging the settings file, the environment and flags.
@@ -41,8 +42,17 @@ public record ConfigReport(
   public static ConfigReport read(
       Path file, Map<String, String> environment, SortedMap<String, String> flags)
       throws IOException {
-    Path base = file.toAbsolutePath().resolveSibling("");
-    Settings settings = new Settings(SettingsFile.read(file), environment, flags);
+    return of(
+        new Settings(SettingsFile.read(file), environment, flags),
+        file.toAbsolutePath().resolveSibling(""));
+  }
+
+  /** Applies the environment to the defaults, as for an empty file in that directory. */
+  public static ConfigReport withoutFile(Path directory, Map<String, String> environment) {
+    return of(new Settings(new TreeMap<>(), environment, new TreeMap<>()), directory);
+  }
+
+  private static ConfigReport of(Settings settings, Path base) {
     NodeConfig config = NodeConfig.read(settings, base);
     settings.finish();
     List<Value> values =

@@ -55,6 +55,17 @@ public final class DirectoryLock implements AutoCloseable {
     }
   }
 
+  /** Returns whether a node runs in the directory. Call it from another process than the node's. */
+  public static boolean isHeld(Path directory) throws IOException {
+    if (!Files.exists(directory.resolve(FILE))) {
+      return false;
+    }
+    try (FileChannel channel =
+        FileChannel.open(directory.resolve(FILE), StandardOpenOption.WRITE)) {
+      return tryLock(channel) == null;
+    }
+  }
+
   private static @Nullable FileLock tryLock(FileChannel channel) throws IOException {
     try {
       // The lock lies behind the process id, because Windows lets nobody else read locked bytes.

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The checks of a machine and of a node's settings. They need no running node, and contact only the
+ * node's seeds. Start reading at {@link io.rhizome.node.cli.doctor.DoctorCommand}.
+ */
+@NullMarked
+package io.rhizome.node.cli.doctor;
+
+import org.jspecify.annotations.NullMarked;

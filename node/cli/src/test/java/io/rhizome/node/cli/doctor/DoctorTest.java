@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.node.cli.CliRun;
+import io.rhizome.node.config.NodeConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DoctorTest {
+  private static final String ANY_PORTS = "api: {port: 0}\nmesh: {port: 0}\n";
+  @TempDir Path dir;
+
+  private static MachineChecks answering(boolean succeeded, String output) {
+    return new MachineChecks(command -> Optional.of(new ProgramAnswer(succeeded, output)));
+  }
+
+  @Test
+  void judgesTheMachineByWhatItsProgramsAnswer() {
+    MachineChecks bare = new MachineChecks(command -> Optional.empty());
+
+    assertThat(answering(true, "glibc 2.31").glibc("Linux").level()).hasToString("failed");
+    assertThat(answering(true, "glibc 2.34").glibc("Linux").level()).hasToString("ok");
+    assertThat(bare.glibc("Linux").summary()).contains("musl");
+    assertThat(bare.clock(Instant.EPOCH).level()).hasToString("failed");
+    assertThat(answering(true, "no").clock(Instant.parse("2027-01-01T00:00:00Z")).remedy())
+        .contains("NTP");
+    assertThat(bare.gpu(false).level()).hasToString("ok");
+    assertThat(bare.gpu(true).remedy()).contains("driver");
+    assertThat(answering(false, "version mismatch").gpu(true).summary())
+        .contains("version mismatch");
+    assertThat(bare.llamaServer(null).remedy()).contains("executor.llamaServer");
+    assertThat(answering(false, "libavcodec.so is missing").ffmpeg().summary())
+        .contains("libavcodec");
+    assertThat(MachineChecks.memory(256 << 20).level()).hasToString("warning");
+  }
+
+  @Test
+  void findsATakenPortAndWritesAReportWithoutSecrets() throws IOException {
+    try (ServerSocket taken = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      Files.writeString(
+          dir.resolve(NodeConfig.FILE),
+          ANY_PORTS
+              + """
+          http: {port: %d}
+          seeds: ["127.0.0.1:%<d"]
+          labels: {note: hunter2}
+          telemetry: {otlp: "https://collector.example/hunter2"}
+          """
+                  .formatted(taken.getLocalPort()));
+
+      CliRun run =
+          CliRun.of("doctor", dir.toString(), "--report", dir.resolve("report").toString());
+
+      assertThat(run.status()).isEqualTo(1);
+      assertThat(run.out()).contains("cannot be opened", "change 'http.port'", "accepts TCP");
+      assertThat(Files.readString(dir.resolve("report")))
+          .contains("https://collector.example", "glibc")
+          .doesNotContain("hunter2");
+    }
+  }
+}
