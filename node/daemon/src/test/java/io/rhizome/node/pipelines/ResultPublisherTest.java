@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.google.protobuf.ByteString;
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.pipelines.sinks.SinkQueues;
 import io.rhizome.node.pipelines.sources.SourceInput;
 import io.rhizome.node.pipelines.steps.StepResult;
@@ -46,7 +47,10 @@ class ResultPublisherTest {
 
     try (SinkQueues sinks =
         new SinkQueues(
-            spec, dir, new NodeSecrets(dir, Map.of()), new HttpPoster(Duration.ofMinutes(1)))) {
+            spec,
+            dir,
+            new NodeSecrets(dir, Map.of(), DiskSeal.NONE),
+            new HttpPoster(Duration.ofMinutes(1)))) {
       new ResultPublisher(
               "p",
               "node",

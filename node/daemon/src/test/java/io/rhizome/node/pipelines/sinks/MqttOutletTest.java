@@ -4,6 +4,7 @@ package io.rhizome.node.pipelines.sinks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.resources.PipelineSpec;
 import io.rhizome.node.secret.NodeSecrets;
 import java.io.IOException;
@@ -61,7 +62,8 @@ class MqttOutletTest {
       byte[] small = new byte[10];
 
       try (MqttOutlet outlet =
-          new MqttOutlet(new PipelineSpec.Topic(broker, "t"), new NodeSecrets(dir, Map.of()))) {
+          new MqttOutlet(
+              new PipelineSpec.Topic(broker, "t"), new NodeSecrets(dir, Map.of(), DiskSeal.NONE))) {
         assertThatThrownBy(() -> outlet.deliver(List.of(large, small)))
             .isInstanceOf(IOException.class);
         assertThat(outlet.batchSize()).isEqualTo(1);
