@@ -56,7 +56,7 @@ final class GuardTableIT {
               "|",
               "GET .*",
               "DELETE /v1/responses/\\{id}",
-              "rhizome\\.v1\\.(Alert|Problem)Service/.*",
+              "rhizome\\.v1\\.(Alert|Drift|Problem)Service/.*",
               "POST /admin/v1/(nodes/\\{node}/(un)?load|policy/(plan|proposals)|rollouts/plan)",
               "POST /v2/repository/(index|models/\\{model}/(un)?load)",
               "POST /v1/jobs/\\{id}/(cancel|retry)",

@@ -36,6 +36,7 @@ import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.AlertServiceGrpc;
 import io.rhizome.v1.CommandRelayServiceGrpc;
+import io.rhizome.v1.DriftServiceGrpc;
 import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.EntryServiceGrpc;
 import io.rhizome.v1.JobInfo;
@@ -568,6 +569,13 @@ final class WorstBodyIT {
                 "TailPipeline"),
             rows(
                 ProblemServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "ListProblems"),
+            rows(DriftServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "ListDrift"),
+            rows(
+                DriftServiceGrpc.getServiceDescriptor(),
+                Needs.OPERATOR,
+                1 << 20,
+                "",
+                "SetReference"),
             rows(AlertServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "ListAlerts"),
             rows(
                 AlertServiceGrpc.getServiceDescriptor(), Needs.OPERATOR, SMALL, "", "TestReceiver"),

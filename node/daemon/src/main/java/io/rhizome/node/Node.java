@@ -16,6 +16,7 @@ import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.conflicts.ConflictsFeature;
 import io.rhizome.node.diagnosis.DiagnosisFeature;
+import io.rhizome.node.drift.DriftFeature;
 import io.rhizome.node.engines.EnginesFeature;
 import io.rhizome.node.entries.EntriesFeature;
 import io.rhizome.node.events.PendingEvents;
@@ -162,6 +163,7 @@ public final class Node implements AutoCloseable {
     add(new PipelinesFeature(node));
     add(new FrigateFeature(node));
     OverviewFeature overview = add(new OverviewFeature(node, sites, events));
+    add(new DriftFeature(node, overview.reports()));
     add(new AdminFeature(node, placement, overview));
 
     add(new TrustFeature(node, requests.local.source(), cluster.certificates));

@@ -273,13 +273,15 @@ public record NodeConfig(
    *     disable
    * @param statsd {@code telemetry.statsd}; the StatsD server, or null for none
    * @param statsdFlavor {@code telemetry.statsdFlavor}; that server's dialect
+   * @param drift {@code telemetry.drift}; false if the node samples no requests for drift
    */
   public record Telemetry(
       String otlp,
       boolean jsonLogs,
       Duration slowRequests,
       @Nullable Endpoint statsd,
-      String statsdFlavor) {}
+      String statsdFlavor,
+      boolean drift) {}
 
   /**
    * Reads the file, then applies the environment, then flags.
@@ -332,7 +334,8 @@ public record NodeConfig(
             settings.choice("log.format", List.of("text", "json")).equals("json"),
             settings.durationOrOff("log.slowRequests"),
             settings.endpoint("telemetry.statsd"),
-            settings.choice("telemetry.statsdFlavor", List.of("datadog", "telegraf", "etsy"))),
+            settings.choice("telemetry.statsdFlavor", List.of("datadog", "telegraf", "etsy")),
+            settings.flag("telemetry.drift", true)),
         new Policy(settings.duration("policy.replaceVoterAfter", Duration.ofSeconds(60))),
         jobs(settings, mesh.port()),
         plugins(settings, base),

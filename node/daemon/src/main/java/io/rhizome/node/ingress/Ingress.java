@@ -51,6 +51,7 @@ public final class Ingress {
 
   private final Dependencies parts;
   private final OpenInferenceRequests openInference;
+  private final SampledReplies sampled = new SampledReplies();
   private volatile Map<String, ? extends ComposedModel> composed = Map.of();
 
   /**
@@ -72,6 +73,11 @@ public final class Ingress {
   public Ingress(Dependencies parts) {
     this.parts = parts;
     this.openInference = new OpenInferenceRequests(parts);
+  }
+
+  /** Shows the sampler the requests that it wants, from now on. */
+  public void sampleWith(TrafficSampler sampler) {
+    sampled.setSampler(sampler);
   }
 
   /** Sets the composed models by name. The map must not change afterwards. */
@@ -202,7 +208,8 @@ public final class Ingress {
 
   private void serve(EnteringRequest request, byte[] message, Reply reply) {
     InboundRequest inbound = request.inbound(message);
-    Reply client = new PermittedReply(reply, request.handOver());
+    Reply client =
+        sampled.around(new PermittedReply(reply, request.handOver()), inbound.request(), message);
     request.call.set(
         parts
             .serving()
@@ -223,7 +230,9 @@ public final class Ingress {
           version == 0 ? target : new Target(target.model(), version, target.alias());
       InboundStream inbound =
           request.inbound(openInference.request(target, version, message), request.deadlineNanos());
-      answer.replyWith(openInference.response(answer, answering, RequestHead.idIn(message)), reply);
+      answer.replyWith(
+          openInference.response(answer, answering, RequestHead.idIn(message)),
+          sampled.around(reply, inbound.request(), message));
       startStream(request, inbound, false, trial, answer);
     } else {
       parts.access().requireTokens(request.caller().tenant());
@@ -257,7 +266,13 @@ public final class Ingress {
     request.call.set(
         parts.serving().stream(
             inbound.withPrompt(prompt),
-            new AccountedStream(parts, inbound, usesTokens, request.handOver(), trial, reply)));
+            new AccountedStream(
+                parts,
+                inbound,
+                usesTokens,
+                request.handOver(),
+                trial,
+                usesTokens ? sampled.around(reply, inbound) : reply)));
   }
 
   /**
@@ -292,6 +307,7 @@ public final class Ingress {
           request.call.set(
               run.start(
                   trial,
+                  sampled,
                   new AccountedStream(parts, inbound, true, request.handOver(), trial, reply)));
         });
   }

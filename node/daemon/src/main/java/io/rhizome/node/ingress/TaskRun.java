@@ -95,12 +95,20 @@ final class TaskRun implements Reply, StreamHandle {
 
   /** A request that is ready to run. */
   record Parsed(Ingress.Dependencies parts, TaskRequest task, InboundRequest inbound) {
-    StreamHandle start(TrialRequest trial, StreamReply reply) {
+    StreamHandle start(TrialRequest trial, SampledReplies sampled, StreamReply reply) {
       TaskRun run = new TaskRun(parts, task, reply);
       try {
         RefusedException.reserveOrThrow(run.hold, task.keptBytes());
         run.running.set(
-            parts.serving().serve(inbound, ShadowRun.around(run, parts, trial, inbound)));
+            parts
+                .serving()
+                .serve(
+                    inbound,
+                    ShadowRun.around(
+                        sampled.around(run, inbound.request(), inbound.message()),
+                        parts,
+                        trial,
+                        inbound)));
       } catch (RefusedException e) {
         run.fail(e.error());
       }

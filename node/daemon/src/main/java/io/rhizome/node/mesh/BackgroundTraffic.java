@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.rhizome.mesh.v1.AcquaintanceServiceGrpc;
 import io.rhizome.mesh.v1.ActivityServiceGrpc;
 import io.rhizome.mesh.v1.AlertPeerServiceGrpc;
+import io.rhizome.mesh.v1.DriftPeerServiceGrpc;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.mesh.v1.GossipServiceGrpc;
 import io.rhizome.mesh.v1.JobExchangeGrpc;
@@ -65,7 +66,10 @@ public final class BackgroundTraffic {
     LOAD(ForwardServiceGrpc.getGetLoadMethod().getFullMethodName()),
     OVERVIEW(
         ActivityServiceGrpc.SERVICE_NAME, RollupServiceGrpc.getGetLiveMethod().getFullMethodName()),
-    REPORTS(RollupServiceGrpc.SERVICE_NAME, AlertPeerServiceGrpc.SERVICE_NAME),
+    REPORTS(
+        RollupServiceGrpc.SERVICE_NAME,
+        DriftPeerServiceGrpc.SERVICE_NAME,
+        AlertPeerServiceGrpc.SERVICE_NAME),
     KEEPALIVE;
 
     private final List<String> calls;

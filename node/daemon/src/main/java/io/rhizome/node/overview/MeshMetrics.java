@@ -10,6 +10,8 @@ import io.rhizome.node.reports.OpenMinute;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportSum;
 import io.rhizome.node.reports.ReportingNode;
+import io.rhizome.v1.DriftStatus;
+import io.rhizome.v1.DriftSubject;
 import io.rhizome.v1.LatencyBuckets;
 import io.rhizome.v1.LinkReport;
 import io.rhizome.v1.ModelReport;
@@ -103,6 +105,20 @@ final class MeshMetrics {
       site.getModelsList()
           .forEach(model -> addModel(tags.and("model", labelOf(model)), model, seconds));
       addDurations("site", tags, site);
+      for (DriftStatus drift : site.getDriftScoresList()) {
+        DriftSubject subject = drift.getSubject();
+        add(
+            "site_drift_score",
+            "The drift of a model's inputs or outputs; above 1 is drift",
+            tags.and(
+                "model",
+                subject.getModel(),
+                "version",
+                Long.toString(subject.getVersion()),
+                "of",
+                subject.getOutput() ? "output" : "input"),
+            drift.getScore());
+      }
       for (LinkReport link : site.getLinksList()) {
         Tags ends = tags.and("to", link.getTo());
         add(

@@ -76,7 +76,8 @@ final class OwnMinutes {
       }
     }
     lastClosed = complete(report, openMinute++);
-    return lastClosed;
+    // The samples stay out of the last report, which live queries from any site get.
+    return lastClosed.toBuilder().addAllDriftSamples(report.getDriftSamplesList()).build();
   }
 
   /** The reports of the last closed minute, and of those since. */

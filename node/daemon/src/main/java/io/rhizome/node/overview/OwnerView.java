@@ -7,6 +7,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Relaying;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.members.KnownMember;
+import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
 import java.util.List;
@@ -61,6 +62,20 @@ final class OwnerView implements Supplier<ReportOwners> {
         member.present(),
         relaying == null || relaying.supported() || member.id().equals(node.id()),
         relaying != null && relaying.dialsOutOnly());
+  }
+
+  /** See {@link MeshReports#maySeeSamples}. */
+  boolean maySeeSamples(NodeId other) {
+    MembershipView view = node.membership().get();
+    return other.equals(node.id())
+        || (get()
+                .node(other)
+                .filter(known -> known.site().equals(node.traffic().site()))
+                .isPresent()
+            && view.member(node.id())
+                .flatMap(
+                    self -> view.member(other).map(peer -> node.routing().mayCarry(self, peer)))
+                .orElse(false));
   }
 
   /** True if a node left of its own accord. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.overview;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.query.ReportReader;
@@ -9,6 +10,7 @@ import io.rhizome.v1.EventQuery;
 import io.rhizome.v1.Report;
 import io.rhizome.v1.ReportAnswer;
 import io.rhizome.v1.ReportQuery;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -47,5 +49,15 @@ record RolledUpReports(OwnerView view, ReportHolders holders, OwnMinutes own, Ex
   @Override
   public void contribute(Consumer<Report.Builder> contributor) {
     own.addContributor(contributor);
+  }
+
+  @Override
+  public void watchNodes(Consumer<List<Report>> watcher) {
+    holders.driver().watchNodes(watcher);
+  }
+
+  @Override
+  public boolean maySeeSamples(NodeId node) {
+    return view.maySeeSamples(node);
   }
 }

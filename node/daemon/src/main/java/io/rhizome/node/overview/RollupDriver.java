@@ -4,6 +4,7 @@ package io.rhizome.node.overview;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.FeedPage;
 import io.rhizome.mesh.v1.HistoryQuery;
+import io.rhizome.mesh.v1.HistoryRecord;
 import io.rhizome.mesh.v1.PullRequest;
 import io.rhizome.mesh.v1.RollupServiceGrpc;
 import io.rhizome.node.events.PendingEvents;
@@ -24,6 +25,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -31,6 +33,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,6 +56,8 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
   private @Nullable Opened opened;
   private volatile @Nullable IOException diskFailure;
 
+  private volatile Consumer<List<Report>> nodeWatcher = reports -> {};
+
   private record Opened(History history, Rollups rollups) {}
 
   RollupDriver(
@@ -64,6 +69,10 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
     this.peers = peers;
     this.self = view.self().id();
     this.members = new MemberEvents(self);
+  }
+
+  void watchNodes(Consumer<List<Report>> watcher) {
+    nodeWatcher = watcher;
   }
 
   void start() {
@@ -82,6 +91,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
                 history,
                 ThreadLocalRandom.current().nextLong(),
                 System.currentTimeMillis());
+        rollups.watchNodes(reports -> nodeWatcher.accept(reports));
         rollups.newestOwnMinute().ifPresent(own::resumeAfter);
         opened = new Opened(history, rollups);
       } catch (IOException e) {
@@ -180,7 +190,16 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
   }
 
   CompletableFuture<FeedPage> answer(NodeId caller, PullRequest request) {
-    return submit(() -> opened().rollups().onPull(caller, request));
+    return submit(
+        () -> {
+          FeedPage.Builder page = opened().rollups().onPull(caller, request).toBuilder();
+          if (!view.maySeeSamples(caller)) {
+            page.getRecordsBuilderList().stream()
+                .filter(HistoryRecord.Builder::getOfNode)
+                .forEach(record -> record.getReportBuilder().clearDriftSamples());
+          }
+          return page.build();
+        });
   }
 
   /**

@@ -230,6 +230,14 @@ final class AlertMesh {
     }
 
     @Override
+    public void watchNodes(Consumer<List<Report>> watcher) {}
+
+    @Override
+    public boolean maySeeSamples(NodeId node) {
+      return false;
+    }
+
+    @Override
     public void contribute(Consumer<Report.Builder> contributor) {
       throw new UnsupportedOperationException();
     }

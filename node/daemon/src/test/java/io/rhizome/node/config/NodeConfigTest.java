@@ -50,7 +50,7 @@ class NodeConfigTest {
                     Duration.ofSeconds(30), 16_777_216, Duration.ofMinutes(10)),
                 new NodeConfig.Transfer(0),
                 new NodeConfig.Power(0, 0),
-                new NodeConfig.Telemetry("", false, Duration.ZERO, null, "datadog"),
+                new NodeConfig.Telemetry("", false, Duration.ZERO, null, "datadog", true),
                 new NodeConfig.Policy(Duration.ofSeconds(60)),
                 new NodeConfig.Jobs(true, 7701, 7702, 4L << 30, false, Duration.ofMinutes(5)),
                 List.of(),
@@ -173,7 +173,7 @@ class NodeConfigTest {
                 new NodeConfig.Transfer(5L << 30),
                 new NodeConfig.Power(20, 90),
                 new NodeConfig.Telemetry(
-                    "http://collector:4318", true, Duration.ofMillis(500), null, "datadog"),
+                    "http://collector:4318", true, Duration.ofMillis(500), null, "datadog", true),
                 new NodeConfig.Policy(Duration.ofMinutes(5)),
                 new NodeConfig.Jobs(false, 7801, 7802, 1L << 30, true, Duration.ofMinutes(1)),
                 List.of(),

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.reports;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.v1.EventAnswer;
 import io.rhizome.v1.EventQuery;
 import io.rhizome.v1.Report;
 import io.rhizome.v1.ReportAnswer;
 import io.rhizome.v1.ReportQuery;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -32,4 +34,13 @@ public interface MeshReports {
    * contributor must not block.
    */
   void contribute(Consumer<Report.Builder> contributor);
+
+  /**
+   * Sets the receiver of the reports of this site's nodes, with their samples for drift. It gets
+   * each report once, while this node owns the site, and must not block.
+   */
+  void watchNodes(Consumer<List<Report>> watcher);
+
+  /** True if a node is at this site, and every route that lets data be here lets it be there. */
+  boolean maySeeSamples(NodeId node);
 }

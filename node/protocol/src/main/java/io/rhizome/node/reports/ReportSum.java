@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.reports;
 
+import io.rhizome.v1.DriftStatus;
 import io.rhizome.v1.LinkReport;
 import io.rhizome.v1.ModelReport;
 import io.rhizome.v1.ProblemInfo;
@@ -24,11 +25,13 @@ public final class ReportSum {
 
   public static final int MAX_MISSING_NODES = 8;
   private static final int MAX_PROBLEMS = 32;
+  private static final int MAX_DRIFT_SCORES = 128;
 
   private final Map<String, ModelSum> models = new TreeMap<>();
   private final Map<Ends, LinkSum> links =
       new TreeMap<>(Comparator.comparing(Ends::from).thenComparing(Ends::to));
   private final Map<List<String>, ProblemInfo> problems = new LinkedHashMap<>();
+  private final Map<List<Object>, DriftStatus> driftScores = new LinkedHashMap<>();
   private final SortedSet<String> missingNodes = new TreeSet<>();
   private int nodeMinutes;
   private int expectedNodeMinutes;
@@ -74,6 +77,9 @@ public final class ReportSum {
       sum.failed += link.getFailed();
       sum.roundTrip.add(link.getRoundTrip());
     }
+    for (DriftStatus score : report.getDriftScoresList()) {
+      driftScores.put(List.of(score.getSubject(), score.getSite()), score);
+    }
     for (ProblemInfo problem : report.getProblemsList()) {
       problems.put(List.of(problem.getKind(), problem.getSubject(), problem.getSite()), problem);
     }
@@ -97,6 +103,8 @@ public final class ReportSum {
         .setGpuMemoryTotalBytes(gpuTotalBytes)
         .addAllModels(busiestModels(maxRows))
         .addAllLinks(busiestLinks(site, maxRows))
+        .addAllDriftScores(
+            driftScores.values().stream().limit(Math.min(maxRows, MAX_DRIFT_SCORES)).toList())
         .addAllProblems(problems.values().stream().limit(Math.min(maxRows, MAX_PROBLEMS)).toList());
   }
 

@@ -89,7 +89,10 @@ public final class AlertRule {
   /** A subject may name a version or a part of a model, as {@code m:2} or {@code m/input} do. */
   private boolean covers(String subject, String site) {
     return (sites.isEmpty() || sites.contains(site))
-        && Glob.matchesAny(model, List.of(subject, subject.split("[:/ ]", 2)[0]));
+        && Glob.matchesAny(
+            model,
+            List.of(
+                subject, subject.split("[:/ ]", 2)[0], subject.replaceFirst("/(in|out)put$", "")));
   }
 
   /** Returns a selected problem with the rule's severity, unless it is below the threshold. */

@@ -24,6 +24,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
@@ -64,6 +65,7 @@ public final class Rollups {
   private Map<FeedPlan.Key, Role> plan = Map.of();
   private long waitingSinceMillis;
   private long waitingBytes;
+  private Consumer<List<Report>> onNodeReports = reports -> {};
 
   /** A call to make. Its outcome goes to {@link #onPage} or {@link #onFailure}, exactly once. */
   public static final class Pull {
@@ -266,11 +268,21 @@ public final class Rollups {
     if (!moreToCome
         || Math.abs(nowMillis - waitingSinceMillis) >= MERGE_WAIT_MILLIS
         || waitingBytes > MAX_WAITING_BYTES) {
-      waiting.forEach(
-          (minute, reports) -> siteMinutes.merge(minute, reports, owners).ifPresent(history::put));
+      waiting.forEach(this::merge);
       waiting.clear();
       waitingBytes = 0;
     }
+  }
+
+  private void merge(long minute, Map<Long, Report> reports) {
+    List<Report> added = new ArrayList<>();
+    siteMinutes.merge(minute, reports, owners, added::add).ifPresent(history::put);
+    onNodeReports.accept(added);
+  }
+
+  /** Sets the receiver of the nodes' reports that this owner merges, a minute at a time. */
+  public void watchNodes(Consumer<List<Report>> watcher) {
+    onNodeReports = watcher;
   }
 
   /**
@@ -317,6 +329,6 @@ public final class Rollups {
    * @param reports by the id prefix of their node
    */
   public Optional<Report> preview(long minute, Map<Long, Report> reports) {
-    return siteMinutes.merge(minute, reports, owners).map(HistoryRecord::getReport);
+    return siteMinutes.merge(minute, reports, owners, report -> {}).map(HistoryRecord::getReport);
   }
 }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Merges the reports of a site's nodes into the site's report of that minute. The result lists its
@@ -39,8 +40,10 @@ final class SiteMinutes {
    * Returns the stored report of a minute with further nodes; empty if none of them is new.
    *
    * @param reports by the id prefix of their node
+   * @param onNew receives each report that the stored one lacked
    */
-  Optional<HistoryRecord> merge(long minute, Map<Long, Report> reports, ReportOwners owners) {
+  Optional<HistoryRecord> merge(
+      long minute, Map<Long, Report> reports, ReportOwners owners, Consumer<Report> onNew) {
     HistoryRecord stored =
         history
             .report(new FeedSource.OfSite(site), minute)
@@ -55,6 +58,7 @@ final class SiteMinutes {
         (node, report) -> {
           if (report.getSite().equals(site) && nodes.add(node)) {
             sum.add(report);
+            onNew.accept(report);
           }
         });
     if (nodes.size() == stored.getNodesCount()) {

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.reports.drift;
+
+import io.rhizome.mesh.v1.DetectorState;
+import io.rhizome.v1.DataSummary;
+import io.rhizome.v1.DriftStatus;
+import io.rhizome.v1.FeatureScore;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Watches the inputs or the outputs of one version of a model at one site, as a state machine. Not
+ * thread-safe.
+ *
+ * <p>Samples merge until they make a block of at least 50 requests, however long that takes. The
+ * first eight blocks are the reference. After each later block, the last two, four and eight blocks
+ * are scored: short windows find large changes early, and long ones find small changes.
+ *
+ * <pre>
+ * learning -> waiting     the reference is complete
+ * waiting  -> steady      two more blocks have come
+ * steady   -> drifting    the score was above 1 after two blocks in a row
+ * drifting -> steady      the score is below 0.8
+ * any      -> idle        no samples came for a day; the next ones restore the state
+ * </pre>
+ */
+public final class DriftDetector {
+  public static final int REFERENCE_BLOCKS = 8;
+  public static final String DRIFTING = "drifting";
+  static final int BLOCK_REQUESTS = 50;
+  static final long IDLE_MILLIS = TimeUnit.DAYS.toMillis(1);
+
+  /**
+   * The stamps of one subject, the one to keep last: later command, older reference, newer samples.
+   */
+  static final Comparator<DetectorState> PRECEDENCE =
+      Comparator.comparingLong(DetectorState::getSetMillis)
+          .thenComparingLong(
+              state -> state.getLearnedMillis() == 0 ? Long.MIN_VALUE : -state.getLearnedMillis())
+          .thenComparingLong(DetectorState::getUpdatedMillis);
+
+  private static final List<Integer> WINDOW_BLOCKS = List.of(2, 4, 8);
+  private static final int RECENT_BLOCKS = 8;
+  private static final int EXCESSES_FOR_DRIFT = 2;
+  private static final double RECOVERY_SCORE = 0.8;
+  private static final int FEATURES_SHOWN = 10;
+
+  private final DetectorState.Builder state;
+  private List<FeatureScore> scores;
+
+  DriftDetector(DetectorState stored) {
+    state = stored.toBuilder();
+    scores = scoreWindows();
+  }
+
+  /** Takes a block of samples, unless it began before an operator replaced the reference. */
+  void add(DataSummary samples, boolean restricted, long timeMillis) {
+    if (samples.getFromMillis() < state.getSetMillis()) {
+      return;
+    }
+    state
+        .setRestricted(state.getRestricted() || restricted)
+        .setUpdatedMillis(Math.max(state.getUpdatedMillis(), timeMillis));
+    DataSummary block = FeatureSums.of(List.of(state.getPending(), samples)).toSummary();
+    if (block.getRequests() < BLOCK_REQUESTS) {
+      state.setPending(block);
+      return;
+    }
+    state.clearPending();
+    if (state.getLearnedMillis() == 0) {
+      state
+          .addReference(block)
+          .setLearnedMillis(state.getReferenceCount() < REFERENCE_BLOCKS ? 0 : timeMillis);
+      return;
+    }
+    if (state.addRecent(block).getRecentCount() > RECENT_BLOCKS) {
+      state.removeRecent(0);
+    }
+    scores = scoreWindows();
+    boolean exceeds = score() > (isDrifting() ? RECOVERY_SCORE : 1);
+    state.setExcesses(exceeds ? Math.min(EXCESSES_FOR_DRIFT, state.getExcesses() + 1) : 0);
+  }
+
+  /** Each feature counts with its highest score in any window. */
+  private List<FeatureScore> scoreWindows() {
+    DriftReference reference = new DriftReference(state.getReferenceList());
+    List<DataSummary> recent = state.getRecentList();
+    Set<String> listed = new HashSet<>();
+    return WINDOW_BLOCKS.stream()
+        .filter(blocks -> blocks <= recent.size())
+        .flatMap(
+            blocks ->
+                reference.score(recent.subList(recent.size() - blocks, recent.size())).stream())
+        .sorted(Comparator.comparingDouble(FeatureScore::getScore).reversed())
+        .filter(feature -> listed.add(feature.getName()))
+        .limit(FEATURES_SHOWN)
+        .toList();
+  }
+
+  private double score() {
+    return scores.isEmpty() ? 0 : scores.get(0).getScore();
+  }
+
+  private boolean isDrifting() {
+    return state.getExcesses() >= EXCESSES_FOR_DRIFT;
+  }
+
+  DetectorState state() {
+    return state.build();
+  }
+
+  DriftStatus.Builder status(long nowMillis) {
+    long learned = state.getReferenceList().stream().mapToLong(DataSummary::getRequests).sum();
+    return DriftStatus.newBuilder()
+        .setSubject(state.getSubject())
+        .setState(stateName(nowMillis))
+        .setScore(score())
+        .setReferenceRequests(
+            learned + (state.getLearnedMillis() == 0 ? state.getPending().getRequests() : 0))
+        .setReferenceFromFile(state.getFromFile())
+        .setUpdatedMillis(state.getUpdatedMillis())
+        .addAllFeatures(scores);
+  }
+
+  private String stateName(long nowMillis) {
+    if (nowMillis - state.getUpdatedMillis() > IDLE_MILLIS) {
+      return "idle";
+    }
+    if (state.getLearnedMillis() == 0) {
+      return "learning";
+    }
+    if (scores.isEmpty()) {
+      return "waiting";
+    }
+    return isDrifting() ? DRIFTING : "steady";
+  }
+}
