@@ -125,6 +125,11 @@ public final class Digits {
     return digits.size();
   }
 
+  /** The digit that image i shows. */
+  public int label(int i) {
+    return digits.get(i).label;
+  }
+
   /** Returns the number of images that PyTorch classifies correctly. */
   public int correctInPyTorch() {
     return correct;

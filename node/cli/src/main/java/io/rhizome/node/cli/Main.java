@@ -12,6 +12,7 @@ import io.rhizome.node.cli.access.TokenCommand;
 import io.rhizome.node.cli.alert.AlertCommand;
 import io.rhizome.node.cli.connect.ConnectCommand;
 import io.rhizome.node.cli.doctor.DoctorCommand;
+import io.rhizome.node.cli.drift.DriftCommand;
 import io.rhizome.node.cli.engine.EngineCommand;
 import io.rhizome.node.cli.infer.ExplainCommand;
 import io.rhizome.node.cli.infer.InferCommand;
@@ -100,6 +101,7 @@ public final class Main implements Runnable {
           EngineCommand.class,
           PlacementCommand.class,
           RolloutCommand.class,
+          DriftCommand.class,
           PipelineCommand.class,
           PinCommand.class,
           UnpinCommand.class,

@@ -28,6 +28,7 @@ import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.AlertServiceGrpc;
 import io.rhizome.v1.ChallengeRequest;
 import io.rhizome.v1.ChallengeResponse;
+import io.rhizome.v1.DriftServiceGrpc;
 import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.GetPlacementRequest;
 import io.rhizome.v1.JobServiceGrpc;
@@ -390,6 +391,20 @@ public final class NodeClient implements AutoCloseable {
   /** Returns a stub for one policy status call. */
   public PolicyServiceGrpc.PolicyServiceBlockingStub policyStatus() {
     return asOperator(policy());
+  }
+
+  /** Returns a stub for one query of drift, which the node passes to all sites. */
+  public DriftServiceGrpc.DriftServiceBlockingStub drift() {
+    return asOperator(
+        DriftServiceGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(RELAYED_READ_SECONDS, TimeUnit.SECONDS));
+  }
+
+  /** Returns a stub for one change of references, with an operator proof. */
+  public DriftServiceGrpc.DriftServiceBlockingStub driftWithProof(Identity by) {
+    return DriftServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(RELAYED_READ_SECONDS, TimeUnit.SECONDS)
+        .withInterceptors(proof(by));
   }
 
   /**

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Chooses the reader for the input that a user names. */
-final class JobInputs {
+public final class JobInputs {
   private JobInputs() {}
 
   /**
@@ -22,7 +22,7 @@ final class JobInputs {
    * @param column the column of a table that holds the texts; empty if the user named none
    * @param model supplies the model's metadata; not needed for a file of requests
    */
-  static JobInput open(
+  public static JobInput open(
       String input,
       String column,
       InputStream stdin,
