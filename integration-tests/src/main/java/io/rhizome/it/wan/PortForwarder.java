@@ -3,26 +3,23 @@ package io.rhizome.it.wan;
 
 import java.io.Closeable;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Forwards connections from a loopback port of this JVM to a loopback port of a host. */
+/** Forwards connections between the network of this JVM and that of a host. */
 final class PortForwarder implements AutoCloseable {
-  private static final int BACKLOG = 1024;
+  static final int BACKLOG = 1024;
 
   private final ServerSocket listener;
-  private final WanHost host;
-  private final int hostPort;
+  private final NetworkNamespace.Opener<Socket> dialer;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
 
-  /** Listens on {@code localPort}, or on a free port if that is 0. */
-  PortForwarder(int localPort, WanHost host, int hostPort) throws IOException {
-    this.listener = new ServerSocket(localPort, BACKLOG, InetAddress.getLoopbackAddress());
-    this.host = host;
-    this.hostPort = hostPort;
+  /** Passes each connection of {@code listener} on to one that {@code dialer} opens. */
+  PortForwarder(ServerSocket listener, NetworkNamespace.Opener<Socket> dialer) {
+    this.listener = listener;
+    this.dialer = dialer;
     startThread(this::accept);
   }
 
@@ -44,7 +41,7 @@ final class PortForwarder implements AutoCloseable {
 
   private void forward(Socket client) {
     try (client;
-        Socket server = host.connect("127.0.0.1", hostPort)) {
+        Socket server = dialer.open()) {
       client.setTcpNoDelay(true);
       startThread(() -> copy(client, server));
       server.getInputStream().transferTo(client.getOutputStream());

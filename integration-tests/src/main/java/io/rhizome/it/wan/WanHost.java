@@ -3,6 +3,7 @@ package io.rhizome.it.wan;
 
 import io.rhizome.it.Command;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -130,8 +131,19 @@ public final class WanHost {
 
   /** Like {@link #forward(int)}, from a chosen port. */
   public int forward(int localPort, int port) throws IOException {
-    PortForwarder forwarder = new PortForwarder(localPort, this, port);
+    PortForwarder forwarder =
+        new PortForwarder(
+            new ServerSocket(localPort, PortForwarder.BACKLOG, InetAddress.getLoopbackAddress()),
+            () -> connect("127.0.0.1", port));
     bed.onClose(forwarder::close);
     return forwarder.port();
+  }
+
+  /** Makes a loopback port of this JVM a port of this host, on all its addresses. */
+  public void offer(int port, int localPort) throws IOException {
+    PortForwarder forwarder =
+        new PortForwarder(
+            listen(port), () -> new Socket(InetAddress.getLoopbackAddress(), localPort));
+    bed.onClose(forwarder::close);
   }
 }

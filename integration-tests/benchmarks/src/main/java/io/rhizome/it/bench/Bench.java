@@ -13,6 +13,7 @@ import io.rhizome.it.bench.serve.ServeBench;
 import io.rhizome.it.bench.sources.SourcesBench;
 import io.rhizome.it.bench.stream.StreamBench;
 import io.rhizome.it.bench.swarm.SwarmBench;
+import io.rhizome.it.bench.telemetry.TelemetryBench;
 import io.rhizome.it.bench.wan.WanBench;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -67,6 +68,7 @@ public final class Bench {
             scale, files.get("--trace"), files.get("--matrix"), files.get("--cities")),
         new SwarmBench(scale),
         new SourcesBench(scale),
+        new TelemetryBench(scale),
         new ServeBench(scale));
   }
 

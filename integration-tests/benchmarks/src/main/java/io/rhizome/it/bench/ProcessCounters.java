@@ -31,11 +31,15 @@ public final class ProcessCounters {
 
   /** CPU seconds of each running compiler thread of a Java process. */
   static Map<Path, Double> compilerSeconds(long pid) throws IOException {
+    return threadSeconds(pid, COMPILER);
+  }
+
+  private static Map<Path, Double> threadSeconds(long pid, Pattern name) throws IOException {
     Map<Path, Double> seconds = new HashMap<>();
     try (DirectoryStream<Path> threads = Files.newDirectoryStream(proc(pid).resolve("task"))) {
       for (Path thread : threads) {
         String stat = readStat(thread);
-        if (COMPILER.matcher(stat).find()) {
+        if (name.matcher(stat).find()) {
           seconds.put(thread, parseCpuSeconds(stat));
         }
       }
@@ -53,6 +57,15 @@ public final class ProcessCounters {
       }
       return "";
     }
+  }
+
+  /**
+   * CPU seconds that the running threads with these names have used. A name has at most 15
+   * characters.
+   */
+  public static double threadSeconds(long pid, List<String> names) throws IOException {
+    Pattern named = Pattern.compile("^\\d+ \\((" + String.join("|", names) + ")\\)");
+    return threadSeconds(pid, named).values().stream().mapToDouble(Double::doubleValue).sum();
   }
 
   /** Returns the nice value of the first thread whose name starts with {@code name}. */
