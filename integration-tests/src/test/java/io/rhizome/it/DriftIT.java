@@ -69,16 +69,16 @@ final class DriftIT {
       eventually(
           () ->
               assertThat(mesh.ask(INSIDE, "drift", "show", "digits").out())
-                  .containsPattern("inputs +shop +drifting .* image ")
-                  .containsPattern("outputs +shop +drifting .* classification = 1: share"));
+                  .containsPattern("inputs +shop +drifting .* pixels ")
+                  .containsPattern("(?s)outputs +shop +drifting .* classification = 1: share"));
       assertThat(mesh.ask(INSIDE, "status").out())
           .contains("the inputs of model digits version 1 have drifted at site shop")
-          .doesNotContain("in image");
+          .doesNotContain("in pixels");
       eventually(
           () ->
               assertThat(mesh.ask(OUTSIDE, "drift", "show", "--json").out())
                   .contains("drifting", "withheld")
-                  .doesNotContain("image", "classification"));
+                  .doesNotContain("pixels", "classification"));
       assertThat(mesh.operate(OUTSIDE, "drift", "reset", "digits").out())
           .containsPattern("inputs +shop +learning");
       assertThat(mesh.ask(INSIDE, "drift", "show").out()).doesNotContain("drifting");
