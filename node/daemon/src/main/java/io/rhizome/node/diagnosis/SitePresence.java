@@ -111,7 +111,16 @@ public final class SitePresence {
   public boolean isSymptom(Problem problem) {
     return isCutOff()
         && (SYMPTOMS.stream().anyMatch(problem::is)
-            || (!present.contains(problem.site()) && !problem.is(ProblemKind.SITE_ABSENT)));
+            || (!present.contains(problem.site())
+                && (!problem.is(ProblemKind.SITE_ABSENT) || sharesRegion(problem.site()))));
+  }
+
+  /**
+   * True if a site's region is told that this side is cut off, which names the absent sites too.
+   */
+  private boolean sharesRegion(String site) {
+    return owners.sitesIn(owners.regionOf(site)).stream()
+        .anyMatch(other -> present.contains(other));
   }
 
   /** True if this side cannot see whether a problem has ended. */
