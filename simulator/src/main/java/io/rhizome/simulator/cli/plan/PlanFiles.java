@@ -12,7 +12,8 @@ import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.ToDoubleBiFunction;
 import java.util.stream.Collectors;
 
 /**
@@ -29,20 +30,27 @@ record PlanFiles(PlanInput input, SiteProblem problem, List<String> names, BitSe
   /** The files that a plan may write. */
   static final List<String> ALL = List.of(DOCUMENTS, SCENARIO, ROUND_TRIPS);
 
-  /** Writes the files, and returns a message that says how to use them. */
-  String write(Path directory) throws IOException {
+  /** Writes the files, and says how to use them. {@code say} takes one line at a time. */
+  void write(Path directory, Consumer<String> say) throws IOException {
     Files.createDirectories(directory);
     Path documents = directory.resolve(DOCUMENTS);
     Files.writeString(
         documents, sites.stream().mapToObj(this::document).collect(Collectors.joining("---\n")));
     Path scenario = directory.resolve(SCENARIO);
-    boolean measured = input.matrix() != null && sites.cardinality() > 1 && isConnected();
+    LatencyMatrix matrix = sites.cardinality() > 1 ? input.matrix() : null;
+    boolean measured = matrix != null && coversAllPairs(matrix::roundTripMillis);
     Files.writeString(scenario, scenario(measured));
     if (measured) {
       Files.writeString(directory.resolve(ROUND_TRIPS), roundTrips());
     }
-    return "to apply the sites: rhizome apply -f %s%nto simulate them: rhizome sim run %s"
-        .formatted(documents, scenario);
+    if (matrix != null && !coversAllPairs(matrix::measuredMillis)) {
+      say.accept(
+          "warning: --latencies lacks round trips between the chosen sites, so the scenario %s; add them"
+              .formatted(
+                  measured ? "takes the shortest detours" : "uses positions, or else a default"));
+    }
+    say.accept("to apply the sites: rhizome apply -f " + documents);
+    say.accept("to simulate them: rhizome sim run " + scenario);
   }
 
   /** Returns a mesh with a node at each site, where the demand that is nearest to it enters. */
@@ -74,14 +82,13 @@ record PlanFiles(PlanInput input, SiteProblem problem, List<String> names, BitSe
         at == null ? "" : ", at: [" + at.latitude() + ", " + at.longitude() + "]");
   }
 
-  /** Returns false if the matrix gives no round trip between some two of the sites. */
-  private boolean isConnected() {
-    LatencyMatrix matrix = Objects.requireNonNull(input.matrix());
+  /** Returns false if {@code millis} is NaN for some two of the sites. */
+  private boolean coversAllPairs(ToDoubleBiFunction<String, String> millis) {
     List<String> chosen =
         sites.stream().mapToObj(site -> input.candidates().get(site).name()).toList();
     return chosen.stream()
         .flatMapToDouble(
-            one -> chosen.stream().mapToDouble(other -> matrix.roundTripMillis(one, other)))
+            one -> chosen.stream().mapToDouble(other -> millis.applyAsDouble(one, other)))
         .noneMatch(Double::isNaN);
   }
 

@@ -133,7 +133,7 @@ final class PlanSitesCommand implements Callable<Integer> {
     }
     check(goal, SiteService.judged(problem, goal, sites));
     if (directory != null) {
-      err.println(new PlanFiles(input, problem, names, sites).write(directory));
+      new PlanFiles(input, problem, names, sites).write(directory, err::println);
     }
     return 0;
   }

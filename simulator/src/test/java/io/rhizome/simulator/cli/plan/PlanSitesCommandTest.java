@@ -18,6 +18,7 @@ class PlanSitesCommandTest {
   @TempDir Path directory;
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
+  private final List<String> errorLines = new ArrayList<>();
 
   @BeforeEach
   void writeTables() throws IOException {
@@ -44,8 +45,15 @@ class PlanSitesCommandTest {
     words.addAll(List.of("--demand", directory.resolve("demand.csv").toString()));
     words.addAll(List.of("--candidates", directory.resolve("candidates.csv").toString()));
     words.addAll(List.of(options));
-    return new PlanTool()
-        .run(new PrintWriter(out), new PrintWriter(err), words.toArray(String[]::new));
+    PrintWriter errors =
+        new PrintWriter(err) {
+          @Override
+          public void println(String line) {
+            errorLines.add(line);
+            super.println(line);
+          }
+        };
+    return new PlanTool().run(new PrintWriter(out), errors, words.toArray(String[]::new));
   }
 
   @Test
@@ -70,6 +78,31 @@ class PlanSitesCommandTest {
 
     assertThat(plan("--budget", "4", "--latencies", matrix.toString())).isZero();
     assertThat(out.toString()).containsPattern("London +yes +4 +18.3 +56.7");
+  }
+
+  @Test
+  void warnsIfTheScenarioLacksMeasuredRoundTripsBetweenItsSites() throws IOException {
+    String toUsers = ",Paris,London,São Paulo\nBerlin,20,25,210\nLisbon,35,30,150\nRio,190,195,8\n";
+    Path matrix = Files.writeString(directory.resolve("rtt.csv"), toUsers + "São Paulo,180,190,0");
+    String[] options = {"--budget", "5", "--latencies", "" + matrix, "--out", "" + directory};
+
+    assertThat(plan(options)).isZero();
+    assertThat(err.toString()).doesNotContain("between the chosen sites");
+
+    Files.writeString(matrix, toUsers);
+    assertThat(plan(options)).isZero();
+    assertThat(err.toString()).contains("so the scenario takes the shortest detours");
+    assertThat(directory.resolve("round-trips.csv")).content().contains("Sao-Paulo,Paris,185.00");
+  }
+
+  @Test
+  void printsEachHintByItselfBecauseTheLauncherEscapesLineBreaks() {
+    assertThat(plan("--within", "30ms", "--out", directory.toString())).isZero();
+
+    assertThat(errorLines)
+        .containsExactly(
+            "to apply the sites: rhizome apply -f " + directory.resolve("sites.yaml"),
+            "to simulate them: rhizome sim run " + directory.resolve("scenario.yaml"));
   }
 
   @Test
