@@ -83,8 +83,8 @@ public final class RoutingPolicies {
   private Supplier<Router> named(String name, SortedMap<String, String> parameters) {
     if (!routers.names().contains(name)) {
       throw new IllegalArgumentException(
-          "there is no policy '%s'; there are %s; name the jar of your own with --plugin"
-              .formatted(name, String.join(", ", names())));
+          "there is no policy '%s'; there are %s; for your own, name its jar with --plugin, and list its class in the jar's META-INF/services/%s"
+              .formatted(name, String.join(", ", names()), Router.class.getName()));
     }
     Router unused = routers.create(name, parameters);
     return () -> routers.create(name, parameters);
