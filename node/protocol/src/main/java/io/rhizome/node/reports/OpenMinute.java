@@ -18,7 +18,11 @@ public final class OpenMinute {
   private static final int MAX_MODELS_WITH_FAILURE_FIRST = 64;
 
   private static final int MAX_PEERS = 4_096;
-  private static final Pattern MODEL_NAME = Pattern.compile("[\\x21-\\x7e]{1,128}");
+
+  /**
+   * Alerts repeat a client's name in commands and chat messages, so it has no special character.
+   */
+  private static final Pattern MODEL_NAME = Pattern.compile("[\\w.:/@+-]{1,128}");
 
   private final Map<String, ModelSum> models = new HashMap<>();
   private final Map<NodeId, LinkReport.Builder> peers = new HashMap<>();

@@ -26,6 +26,7 @@ public final class ReportSum {
   public static final int MAX_MISSING_NODES = 8;
   private static final int MAX_PROBLEMS = 32;
   private static final int MAX_DRIFT_SCORES = 128;
+  private static final List<String> SEVERITIES = List.of("info", "warning", "critical");
 
   private final Map<String, ModelSum> models = new TreeMap<>();
   private final Map<Ends, LinkSum> links =
@@ -105,7 +106,14 @@ public final class ReportSum {
         .addAllLinks(busiestLinks(site, maxRows))
         .addAllDriftScores(
             driftScores.values().stream().limit(Math.min(maxRows, MAX_DRIFT_SCORES)).toList())
-        .addAllProblems(problems.values().stream().limit(Math.min(maxRows, MAX_PROBLEMS)).toList());
+        .addAllProblems(worstProblems(Math.min(maxRows, MAX_PROBLEMS)));
+  }
+
+  private List<ProblemInfo> worstProblems(int limit) {
+    return problems.values().stream()
+        .sorted(Comparator.comparingInt(problem -> -SEVERITIES.indexOf(problem.getSeverity())))
+        .limit(limit)
+        .toList();
   }
 
   private List<ModelReport> busiestModels(int limit) {

@@ -31,6 +31,7 @@ public record HistoryAnswers(
    * Merges the minutes of some sites into steps.
    *
    * @param live reports by minute that replace the stored ones of their site
+   * @throws IllegalArgumentException if the query exceeds the bounds that {@link ReportSpan} keeps
    */
   public ReportAnswer reports(HistoryQuery query, Map<Long, Report> live) {
     long end = query.getToMinute();
@@ -45,6 +46,15 @@ public record HistoryAnswers(
                 site ->
                     new SiteGaps(site, owners, firstMinute.apply(site), history.horizonMinute()))
             .toList();
+    long steps = (end - start + step - 1) / step;
+    int series = query.getBySite() ? sites.size() : 1;
+    if (end < 0
+        || end > Integer.MAX_VALUE
+        || (steps > 1 && steps * series > ReportSpan.MAX_REPORTS)) {
+      throw new IllegalArgumentException(
+          "cannot answer with %d steps of %d reports up to minute %d; give wider steps and a past end"
+              .formatted(steps, series, end));
+    }
     ReportAnswer.Builder answer = ReportAnswer.newBuilder();
     ReportSum total = new ReportSum();
     for (long from = start; from < end; from += step) {

@@ -15,7 +15,7 @@ record ReportSpan(long fromMinute, long toMinute, int stepMinutes, boolean live)
   static final int MAX_MINUTES = Minutes.KEPT + 1;
 
   private static final int DEFAULT_MINUTES = 5;
-  private static final int MAX_REPORTS = 2_000;
+  static final int MAX_REPORTS = 2_000;
 
   /** The time after which a minute has reached the keepers of its region. */
   private static final long ARRIVAL_MILLIS = 20_000;
