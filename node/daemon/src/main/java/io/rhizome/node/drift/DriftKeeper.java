@@ -187,11 +187,10 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
     return thread.submit(
         () -> {
           ReferenceChange change = command.getChange();
+          // Samples from before a command are ignored, so a future date would end the watch.
+          long timeMillis = Math.min(command.getTimeMillis(), System.currentTimeMillis());
           List<DriftSubject> replaced =
-              drift.change(
-                  change,
-                  node.routing().hasLocationRules(change.getModel()),
-                  command.getTimeMillis());
+              drift.change(change, node.routing().hasLocationRules(change.getModel()), timeMillis);
           try {
             save();
           } catch (IOException e) {

@@ -9,6 +9,7 @@ import io.rhizome.mesh.v1.DatedReferenceChange;
 import io.rhizome.mesh.v1.DriftPeerServiceGrpc;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.grpc.MethodPermissions;
+import io.rhizome.node.api.grpc.RelayedCommands;
 import io.rhizome.node.api.grpc.UnaryReplies;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.PeerCalls;
@@ -51,6 +52,15 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
 
   @Override
   public void listDrift(DriftQuery asked, StreamObserver<DriftAnswer> observer) {
+    if (RelayedCommands.isRelayedCall()) {
+      // The answer has features that must stay at this site, and the relaying peer may be
+      // elsewhere.
+      observer.onError(
+          Status.FAILED_PRECONDITION
+              .withDescription("queries for drift are not relayed; ask any node directly")
+              .asRuntimeException());
+      return;
+    }
     DriftQuery query = asked.toBuilder().setModel(node.ingress().ownName(asked.getModel())).build();
     UnaryReplies.send(
         askSites(

@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.api.grpc;
 
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
@@ -18,11 +24,28 @@ import java.util.Optional;
  * itself. It can read what a viewer can. Immutable.
  */
 public final class RelayedCommands {
+  private static final Context.Key<Boolean> RELAYED =
+      Context.keyWithDefault("rhizome-relayed", false);
+
   private final List<PublicService> services;
+
+  private static final class MarkRelayed implements ServerInterceptor {
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      return Contexts.interceptCall(
+          Context.current().withValue(RELAYED, true), call, headers, next);
+    }
+  }
 
   /** Selects the calls from all of a node's public services. */
   public RelayedCommands(List<PublicService> offered) {
     services = offered.stream().filter(each -> each.permissions().isForOperators()).toList();
+  }
+
+  /** True within a call that a peer has relayed, and whose answer that peer can read. */
+  public static boolean isRelayedCall() {
+    return RELAYED.get();
   }
 
   /** Returns the services for the mesh port. */
@@ -36,7 +59,7 @@ public final class RelayedCommands {
     methods(service).forEach(relayed::addMethod);
     AdminGuard guard = new AdminGuard(proofs, service.permissions());
     return new PeerService(
-        BoundedMessages.of(ServerInterceptors.intercept(relayed.build(), guard)),
+        BoundedMessages.of(ServerInterceptors.intercept(relayed.build(), new MarkRelayed(), guard)),
         service.blocking(),
         Map.of());
   }

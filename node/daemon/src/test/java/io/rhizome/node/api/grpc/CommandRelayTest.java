@@ -205,6 +205,14 @@ class CommandRelayTest {
   }
 
   @Test
+  void tellsAServiceThatItsCallWasRelayed() throws Exception {
+    var unused = onTarget(entryPort, entryPort).adminWithProof(operator).unloadModel(UNLOAD);
+
+    assertThat(target.unloadWasRelayed).isTrue();
+    assertThat(RelayedCommands.isRelayedCall()).isFalse();
+  }
+
+  @Test
   void streamsProgressInOrder() throws Exception {
     var call =
         onTarget(entryPort, entryPort)
@@ -283,6 +291,7 @@ class CommandRelayTest {
     final List<String> unloaded = new CopyOnWriteArrayList<>();
     final CompletableFuture<ServerCallStreamObserver<?>> upload = new CompletableFuture<>();
     final OperatorProofs proofs;
+    volatile boolean unloadWasRelayed;
     private final String name;
 
     Admin(String name) throws IOException {
@@ -324,6 +333,7 @@ class CommandRelayTest {
     public void unloadModel(
         UnloadModelRequest request, StreamObserver<UnloadModelResponse> observer) {
       unloaded.add(request.getName());
+      unloadWasRelayed = RelayedCommands.isRelayedCall();
       answer(observer, UnloadModelResponse.newBuilder().setUnloaded(1).build());
     }
 
