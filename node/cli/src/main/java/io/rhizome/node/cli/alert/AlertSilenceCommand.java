@@ -15,9 +15,11 @@ import io.rhizome.node.resources.Kind;
 import io.rhizome.node.resources.PlannedChange;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.node.resources.ResourceYaml;
+import io.rhizome.node.resources.fleet.ApplyWarnings;
 import io.rhizome.node.text.Glob;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Durations;
+import io.rhizome.text.Printable;
 import io.rhizome.text.Suggestions;
 import java.io.IOException;
 import java.time.Duration;
@@ -105,6 +107,10 @@ final class AlertSilenceCommand implements Callable<Integer> {
           view.propose(changes),
           policy.json,
           spec.commandLine().getOut());
+      ApplyWarnings.of(List.of(document), view.snapshot(), view.fleet())
+          .forEach(
+              warning ->
+                  spec.commandLine().getErr().println("warning: " + Printable.escape(warning)));
       return 0;
     }
   }

@@ -110,7 +110,7 @@ public final class ApplyWarnings {
             case RECEIVER ->
                 Fleet.texts(spec.path("regions")).stream()
                     .flatMap(region -> fleet.unknownRegion("spec.regions", region));
-            case SILENCE -> Stream.empty();
+            case SILENCE -> fleet.unknownSites("spec.site", spec.path("site").asText());
             case SITE -> site(key.name(), spec, fleet);
             case ROLLOUT -> rollout(key.name(), new RolloutSpec(spec), fleet);
           };

@@ -112,6 +112,14 @@ final class Fleet {
     return unknown(field + ": no node is at the site", site, nodes.stream().map(FleetNode::site));
   }
 
+  /** Warns of a pattern that matches no node's site. An empty pattern stands for all sites. */
+  Stream<String> unknownSites(String field, String pattern) {
+    List<String> known = nodes.stream().map(FleetNode::site).toList();
+    return pattern.isEmpty() || Glob.matchesAny(Glob.compile(pattern), known)
+        ? Stream.empty()
+        : unknownSite(field, pattern);
+  }
+
   /** Warns of a region in which no node is admitted. */
   Stream<String> unknownRegion(String field, String region) {
     return unknown(

@@ -7,6 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ApplyWarningsTest {
   private static final String BERLIN = "Site berlin tier: hub, region: eu, residencyZone: eu";
@@ -48,6 +49,8 @@ final class ApplyWarningsTest {
       Pipeline p steps: [{model: m}], source: {file: a}, site: pariss | did you mean 'paris'?
       Pipeline p steps: [{model: m}], source: {file: a}, site: paris, nodes: rack = a | selects no node
       Pipeline p steps: [{model: m}], source: {file: a}, site: paris, tenant: t | there is no tenant 't'
+      Silence s site: pariss, until: "2030-01-01T00:00:00Z" | spec.site: no node is at the site 'pariss'; did you mean 'paris'?
+      Silence s site: "x*", until: "2030-01-01T00:00:00Z" | no node is at the site 'x*'
       Mesh mesh voters: 5                          | the number of nodes is 3
       """)
   void warnsOfWhatCannotWorkAsMeant(String applied, String warning) {
@@ -64,6 +67,12 @@ final class ApplyWarningsTest {
                     + " & Route r models: m, tenants: [t], residencyZones: [eu]"
                     + " & Placement p model: m, nodes: region = eu, replicas: {min: 2}"))
         .isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"site: paris", "site: 'b*'", "alert: disk-full"})
+  void acceptsASilenceOfAnAbsentSiteOfAPatternOrOfAllSites(String scope) {
+    assertThat(warnings(BERLIN, "Silence s until: '2030-01-01T00:00:00Z', " + scope)).isEmpty();
   }
 
   @Test
