@@ -131,7 +131,9 @@ final class Schemas {
               + Suggestions.suggestion(prefix(at), property, siblings(schema, error)));
     }
     if (isMissing(error) && property != null) {
-      return new Fault(at, "'" + YamlDocument.dotted(at + "/" + property) + "' is missing");
+      return new Fault(
+          at,
+          "'" + YamlDocument.dotted(at + "/" + property) + "' is missing" + alsoMissing(error));
     }
     String form = FORMS.get(error.getSchemaNode().asText());
     return "pattern".equals(error.getKeyword()) && form != null
@@ -140,6 +142,18 @@ final class Schemas {
             "'%s' must be %s, not '%s'"
                 .formatted(YamlDocument.dotted(at), form, error.getInstanceNode().asText()))
         : new Fault(at, "'" + YamlDocument.dotted(at) + "': " + error.getMessage());
+  }
+
+  /** Names the other required fields that the same object lacks, so that one edit adds all. */
+  private static String alsoMissing(Error error) {
+    List<String> others = new ArrayList<>();
+    for (JsonNode required : error.getSchemaNode()) {
+      String field = required.asText();
+      if (!field.equals(error.getProperty()) && !error.getInstanceNode().has(field)) {
+        others.add("'" + YamlDocument.dotted(error.getInstanceLocation() + "/" + field) + "'");
+      }
+    }
+    return others.isEmpty() ? "" : "; also add " + String.join(", ", others);
   }
 
   private static boolean isMissing(Error error) {

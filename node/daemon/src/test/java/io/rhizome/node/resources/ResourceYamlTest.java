@@ -159,6 +159,13 @@ class ResourceYamlTest {
   }
 
   @Test
+  void anErrorNamesAllMissingFieldsOfAnObject() {
+    complains(
+        "kind: Site\nname: a\nspec:\n  residencyZone: eu\n",
+        "f.yaml:3: 'spec.tier' is missing; also add 'spec.region'");
+  }
+
+  @Test
   void errorsNameTheLineTheFieldAndTheNearestKey() {
     complains(
         "kind: MODEL\nname: a\nspec: {}", "f.yaml:1: unknown kind 'MODEL'; did you mean 'Model'?");
