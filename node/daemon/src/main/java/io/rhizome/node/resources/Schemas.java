@@ -132,8 +132,7 @@ final class Schemas {
     }
     if (isMissing(error) && property != null) {
       return new Fault(
-          at,
-          "'" + YamlDocument.dotted(at + "/" + property) + "' is missing" + alsoMissing(error));
+          at, "'" + YamlDocument.dotted(at + "/" + property) + "' is missing" + alsoMissing(error));
     }
     String form = FORMS.get(error.getSchemaNode().asText());
     return "pattern".equals(error.getKeyword()) && form != null
