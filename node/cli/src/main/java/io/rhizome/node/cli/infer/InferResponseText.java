@@ -58,6 +58,12 @@ public final class InferResponseText {
     for (int text : truncated) {
       out.println("text %d is too long for the model, which read a part of it".formatted(text + 1));
     }
+    String escalation = parameter("rhizome_escalation");
+    if (escalation.equals("answered")) {
+      out.println("escalated: the second model answered");
+    } else if (escalation.equals("failed")) {
+      out.println("escalation failed: the first model's answer stands; --json shows the reason");
+    }
     String by = parameter("rhizome_served_by");
     if (!by.isEmpty()) {
       out.println("served by " + by + " via " + parameter("rhizome_path").replace(",", " -> "));
