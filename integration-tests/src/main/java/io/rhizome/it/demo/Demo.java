@@ -113,6 +113,9 @@ public final class Demo {
     summary.put("serves_again", outage.servesAgain());
     boolean imageClassified = askWithImage(summary);
     boolean understood = askWithSentences(summary);
+    CascadeScene.Tally cascade = CascadeScene.run(checkout, mesh, digits, narrator);
+    summary.put("cascade_right", cascade.right());
+    summary.put("cascade_escalated", cascade.escalated());
     Set<String> sites = PlacementScene.run(mesh, SITES, narrator);
     summary.put("placed_at_sites", sites);
     boolean placed = sites.containsAll(SITES);
@@ -122,12 +125,16 @@ public final class Demo {
     verdict(outage.servesAgain(), "the killed node came back and serves");
     verdict(imageClassified, "an image is classified through a node that it was not pushed to");
     verdict(understood, "the sentence with the same meaning scores highest");
+    verdict(
+        cascade.paysOff(digits),
+        "a cascade is nearly as accurate as its large model, and rarely needs it");
     verdict(placed, "one Placement brought the model to every site");
     return accurate
         && outage.failures() == 0
         && outage.servesAgain()
         && imageClassified
         && understood
+        && cascade.paysOff(digits)
         && placed;
   }
 
