@@ -61,7 +61,7 @@ public final class ActivityMeter {
           .setWindowMillis(TimeUnit.NANOSECONDS.toMillis(nanos))
           .setServedPerSecond(rate(from.getServed(), to.getServed()))
           .setForwardedPerSecond(rate(from.getForwarded(), to.getForwarded()))
-          .setFailedPerSecond(rate(from.getFailed(), to.getFailed()))
+          .setFailedPerSecond(rate(first.failedClients(), last.failedClients()))
           .addAllLinks(
               last.links().entrySet().stream()
                   .map(entry -> link(entry.getKey(), entry.getValue()))

@@ -10,9 +10,10 @@ import java.util.Map;
  * A reading of this node's gauges and cumulative counters.
  *
  * @param gauges the report without rates, links and models
+ * @param failedClients the requests that entered the mesh here and failed
  */
 public record ActivitySample(
-    NodeActivity gauges, Map<NodeId, Link> links, Map<ModelKey, Model> models) {
+    NodeActivity gauges, long failedClients, Map<NodeId, Link> links, Map<ModelKey, Model> models) {
   /** The round-trip time to a peer, and the requests forwarded to it since node start. */
   public record Link(long rttMicros, long requests) {}
 

@@ -45,7 +45,7 @@ public record ActivitySampler(
                     key,
                     new ActivitySample.Model(
                         model.succeeded(), model.failed(), model.requestNanos())));
-    return new ActivitySample(gauges.build(), links, requests);
+    return new ActivitySample(gauges.build(), counters.failedClients(), links, requests);
   }
 
   private static TransferActivity describe(RunningLoad load) {

@@ -33,6 +33,13 @@ class ActivityMeterTest {
   }
 
   @Test
+  void theFailureRateLeavesOutTheAttemptsOfPeers() {
+    reportAfter(0, 0);
+
+    assertThat(reportAfter(1_000, 10).getFailedPerSecond()).isEqualTo(2);
+  }
+
+  @Test
   void ratesAreUnknownAfterAMinuteWithoutViewers() {
     assertThat(reportAfter(0, 0).getWindowMillis()).isZero();
 
@@ -55,7 +62,10 @@ class ActivityMeterTest {
       links.put(NodeId.ofPublicKey(new byte[i]), new ActivitySample.Link(1, i * served));
     }
     return new ActivitySample(
-        NodeActivity.newBuilder().setStatus(StatusResponse.newBuilder().setServed(served)).build(),
+        NodeActivity.newBuilder()
+            .setStatus(StatusResponse.newBuilder().setServed(served).setFailed(served))
+            .build(),
+        served / 5,
         links,
         Map.of(new ModelKey("digits", 1), new ActivitySample.Model(served, 0, served * 3_000)));
   }

@@ -30,6 +30,7 @@ public final class RequestCounters {
   private final LongSupplier ejections;
   private final LongAdder served = new LongAdder();
   private final LongAdder forwarded = new LongAdder();
+  private final LongAdder failedClients = new LongAdder();
   private final LongAdder retries = new LongAdder();
   private final LongAdder hops = new LongAdder();
   private final ConcurrentMap<NodeId, LongAdder> hopsByPeer = new ConcurrentHashMap<>();
@@ -82,6 +83,7 @@ public final class RequestCounters {
 
   /** Adds a request that failed after it entered the mesh here to the report of the minute. */
   public void reportFailure(String model, ErrorCode code) {
+    failedClients.increment();
     minute.addFailure(model, code.name().toLowerCase(Locale.ROOT));
   }
 
@@ -147,6 +149,11 @@ public final class RequestCounters {
   /** Requests that ended without an answer. */
   public long failed() {
     return failures.sum();
+  }
+
+  /** Requests that entered the mesh here and failed. Attempts that peers sent do not count. */
+  public long failedClients() {
+    return failedClients.sum();
   }
 
   /** Requests that ended without an answer, for that reason. */
