@@ -25,7 +25,7 @@ public final class Retention {
   public enum Use {
     /** Only the files are there. */
     STORED,
-    /** It is served only because it was pushed to this node. */
+    /** The version is served only because it was pushed to this node. */
     PUSHED,
     /** An operator pinned or loaded it, or placement serves it. */
     NEEDED

@@ -366,7 +366,7 @@ public final class NodeClient implements AutoCloseable {
             .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS));
   }
 
-  /** What is wrong in the mesh, as the node knows it. */
+  /** The problems of the mesh, as the node knows them. */
   public ListProblemsResponse problems() {
     return asOperator(
             ProblemServiceGrpc.newBlockingStub(channel)

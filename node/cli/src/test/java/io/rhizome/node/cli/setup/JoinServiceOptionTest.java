@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Covers the checks that need no systemd. {@code .ci/packages/service} runs the real service. */
+/** Covers the checks that need no systemd. */
 class JoinServiceOptionTest {
   @Test
   void theDirectoryNamesTheService() {
