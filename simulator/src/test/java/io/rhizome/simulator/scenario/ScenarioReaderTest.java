@@ -123,7 +123,7 @@ class ScenarioReaderTest {
         "nodes: 5; duration: 1m; nodes: 6|f.yaml:3: key 'nodes' appears twice",
         "nodes: 5; duration: 3s; timeline: [{at: 5s, crash: n01}]|f.yaml:3: timeline[0].at: the"
             + " scenario ends before this step",
-        "nodes: 5; kind: rooting|f.yaml:2: kind: unknown kind 'rooting'; write routing or"
+        "nodes: 5; kind: rooting|f.yaml:2: kind: unknown kind 'rooting'; write mesh, routing or"
             + " gossip"
       })
   void errorsNameTheFieldLineAndRemedy(String yaml, String complaint) {

@@ -30,7 +30,8 @@ class StreamingTest {
 
   @BeforeEach
   void attachAnEngine() {
-    mesh.engines.models.add(new Residency("digits", 1, "00", Residency.State.READY));
+    mesh.engines.models.add(
+        new Residency("digits", 1, ServingFixture.MODEL.toString(), Residency.State.READY));
     mesh.passTime(Duration.ofMillis(10));
   }
 

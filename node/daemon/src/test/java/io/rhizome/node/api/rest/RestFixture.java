@@ -66,6 +66,7 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.v1.ListAlertsResponse;
+import io.rhizome.v1.ListPipelinesResponse;
 import io.rhizome.v1.ListProblemsResponse;
 import io.rhizome.v1.ListRolloutsResponse;
 import io.rhizome.v1.PlacementServiceGrpc;
@@ -227,7 +228,9 @@ final class RestFixture implements AutoCloseable {
                   routes ->
                       new PipelineEndpoints(
                               routes,
-                              CompletableFuture::new,
+                              () ->
+                                  CompletableFuture.completedFuture(
+                                      ListPipelinesResponse.getDefaultInstance()),
                               (name, viewer) -> new CompletableFuture<>())
                           .add(),
                   routes -> new AdminEndpoints(routes, proofs).add(),
