@@ -74,7 +74,8 @@ public final class Demo {
     narrator.step("creating a mesh: identities, roster, keys");
     Map<String, Object> summary = new LinkedHashMap<>();
     boolean passed = false;
-    try (LocalMesh mesh = LocalMesh.withDefaultPlacement(checkout, NODES, SITES, ports)) {
+    // The default Placement would add copies for the load, before the scene that is about them.
+    try (LocalMesh mesh = LocalMesh.create(checkout, NODES, SITES, ports)) {
       if (!stay) {
         mesh.useQuickJit();
       }
@@ -123,7 +124,7 @@ public final class Demo {
     verdict(accurate, "every node answers as PyTorch does");
     verdict(outage.failures() == 0, "no request that entered at a survivor failed");
     verdict(outage.servesAgain(), "the killed node came back and serves");
-    verdict(imageClassified, "an image is classified through a node that it was not pushed to");
+    verdict(imageClassified, "an image is classified through a node without the model");
     verdict(understood, "the sentence with the same meaning scores highest");
     verdict(
         cascade.paysOff(digits),

@@ -6,16 +6,13 @@ import io.rhizome.it.Digits;
 import io.rhizome.it.LocalMesh;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import org.awaitility.Awaitility;
 
 /** The demo scene in which one policy document places the digits model at every site. */
 final class PlacementScene {
   private static final int COPIES = 4;
-  private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final String POLICY =
       """
       kind: Placement
@@ -34,25 +31,15 @@ final class PlacementScene {
     print(mesh.operate(1, "placement", "plan", "-f", file), narrator);
     narrator.step("applying it: the nodes fetch and load the copies by themselves");
     mesh.operate(1, "apply", "-f", file);
-    // Demand may have added copies already, so their number is not known.
-    List<Integer> holders =
-        Awaitility.await("the copies of the Placement")
-            .atMost(LIMIT)
-            .pollInterval(Duration.ofMillis(500))
-            .until(
-                () -> holders(mesh),
-                found -> found.size() >= COPIES && sitesOf(found, sites).containsAll(sites));
-    print(mesh.operate(1, "placement", "status"), narrator);
-    return sitesOf(holders, sites);
-  }
-
-  private static List<Integer> holders(LocalMesh mesh) {
-    return mesh.copies(1, Digits.MODEL, 1, "READY");
-  }
-
-  private static Set<String> sitesOf(List<Integer> nodes, List<String> sites) {
+    mesh.awaitHolders(Digits.MODEL, COPIES);
+    Command status = mesh.operate(1, "placement", "status");
+    print(status, narrator);
     Set<String> covered = new TreeSet<>();
-    nodes.forEach(node -> covered.add(sites.get((node - 1) % sites.size())));
+    for (int i = 0; i < mesh.nodes().size(); i++) {
+      if (status.out().contains(mesh.nodes().get(i).name())) {
+        covered.add(sites.get(i % sites.size()));
+      }
+    }
     return covered;
   }
 
