@@ -8,6 +8,7 @@ import io.rhizome.store.NewerFormatException;
 import io.rhizome.store.platform.FileModes;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
+import java.nio.file.AccessMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,6 +37,8 @@ public final class EnrollmentFile {
     this.seal = seal;
     Files.createDirectories(directory);
     FileModes.set(directory, OWNER_ONLY);
+    // A node that cannot save revocations must not start.
+    directory.getFileSystem().provider().checkAccess(directory, AccessMode.WRITE);
     this.file = directory.resolve("admissions");
   }
 
