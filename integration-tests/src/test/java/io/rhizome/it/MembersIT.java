@@ -109,7 +109,7 @@ class MembersIT {
       awaitOutput(i, "node-3 +\\w+ +dead, last seen 20\\S+Z +ship", "nodes");
       awaitOutput(i, "3 usable of 4", "status");
       assertThat(mesh.operate(i, "status").out())
-          .contains("node node-3 at site ship is away", "model logbook is down");
+          .contains("no node of site ship is in reach: node-3", "model logbook is down");
       assertThat(mesh.operate(i, "top", "--once").out()).contains("3 of 4 nodes up");
       assertThat(mesh.operate(i, "model", "ls").out())
           .containsPattern("logbook +1 +\\w+ +\\(down\\).* node-3");
