@@ -59,7 +59,7 @@ public final class SwarmMember {
   private long messageArrivedAt;
   private long tickAt;
 
-  /** How a node answers its peers. */
+  /** The behaviour of a node towards its peers. */
   enum Conduct {
     HONEST,
     SENDS_WRONG_BYTES,

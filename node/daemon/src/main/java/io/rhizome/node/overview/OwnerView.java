@@ -29,7 +29,7 @@ final class OwnerView implements Supplier<ReportOwners> {
     this.node = node;
   }
 
-  /** This node, which is known before policy has admitted it. */
+  /** The local node, which is known before policy has admitted it. */
   ReportingNode self() {
     String name = node.advertisement().labels().getOrDefault("name", node.id().shortName());
     return new ReportingNode(node.id(), name, node.traffic().site(), "", true, true, false);

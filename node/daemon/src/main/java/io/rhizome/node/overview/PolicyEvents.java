@@ -57,7 +57,7 @@ record PolicyEvents(
 
   @Override
   public void onSnapshot(PolicySnapshot now) {
-    // This node missed the records. Owners that saw them have recorded the events.
+    // The records were missed here. Owners that saw them have recorded the events.
   }
 
   private static String title(Change change) {

@@ -187,7 +187,7 @@ final class PipelineRun implements AutoCloseable {
       } catch (ExecutionException e) {
         ServingError error = ApiErrors.of(Objects.requireNonNull(e.getCause()));
         boolean blamesInput = FINAL.contains(error.code());
-        // Such an error may quote the input, which only operators may see.
+        // The error may quote the input, which only operators may see.
         stats.onFailure(
             blamesInput ? "the models refuse the inputs or fail on them" : error.message());
         boolean failedAlone = !live && AMBIGUOUS.contains(error.code()) && runsAnother(task);

@@ -14,7 +14,7 @@ final class PipelineStats {
   /** Rates follow a change within about this many seconds. */
   private static final double SMOOTHING_SECONDS = 5;
 
-  /** One bad input is no fault of the pipeline; this many failures in a row are. */
+  /** The number of failures in a row that count as a fault of the pipeline, not of an input. */
   private static final int FAILURES_OF_A_FAULT = 3;
 
   private static final long ESCALATION_FAULT_NANOS = TimeUnit.MINUTES.toNanos(1);

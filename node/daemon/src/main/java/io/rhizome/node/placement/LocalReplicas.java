@@ -117,7 +117,7 @@ public final class LocalReplicas {
         evictableBytes += profile.memoryBytes();
       }
       VersionKey key = new VersionKey(held.model(), held.version());
-      // Of two manifests with one number, the served one stands for the version.
+      // The served manifest stands for the version if two have the same number.
       replicas.merge(
           key,
           new Replica(

@@ -168,7 +168,7 @@ public final class ReportOwners {
     return List.copyOf(order);
   }
 
-  /** Of two sites with as many metered links, the smaller is taken to be the one behind them. */
+  /** The smaller site counts as the one behind the links if two have as many metered links. */
   private Comparator<ReportingNode> bySuitability() {
     return Comparator.comparing(ReportingNode::dialsOutOnly)
         .thenComparingLong(node -> meteredLinks(node.site()))

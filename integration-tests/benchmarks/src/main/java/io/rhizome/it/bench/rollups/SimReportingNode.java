@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
-/** One run of a simulated node: the shipped state machines, driven as the daemon drives them. */
+/** A simulated node from start to stop, which drives the state machines as the daemon does. */
 final class SimReportingNode {
   final ReportingNode self;
   final MemoryDisk disk;

@@ -51,7 +51,7 @@ final class ModelGarbageCommand implements Callable<Integer> {
     var key = target.node.operator.load();
     CollectGarbageRequest request =
         CollectGarbageRequest.newBuilder().setDryRun(dryRun).setOldVersions(oldVersions).build();
-    // One node's answer stands alone; several are listed by name.
+    // The output names the nodes only if there are several.
     Map<String, CollectGarbageResponse> answers = new ConcurrentSkipListMap<>();
     NodesChoice.Action collect =
         (client, prefix) -> {

@@ -69,7 +69,7 @@ public final class NodeDrain {
       if (poll % POLLS_PER_PLAN == 0) {
         Map<String, String> before = blocked;
         blocked = blockedCopies(client.placementOverview());
-        // One plan may have missed a node's report, so the verdict needs two in a row.
+        // The verdict needs two plans in a row, because a plan may have missed a node's report.
         if (before.keySet().containsAll(left.getMovingList())
             && blocked.keySet().containsAll(left.getMovingList())) {
           break;

@@ -25,7 +25,7 @@ final class SystemdService {
   private static final Path NODES = Path.of("/var/lib/rhizome");
   private static final Pattern INSTANCE = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,63}");
 
-  /** This directory exists only if systemd has booted the machine; see sd_booted(3). */
+  /** The directory that exists only if systemd has booted the machine; see sd_booted(3). */
   private static final Path BOOTED = Path.of("/run/systemd/system");
 
   /** Allows for the first start on a small machine, which also unpacks the engines. */

@@ -229,7 +229,7 @@ public record ReportReader(
                 limit == 0 ? EventMerge.DEFAULT_LIMIT : (int) Math.min(limit, EventMerge.MAX_LIMIT))
             .build();
     List<CompletableFuture<EventAnswer>> parts = new ArrayList<>();
-    // This node's newest events have not reached a keeper yet.
+    // The newest local events have not reached a keeper yet.
     parts.add(
         holders
             .events(self, query)
