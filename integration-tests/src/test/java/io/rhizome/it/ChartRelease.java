@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** The objects that Helm renders for one release of the chart, in the namespace {@code default}. */
+final class ChartRelease {
+  /** The variable that names the directory of {@code helm} and {@code kubectl}. */
+  static final String TOOLS = "RHIZOME_KUBERNETES_BIN";
+
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+
+  private final List<JsonNode> objects;
+  private boolean hooksDone;
+
+  private ChartRelease(List<JsonNode> objects) {
+    this.objects = objects;
+  }
+
+  /** Renders the chart with these values, and has kubectl convert the result to JSON. */
+  static ChartRelease render(Path directory, String name, String values)
+      throws IOException, InterruptedException {
+    Path tools = Path.of(System.getenv(TOOLS));
+    Path chart = Checkout.find().root().resolve("deploy/helm/rhizome");
+    Files.writeString(directory.resolve("values.yaml"), values);
+    String yaml =
+        run(directory, tools.resolve("helm"), "template", name, chart.toString(), "-fvalues.yaml");
+    Files.writeString(directory.resolve("objects.yaml"), yaml);
+    String json =
+        run(
+            directory,
+            tools.resolve("kubectl"),
+            "patch",
+            "--local",
+            "--type=merge",
+            "--patch={}",
+            "--filename=objects.yaml",
+            "--output=json");
+    return new ChartRelease(
+        new ObjectMapper().readerFor(JsonNode.class).<JsonNode>readValues(json).readAll());
+  }
+
+  private static String run(Path directory, Path tool, String... arguments)
+      throws IOException, InterruptedException {
+    List<String> words = new ArrayList<>(List.of(tool.toString()));
+    words.addAll(List.of(arguments));
+    return Command.run(directory, LIMIT, words).orThrow().out();
+  }
+
+  /** Returns the first object of a kind. */
+  JsonNode object(String kind) {
+    return objects.stream()
+        .filter(object -> object.path("kind").asText().equals(kind))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Makes the objects visible that Helm creates after the policy Job. */
+  void finishHooks() {
+    hooksDone = true;
+  }
+
+  /** Returns the files of a Secret or ConfigMap; empty if it does not exist yet. */
+  Optional<Map<String, String>> files(String kind, String name) {
+    return objects.stream()
+        .filter(object -> object.path("kind").asText().equals(kind))
+        .filter(object -> object.at("/metadata/name").asText().equals(name))
+        .filter(object -> hooksDone || !object.at("/metadata/annotations").has("helm.sh/hook"))
+        .findFirst()
+        .map(object -> decode(object.path("data"), kind.equals("Secret")));
+  }
+
+  private static Map<String, String> decode(JsonNode data, boolean base64) {
+    Map<String, String> files = new TreeMap<>();
+    for (Map.Entry<String, JsonNode> file : data.properties()) {
+      String text = file.getValue().asText();
+      files.put(
+          file.getKey(),
+          base64 ? new String(Base64.getDecoder().decode(text), StandardCharsets.UTF_8) : text);
+    }
+    return files;
+  }
+
+  /** Returns the DNS names that the Services give a pod of the StatefulSet. */
+  List<String> dnsNames(String pod) {
+    String domain = ".default.svc.cluster.local";
+    JsonNode set = object("StatefulSet");
+    String peers = set.at("/spec/serviceName").asText() + domain;
+    return List.of(pod + "." + peers, peers);
+  }
+
+  /** Returns the DNS name of the Service for clients. */
+  String serviceName() {
+    return object("Service").at("/metadata/name").asText() + ".default.svc.cluster.local";
+  }
+}
