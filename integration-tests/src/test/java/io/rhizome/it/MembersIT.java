@@ -172,7 +172,10 @@ class MembersIT {
   private static void awaitOutput(int node, String pattern, String... command) {
     await()
         .untilAsserted(
-            () -> assertThat(mesh.tryToOperate(node, command).out()).containsPattern(pattern));
+            () ->
+                assertThat(mesh.tryToOperate(node, command).out())
+                    .as(mesh::logTails)
+                    .containsPattern(pattern));
   }
 
   private static ConditionFactory await() {

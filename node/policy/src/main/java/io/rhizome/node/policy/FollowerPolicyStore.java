@@ -120,6 +120,9 @@ public final class FollowerPolicyStore implements PolicyStore {
   }
 
   private void tick() {
+    if (stream != null && following.shouldLeave(nanoTime.getAsLong())) {
+      stream.end("it has no majority");
+    }
     following
         .onTick(nanoTime.getAsLong())
         .ifPresent(
@@ -167,7 +170,8 @@ public final class FollowerPolicyStore implements PolicyStore {
     public void onVoting(PolicySource.Voting voting) {
       runIfCurrent(
           () -> {
-            voters(voting.voters());
+            voters = voting.voters();
+            following.onReport(voting, nanoTime.getAsLong());
             confirm(voting);
             if (!voting.voters().contains(voter)) {
               end("it has no vote any more");

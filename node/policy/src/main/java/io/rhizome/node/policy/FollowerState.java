@@ -4,7 +4,9 @@ package io.rhizome.node.policy;
 import io.rhizome.gossip.NodeId;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * Decides which voter a follower follows, and when.
@@ -14,6 +16,7 @@ import java.util.random.RandomGenerator;
  * <tr><th>from</th><th>event</th><th>to</th></tr>
  * <tr><td>waiting</td><td>tick, due, a voter is known</td><td>following that one</td></tr>
  * <tr><td>following</td><td>progress</td><td>following; the next wait is the shortest again</td></tr>
+ * <tr><td>following</td><td>its voter stays without a majority, and others are known</td><td>the driver ends the stream; the next voter gets twice the time</td></tr>
  * <tr><td>following</td><td>end</td><td>waiting; the next voter in turn, each wait twice as long</td></tr>
  * </table>
  *
@@ -23,12 +26,20 @@ final class FollowerState {
   static final long MIN_WAIT_NANOS = 100_000_000L;
   static final long MAX_WAIT_NANOS = 5_000_000_000L;
 
+  /** How long a voter without a majority is followed. It may never learn that it lost its vote. */
+  static final long MIN_PATIENCE_NANOS = 2_000_000_000L;
+
+  static final long MAX_PATIENCE_NANOS = 60_000_000_000L;
+  private static final int MAX_VOTERS = 16;
+
   private final RandomGenerator random;
   private List<NodeId> voters = List.of();
   private int turn;
   private boolean following;
   private long dueNanos;
   private long waitNanos = MIN_WAIT_NANOS;
+  private long patienceNanos = MIN_PATIENCE_NANOS;
+  private OptionalLong leaveNanos = OptionalLong.empty();
 
   /** Starts without delay at a random voter. */
   FollowerState(RandomGenerator random, long nowNanos) {
@@ -42,6 +53,34 @@ final class FollowerState {
     voters = List.copyOf(known);
   }
 
+  /**
+   * Takes the followed voter's report. The list of a voter without a majority may be old, so it
+   * only adds to the voters that are tried.
+   */
+  void onReport(PolicySource.Voting report, long nowNanos) {
+    if (report.current()) {
+      voters = report.voters();
+      patienceNanos = MIN_PATIENCE_NANOS;
+      leaveNanos = OptionalLong.empty();
+      return;
+    }
+    voters =
+        Stream.concat(report.voters().stream(), voters.stream())
+            .distinct()
+            .limit(MAX_VOTERS)
+            .sorted()
+            .toList();
+    if (leaveNanos.isEmpty()) {
+      leaveNanos = OptionalLong.of(nowNanos + patienceNanos);
+      patienceNanos = Math.min(2 * patienceNanos, MAX_PATIENCE_NANOS);
+    }
+  }
+
+  /** Returns whether another voter should be tried, because this one has no majority. */
+  boolean shouldLeave(long nowNanos) {
+    return leaveNanos.isPresent() && voters.size() > 1 && nowNanos - leaveNanos.getAsLong() >= 0;
+  }
+
   /** Resets the backoff after a message from the voter. */
   void onProgress() {
     waitNanos = MIN_WAIT_NANOS;
@@ -50,6 +89,7 @@ final class FollowerState {
   /** Schedules the next voter after a stream ended. */
   void onEnd(long nowNanos) {
     following = false;
+    leaveNanos = OptionalLong.empty();
     turn = (turn + 1) & Integer.MAX_VALUE;
     dueNanos = nowNanos + waitNanos / 2 + random.nextLong(waitNanos / 2 + 1);
     waitNanos = Math.min(2 * waitNanos, MAX_WAIT_NANOS);

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 class FollowerPolicyStoreTest {
   private static final NodeId VOTER = node(1);
   private static final NodeId GONE = node(2);
+  private static final NodeId RETIRED = node(3);
 
   private final Random random = new Random(1);
   private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
@@ -41,13 +42,17 @@ class FollowerPolicyStoreTest {
     return NodeId.of(id);
   }
 
-  /** Simulates an in-process voter and an unreachable one. */
+  /** Simulates a voter, an unreachable one, and one that does not know that it lost its vote. */
   private final class Source implements PolicySource {
     final List<Listener> listeners = new CopyOnWriteArrayList<>();
     Voting first = new Voting(List.of(VOTER), true, 1);
 
     @Override
     public Runnable follow(NodeId from, long after, Listener listener) {
+      if (from.equals(RETIRED)) {
+        listener.onVoting(new Voting(List.of(VOTER, RETIRED), false, 0));
+        return () -> {};
+      }
       if (!from.equals(VOTER)) {
         listener.onEnd("nobody is there");
         return () -> {};
@@ -146,6 +151,22 @@ class FollowerPolicyStoreTest {
     await().until(() -> follower.snapshot().version() == 7);
     assertThat(seen).containsExactlyElementsOf(LongStream.rangeClosed(1, 7).boxed().toList());
     assertThat(follower.image()).isEqualTo(voter.image());
+  }
+
+  @Test
+  void leavesAVoterThatHasLostItsMajority() throws IOException {
+    write(2);
+    AtomicLong nanos = new AtomicLong();
+    FollowerPolicyStore follower =
+        new FollowerPolicyStore(source, saved, thread, nanos::get, random);
+    follower.onVoters(List.of(RETIRED));
+    await()
+        .until(
+            () -> {
+              nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
+              return follower.snapshot().version() == 2;
+            });
+    assertThat(follower.status().voters()).containsExactly(VOTER);
   }
 
   @Test

@@ -43,6 +43,44 @@ class FollowerStateTest {
   }
 
   @Test
+  void leavesAVoterWithoutAMajorityAndGivesTheNextMoreTime() {
+    following.onVoters(List.of(A, B));
+    long now = 0;
+    for (long seconds : List.of(2L, 4L, 8L, 16L, 32L, 60L, 60L)) {
+      assertThat(following.onTick(now)).isPresent();
+      following.onReport(report(false, A, B), now);
+      following.onReport(report(false, A, B), now + 1);
+      now += seconds * 1_000_000_000L;
+      assertThat(following.shouldLeave(now - 1)).isFalse();
+      assertThat(following.shouldLeave(now)).isTrue();
+      following.onEnd(now);
+      assertThat(following.shouldLeave(now)).isFalse();
+      now += FollowerState.MAX_WAIT_NANOS;
+    }
+  }
+
+  @Test
+  void staysWithAVoterThatRegainsItsMajorityOrIsTheOnlyOne() {
+    following.onReport(report(false, A), 0);
+    assertThat(following.shouldLeave(FollowerState.MAX_PATIENCE_NANOS)).isFalse();
+    following.onReport(report(true, A, B), 1);
+    assertThat(following.shouldLeave(FollowerState.MAX_PATIENCE_NANOS)).isFalse();
+  }
+
+  @Test
+  void anOldListOfVotersHidesNoNewerVoter() {
+    following.onVoters(List.of(A, B));
+    Optional<NodeId> first = following.onTick(0);
+    following.onReport(report(false, first.orElseThrow()), 0);
+    following.onEnd(0);
+    assertThat(following.onTick(FollowerState.MIN_WAIT_NANOS)).isPresent().isNotEqualTo(first);
+  }
+
+  private static PolicySource.Voting report(boolean current, NodeId... voters) {
+    return new PolicySource.Voting(List.of(voters), current, 0);
+  }
+
+  @Test
   void backsOffUpToALimitAndResetsAfterProgress() {
     following.onVoters(List.of(A));
     long now = 0;
