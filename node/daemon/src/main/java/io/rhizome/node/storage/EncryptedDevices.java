@@ -21,7 +21,7 @@ public record EncryptedDevices(Path sysfs) {
 
   /** The directories with users' data. Each may be a link or a mount of another device. */
   private static final List<String> DIRECTORIES =
-      List.of("", "models", "jobs", "pipelines", "videos", "policy");
+      List.of("", "models", "jobs", "pipelines", "videos", "policy", "drift");
 
   /** Returns the statement of the settings, or else whether all of the node's data is encrypted. */
   public static boolean holdDataOf(NodeConfig config) {
@@ -41,7 +41,7 @@ public record EncryptedDevices(Path sysfs) {
     try {
       return isEncrypted((Long) Files.getAttribute(directory, "unix:dev"));
     } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
-      // Other systems have neither device numbers nor sysfs. What is unknown counts as plain.
+      // Other systems have neither device numbers nor sysfs. An unknown device counts as plain.
       return false;
     }
   }

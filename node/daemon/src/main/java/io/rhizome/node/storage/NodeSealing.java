@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 public final class NodeSealing {
   private static final String NODE_KEY = "identity/node.key";
 
-  /** The node's id in the clear, for health checks that run without the sealing key. */
+  /**
+   * The node's id in the clear, for health checks that run without the sealing key. It is written
+   * last, so it also shows that the first sealing was completed.
+   */
   private static final String NODE_ID = "identity/node.id";
 
   private static final List<String> OPERATOR_FILES =
@@ -61,26 +64,57 @@ public final class NodeSealing {
   public static void seal(NodeConfig config, DiskSeal seal) throws IOException {
     Path data = config.data();
     if (!seal.hasKey()) {
-      if (Files.exists(data.resolve(NODE_KEY))) {
-        // Fails with the remedy if the node is sealed.
-        var unused = seal.read(data.resolve(NODE_KEY));
-      }
+      requireOpens(seal, data);
       return;
     }
     refuseOperatorKeys(data);
     Identity identity = Identity.loadOrCreate(data.resolve(NODE_KEY), seal);
-    DurableFiles.replacePrivate(data.resolve(NODE_ID), identity.nodeId() + "\n");
     for (Path file : secretFiles(config)) {
-      byte[] stored = Files.readAllBytes(file);
-      if (!DiskSeal.isSealed(stored)) {
-        seal.write(file.toRealPath(), stored);
+      // Replacing a file deletes its temporary file, which may come later in the list.
+      if (Files.exists(file) && isPlain(file)) {
+        seal.write(file.toRealPath(), Files.readAllBytes(file));
       }
     }
     FileTrees.delete(data.resolve("policy/raft.deleted"));
-    for (Path log : List.of(data.resolve("policy/raft"), data.resolve("policy/raft.old"))) {
-      if (Files.isDirectory(log)) {
-        SealedLog.seal(log, cipher(seal, log));
+    for (Path log : logs(data)) {
+      SealedLog.seal(log, cipher(seal, log));
+    }
+    DurableFiles.replacePrivate(data.resolve(NODE_ID), identity.nodeId() + "\n");
+  }
+
+  /**
+   * Lists the secrets that the next start of a sealed node would seal: those added since the last
+   * start, and those that an interrupted sealing did not reach.
+   */
+  public static List<Path> stillPlain(NodeConfig config) throws IOException {
+    List<Path> plain = new ArrayList<>();
+    for (Path file : secretFiles(config)) {
+      if (isPlain(file)) {
+        plain.add(file);
       }
+    }
+    if (!Files.exists(config.data().resolve(NODE_ID))) {
+      plain.addAll(logs(config.data()));
+    }
+    return plain;
+  }
+
+  private static boolean isPlain(Path file) throws IOException {
+    return !DiskSeal.isSealed(Files.readAllBytes(file));
+  }
+
+  /** Lists the directories of the voter's log and of one that was set aside. */
+  private static List<Path> logs(Path data) {
+    return Stream.of("policy/raft", "policy/raft.old")
+        .map(data::resolve)
+        .filter(Files::isDirectory)
+        .toList();
+  }
+
+  /** Throws a {@link ConfigException} with the remedy if the seal does not open this node. */
+  public static void requireOpens(DiskSeal seal, Path data) throws IOException {
+    if (Files.exists(data.resolve(NODE_KEY))) {
+      var unused = seal.read(data.resolve(NODE_KEY));
     }
   }
 
@@ -101,9 +135,9 @@ public final class NodeSealing {
     files.addAll(matching(data.resolve("identity"), ".*node\\.key.*"));
     files.addAll(matching(data.resolve("policy"), "\\.?(admissions|copy|recovering).*"));
     files.addAll(matching(data.resolve("secrets"), ".*"));
-    files.addAll(matching(data, "\\.?engines\\.json.*"));
+    files.addAll(matching(data, "\\.?(engines\\.json|mesh\\.key).*"));
     files.addAll(configuredKeys(config).toList());
-    return files.stream().filter(file -> isInside(config, file)).toList();
+    return files.stream().filter(file -> isInside(config, file)).distinct().toList();
   }
 
   private static Stream<Path> configuredKeys(NodeConfig config) {
@@ -164,8 +198,7 @@ public final class NodeSealing {
 
   /** Returns whether the node of this directory needs a sealing key. */
   public static boolean isSealed(Path data) throws IOException {
-    return Files.exists(data.resolve(NODE_KEY))
-        && DiskSeal.isSealed(Files.readAllBytes(data.resolve(NODE_KEY)));
+    return Files.exists(data.resolve(NODE_KEY)) && !isPlain(data.resolve(NODE_KEY));
   }
 
   /** Reads the id of the node of this directory. Needs no sealing key. */

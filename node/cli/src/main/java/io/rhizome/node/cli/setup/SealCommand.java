@@ -8,6 +8,7 @@ import io.rhizome.node.storage.NodeSealing;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -33,6 +34,9 @@ public final class SealCommand implements Callable<Integer> {
           "there is no sealing key; set 'storage.sealKey' to a file of 32 random bytes, or pass the systemd credential "
               + DiskSeal.CREDENTIAL);
     }
+    if (Files.exists(config.data())) {
+      refuseRoot(System.getProperty("user.name"), Files.getOwner(config.data()).getName());
+    }
     DirectoryLock lock = DirectoryLock.acquire(config.data());
     try {
       NodeSealing.seal(config, seal);
@@ -46,5 +50,14 @@ public final class SealCommand implements Callable<Integer> {
           "warning: " + plain + " is not sealed, because it lies outside the node's directory");
     }
     return 0;
+  }
+
+  /** Sealed files belong to the user who writes them, and only that user can read them. */
+  static void refuseRoot(String user, String owner) {
+    if (user.equals("root") && !owner.equals(user)) {
+      throw new ConfigException(
+          "the node's directory belongs to %s, who could not read what root seals; run this command as %<s, or start the node with the key"
+              .formatted(owner));
+    }
   }
 }
