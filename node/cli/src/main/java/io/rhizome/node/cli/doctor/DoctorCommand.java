@@ -10,10 +10,7 @@ import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.config.ConfigReport;
 import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.storage.EncryptedDevices;
-import io.rhizome.node.storage.NodeSealing;
 import io.rhizome.store.DurableFiles;
-import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
@@ -41,7 +38,7 @@ import picocli.CommandLine.Spec;
         "Check this machine and a node's settings, with a remedy for each fault. Exits 1 if a check fails.")
 public final class DoctorCommand implements Callable<Integer> {
   /** Matches a URL, whose user, path or query may hold a secret. Groups its scheme and host. */
-  private static final Pattern URL = Pattern.compile("(\\w+://)(?:[^\\s/]*@)?([^\\s/?#,]*)\\S*");
+  private static final Pattern URL = Pattern.compile("(\\w+://)(?:[^\\s/?#]*@)?([^\\s/?#,]*)\\S*");
 
   private static final String NVIDIA_VENDOR = "0x10de";
 
@@ -124,7 +121,7 @@ public final class DoctorCommand implements Callable<Integer> {
           DirectoryLock.isHeld(config.data())
               ? List.of(CheckResult.ok("ports", "the node is running"))
               : network.ports());
-      results.add(checkStorage(config));
+      results.add(StorageCheck.run(config, System.getenv()));
     } catch (IOException e) {
       results.add(
           CheckResult.failed(
@@ -132,21 +129,6 @@ public final class DoctorCommand implements Callable<Integer> {
     }
     results.addAll(network.seeds());
     return results;
-  }
-
-  private static CheckResult checkStorage(NodeConfig config) throws IOException {
-    try {
-      var unused = NodeSealing.key(config, System.getenv());
-    } catch (ConfigException e) {
-      return CheckResult.failed(
-          "storage", "the sealing key is unusable", String.valueOf(e.getMessage()));
-    }
-    return CheckResult.ok(
-        "storage",
-        "secrets are %s; the device is %s"
-            .formatted(
-                NodeSealing.isSealed(config.data()) ? "sealed" : "not sealed",
-                EncryptedDevices.holdDataOf(config) ? "encrypted" : "not known to be encrypted"));
   }
 
   private static boolean hasNvidiaCard() {
@@ -173,8 +155,9 @@ public final class DoctorCommand implements Callable<Integer> {
   }
 
   /** Leaves out labels, which are free text, and all settings if some were misunderstood. */
-  private static ObjectNode report(ConfigReport settings, List<CheckResult> results) {
+  private ObjectNode report(ConfigReport settings, List<CheckResult> results) {
     ObjectNode report = Json.MAPPER.createObjectNode();
+    report.put("version", String.join(" ", spec.root().version()));
     Stream.of("os.name", "os.version", "os.arch", "java.version")
         .forEach(property -> report.put(property, System.getProperty(property)));
     ArrayNode checks = report.putArray("checks");

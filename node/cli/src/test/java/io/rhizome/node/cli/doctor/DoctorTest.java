@@ -53,7 +53,7 @@ class DoctorTest {
           http: {port: %d}
           seeds: ["127.0.0.1:%<d"]
           labels: {note: hunter2}
-          telemetry: {otlp: "https://collector.example/hunter2"}
+          telemetry: {otlp: "https://collector.example?token=a@hunter2"}
           """
                   .formatted(taken.getLocalPort()));
 
@@ -63,7 +63,7 @@ class DoctorTest {
       assertThat(run.status()).isEqualTo(1);
       assertThat(run.out()).contains("cannot be opened", "change 'http.port'", "accepts TCP");
       assertThat(Files.readString(dir.resolve("report")))
-          .contains("https://collector.example", "glibc")
+          .contains("https://collector.example", "glibc", "\"rhizome 0.")
           .doesNotContain("hunter2");
     }
   }

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.doctor;
+
+import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.storage.EncryptedDevices;
+import io.rhizome.node.storage.NodeSealing;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/** Checks what protects a node's directory against theft. Changes nothing. */
+final class StorageCheck {
+  private static final String CHECK = "storage";
+
+  private StorageCheck() {}
+
+  static CheckResult run(NodeConfig config, Map<String, String> environment) throws IOException {
+    try {
+      DiskSeal seal = NodeSealing.key(config, environment);
+      // An absent key is no fault, because only the service sees systemd's credential.
+      if (seal.hasKey()) {
+        NodeSealing.requireOpens(seal, config.data());
+      }
+    } catch (ConfigException e) {
+      return CheckResult.failed(
+          CHECK, "the sealing key is unusable", String.valueOf(e.getMessage()));
+    }
+    boolean encrypted = EncryptedDevices.holdDataOf(config);
+    String device = "; the device is " + (encrypted ? "encrypted" : "not known to be encrypted");
+    if (!NodeSealing.isSealed(config.data())) {
+      return CheckResult.ok(CHECK, "secrets are not sealed" + device);
+    }
+    List<Path> plain = NodeSealing.stillPlain(config);
+    if (!plain.isEmpty()) {
+      return CheckResult.warning(
+          CHECK, "the node is sealed, except for " + plain, "restart it, or run `rhizome seal`");
+    }
+    Path key = config.storage().sealKey();
+    if (key != null
+        && !encrypted
+        && Files.getFileStore(key).equals(Files.getFileStore(config.data()))) {
+      return CheckResult.warning(
+          CHECK,
+          "secrets are sealed, but a thief of their device would also get " + key,
+          "move the key to another device, or into a systemd credential that a TPM guards");
+    }
+    return CheckResult.ok(CHECK, "secrets are sealed" + device);
+  }
+}
