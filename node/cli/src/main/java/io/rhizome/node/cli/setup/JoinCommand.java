@@ -43,6 +43,9 @@ import picocli.CommandLine.Spec;
 /** {@code rhizome join}: creates a node directory and has a mesh admit the node. */
 @Command(name = "join", description = "Create a node in a directory and join a mesh with a token.")
 public final class JoinCommand implements Callable<Integer> {
+  /** The entries that an interrupted join leaves, and the one that a new file system has. */
+  private static final List<String> HARMLESS_ENTRIES =
+      List.of("identity", "policy", "." + NodeConfig.FILE + ".tmp", "lost+found");
 
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -119,6 +122,7 @@ public final class JoinCommand implements Callable<Integer> {
       systemd.requireAvailable();
       requireUnusedDirectory(systemd.directory());
       requireFreePorts();
+      SystemdService.createParent(systemd.directory());
       join(systemd.directory());
       systemd.start();
       out.println("the service " + systemd.unit() + " runs, and starts at every boot");
@@ -186,15 +190,14 @@ public final class JoinCommand implements Callable<Integer> {
   }
 
   /** Accepts an absent or empty directory, or one left by an interrupted join. */
-  private static void requireUnusedDirectory(Path dir) throws IOException {
+  static void requireUnusedDirectory(Path dir) throws IOException {
     if (Files.exists(dir.resolve(NodeConfig.FILE))) {
       throw new ConfigException(
           dir + " is a node already; start it with `rhizome up`, or join with another directory");
     }
     if (Files.isDirectory(dir)) {
       try (var entries = Files.list(dir)) {
-        if (entries.anyMatch(
-            entry -> !List.of("identity", "policy").contains(entry.getFileName().toString()))) {
+        if (entries.anyMatch(entry -> !HARMLESS_ENTRIES.contains(entry.getFileName().toString()))) {
           throw new ConfigException(dir + " is not empty; give the node a directory of its own");
         }
       }

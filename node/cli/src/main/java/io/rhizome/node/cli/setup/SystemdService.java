@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.config.NodeConfig;
+import io.rhizome.store.platform.FileModes;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -75,6 +76,15 @@ final class SystemdService {
       throw new ConfigException(
           "--service needs the unit rhizome@.service; install the Debian package, or follow the"
               + " header of systemd/rhizome@.service in the archive");
+    }
+  }
+
+  /** Creates the parent of a node's directory so that the unit's user can pass through it. */
+  static void createParent(Path directory) throws IOException {
+    Path parent = directory.resolveSibling("");
+    if (!Files.exists(parent)) {
+      // Root's umask may be 077, and systemd changes only the node's own directory.
+      FileModes.set(Files.createDirectories(parent), "rwxr-xr-x");
     }
   }
 

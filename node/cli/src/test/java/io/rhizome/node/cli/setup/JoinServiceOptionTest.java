@@ -2,11 +2,16 @@
 package io.rhizome.node.cli.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.node.cli.CliRun;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Covers the checks that need no systemd. */
 class JoinServiceOptionTest {
@@ -24,6 +29,25 @@ class JoinServiceOptionTest {
       assertThat(run.status()).isEqualTo(1);
       assertThat(run.err()).contains("cannot run a node in " + dir, "/var/lib/rhizome/NAME");
     }
+  }
+
+  @Test
+  void letsTheUnitsUserReachItsDirectory(@TempDir Path dir) throws IOException {
+    SystemdService.createParent(dir.resolve("rhizome/node"));
+
+    assertThat(Files.getPosixFilePermissions(dir.resolve("rhizome")))
+        .contains(PosixFilePermission.OTHERS_EXECUTE);
+  }
+
+  @Test
+  void acceptsANewFileSystemAndTheRestOfAnInterruptedJoin(@TempDir Path dir) throws IOException {
+    Files.createDirectory(dir.resolve("lost+found"));
+    Files.createFile(dir.resolve(".rhizome.yaml.tmp"));
+    JoinCommand.requireUnusedDirectory(dir);
+
+    Files.createFile(dir.resolve("notes"));
+    assertThatThrownBy(() -> JoinCommand.requireUnusedDirectory(dir))
+        .hasMessageContaining("is not empty");
   }
 
   @Test
