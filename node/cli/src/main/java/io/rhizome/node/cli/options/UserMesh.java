@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.options;
 
+import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.store.DurableFiles;
 import java.io.IOException;
@@ -19,7 +20,7 @@ public record UserMesh(Path directory) {
   /** The name of the first node, and of its directory. */
   public static final String NODE = "node-1";
 
-  /** The file with the process id and the gRPC address of the node's last run, a line each. */
+  /** The file with the process id, gRPC address and directory of the last run, a line each. */
   private static final String LAST_RUN = "last-run";
 
   /** Returns the mesh of the user who runs this process. */
@@ -55,19 +56,24 @@ public record UserMesh(Path directory) {
   }
 
   /** Records that this process runs the node, so that later commands find its address. */
-  public void announce(String address) throws IOException {
+  public void announce(String address, Path data) throws IOException {
     DurableFiles.replacePrivate(
-        directory.resolve(LAST_RUN), ProcessHandle.current().pid() + "\n" + address + "\n");
+        directory.resolve(LAST_RUN),
+        ProcessHandle.current().pid() + "\n" + address + "\n" + data.toAbsolutePath() + "\n");
   }
 
   /** Returns the gRPC address of the node, if it runs. */
   Optional<String> runningAt() {
     try {
       List<String> lines = Files.readAllLines(directory.resolve(LAST_RUN));
-      return lines.size() == 2
-          ? ProcessHandle.of(Long.parseLong(lines.get(0))).map(process -> lines.get(1))
+      // After a reboot, another process may have the id. The lock is probed last, because the
+      // probe takes it for a moment, in which no node could start.
+      return lines.size() == 3
+              && ProcessHandle.of(Long.parseLong(lines.get(0))).isPresent()
+              && DirectoryLock.isHeld(Path.of(lines.get(2)))
+          ? Optional.of(lines.get(1))
           : Optional.empty();
-    } catch (IOException | NumberFormatException e) {
+    } catch (IOException | IllegalArgumentException e) {
       // Most users have no such mesh. Commands then use their usual defaults.
       return Optional.empty();
     }

@@ -106,6 +106,8 @@ record FirstRun(UserMesh mesh, PrintWriter out) {
   private static boolean isFree(int port) throws IOException {
     try {
       new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
+      // On macOS, loopback can be bound beside a program that listens on all addresses.
+      new ServerSocket(port, 1).close();
       return true;
     } catch (BindException taken) {
       return false;
@@ -114,7 +116,7 @@ record FirstRun(UserMesh mesh, PrintWriter out) {
 
   /** Lets later commands find the started node, and prints the next steps. */
   void welcome(Node node, NodeConfig config) throws IOException {
-    mesh.announce(node.apiAddress());
+    mesh.announce(node.apiAddress(), config.data());
     Endpoint console =
         new Endpoint(
             config.http().onLoopback() ? config.http().bind() : node.apiEndpoint().host(),

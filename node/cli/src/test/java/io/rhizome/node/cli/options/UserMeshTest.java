@@ -3,7 +3,7 @@ package io.rhizome.node.cli.options;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Files;
+import io.rhizome.node.config.DirectoryLock;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -27,14 +27,16 @@ class UserMeshTest {
   }
 
   @Test
-  void hasAnAddressOnlyWhileItsProcessLives() throws Exception {
+  void hasAnAddressOnlyWhileItsNodeRuns() throws Exception {
     UserMesh mesh = new UserMesh(dir);
     assertThat(mesh.runningAt()).isEmpty();
 
-    mesh.announce("127.0.0.1:8011");
+    DirectoryLock lock = DirectoryLock.acquire(dir);
+    mesh.announce("127.0.0.1:8011", dir);
     assertThat(mesh.runningAt()).contains("127.0.0.1:8011");
 
-    Files.writeString(dir.resolve("last-run"), Integer.MAX_VALUE + "\n127.0.0.1:8011\n");
+    // The process id is still in use, as it may be after a reboot.
+    lock.close();
     assertThat(mesh.runningAt()).isEmpty();
   }
 }
