@@ -380,7 +380,7 @@ public final class Dispatch {
             ? request
             : request.withPath(request.path().withTried(excluded()));
     RouteDecision decision = router.route(asked, view, random);
-    RouterContract.require(router, decision.action(), asked.path(), view.self());
+    RouterContract.require(router, decision.action(), asked, view);
     Decided last = new Decided(asked, decision);
     decided = last;
     return last;

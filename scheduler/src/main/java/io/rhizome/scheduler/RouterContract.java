@@ -3,13 +3,39 @@ package io.rhizome.scheduler;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.RouteDecision.Action;
+import org.jspecify.annotations.Nullable;
 
-/** Checks that a routing decision respects the hop limit and revisits no node. */
+/** Checks that a routing decision respects the hop limit and location rules, and revisits no node. */
 final class RouterContract {
   private RouterContract() {}
 
-  /** Throws {@link IllegalStateException} if the action is not allowed on the given path. */
-  static void require(Router router, Action action, Request.Path path, NodeId self) {
+  /** Throws {@link IllegalStateException} if the action is not allowed for the request. */
+  static void require(Router router, Action action, Request request, ClusterView view) {
+    requirePath(router, action, request.path(), view.self());
+    String objection = objectionToPlaces(action, view.rules(request), view);
+    if (objection != null) {
+      throw new IllegalStateException(
+          "router " + router.name() + " chose a node that policy forbids: " + objection);
+    }
+  }
+
+  private static @Nullable String objectionToPlaces(Action action, RouteRules rules, ClusterView view) {
+    if (action instanceof Action.Refuse || rules.equals(RouteRules.NONE)) {
+      return null;
+    }
+    NodeId holder = view.self();
+    if (action instanceof Action.Forward forward) {
+      holder = forward.holder();
+      String objection = rules.objectionToPass(view, forward.to());
+      if (objection != null) {
+        return objection;
+      }
+    }
+    String objection = rules.objectionToRun(view.node(holder).map(NodeView::place).orElse(Place.UNKNOWN));
+    return objection == null ? rules.objectionToRelays(view, holder) : objection;
+  }
+
+  private static void requirePath(Router router, Action action, Request.Path path, NodeId self) {
     if (action instanceof Action.RunHere && path.tried().contains(self)) {
       throw new IllegalStateException(
           "router " + router.name() + " chose already tried node " + self);

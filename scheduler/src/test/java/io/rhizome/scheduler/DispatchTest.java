@@ -473,6 +473,30 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
+  void stopsARouterThatIgnoresResidency() {
+    Place german = new Place("eu", "berlin", "core", "de", 0);
+    ClusterView view =
+        new Views()
+            .holder(bare(1), 1)
+            .holder(with(bare(2), german), 1)
+            .rules(new RouteRules(List.of("de"), List.of(), 0))
+            .from(0);
+    for (Action action :
+        List.of(
+            new Action.RunHere(1),
+            new Action.Forward(node(1), null, 1),
+            new Action.Forward(node(1), node(2), 1),
+            new Action.Forward(node(2), node(1), 1))) {
+      assertThatIllegalStateException()
+          .as("%s", action)
+          .isThrownBy(() -> stubborn(REQUEST, action).start(view))
+          .withMessageContaining("residencyZones");
+    }
+    assertThat(stubborn(REQUEST, new Action.Forward(node(2), null, 1)).start(view))
+        .containsExactly(forward(1, 2, DEADLINE));
+  }
+
+  @Test
   void anErrorListsEightExcludedHoldersAndCountsTheRest() {
     int[] all = IntStream.rangeClosed(1, 20).toArray();
     List<NodeId> passed = IntStream.of(all).mapToObj(Views::node).toList();
