@@ -5,7 +5,9 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.RouteDecision.Action;
 import org.jspecify.annotations.Nullable;
 
-/** Checks that a routing decision respects the hop limit and location rules, and revisits no node. */
+/**
+ * Checks that a routing decision respects the hop limit and location rules, and revisits no node.
+ */
 final class RouterContract {
   private RouterContract() {}
 
@@ -19,7 +21,8 @@ final class RouterContract {
     }
   }
 
-  private static @Nullable String objectionToPlaces(Action action, RouteRules rules, ClusterView view) {
+  private static @Nullable String objectionToPlaces(
+      Action action, RouteRules rules, ClusterView view) {
     if (action instanceof Action.Refuse || rules.equals(RouteRules.NONE)) {
       return null;
     }
@@ -31,7 +34,8 @@ final class RouterContract {
         return objection;
       }
     }
-    String objection = rules.objectionToRun(view.node(holder).map(NodeView::place).orElse(Place.UNKNOWN));
+    String objection =
+        rules.objectionToRun(view.node(holder).map(NodeView::place).orElse(Place.UNKNOWN));
     return objection == null ? rules.objectionToRelays(view, holder) : objection;
   }
 

@@ -2,7 +2,9 @@
 package io.rhizome.node.executor.steps;
 
 import java.awt.image.BufferedImage;
+import java.awt.image.ComponentSampleModel;
 import java.awt.image.DataBuffer;
+import java.awt.image.DataBufferByte;
 import java.awt.image.IndexColorModel;
 import java.awt.image.Raster;
 import java.io.IOException;
@@ -120,6 +122,13 @@ final class Pixels {
   /** Reads one row into {@code into[channel][x]}; gray has three equal channels. */
   void readRow(int y, float[][] into) {
     int bands = raster.getNumBands();
+    if (rgb
+        && bands >= 3
+        && raster.getSampleModel() instanceof ComponentSampleModel layout
+        && raster.getDataBuffer() instanceof DataBufferByte bytes) {
+      readColours(layout, bytes, y, into);
+      return;
+    }
     int[] row = raster.getPixels(0, y, raster.getWidth(), 1, samples);
     samples = row;
     for (int x = 0; x < raster.getWidth(); x++) {
@@ -132,6 +141,25 @@ final class Pixels {
         put(into, x, gray, gray, gray);
       } else {
         put(into, x, first >> shift, row[x * bands + 1] >> shift, row[x * bands + 2] >> shift);
+      }
+    }
+  }
+
+  /** Reads 8-bit colours, as of a camera's frames, without the raster's copy. */
+  private void readColours(
+      ComponentSampleModel layout, DataBufferByte bytes, int y, float[][] into) {
+    int width = raster.getWidth();
+    int stride = layout.getPixelStride();
+    int[] banks = layout.getBankIndices();
+    for (int c = 0; c < 3; c++) {
+      byte[] data = bytes.getData(banks[c]);
+      float[] row = into[c];
+      int at =
+          bytes.getOffsets()[banks[c]]
+              + layout.getOffset(
+                  -raster.getSampleModelTranslateX(), y - raster.getSampleModelTranslateY(), c);
+      for (int x = 0; x < width; x++, at += stride) {
+        row[x] = data[at] & 0xff;
       }
     }
   }

@@ -6,6 +6,7 @@ import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -182,18 +183,18 @@ public final class Preprocess {
     boolean good = false;
     try {
       ByteBuffer elements = ByteBuffer.allocate((int) (images.size() * elementBytes(seen)));
-      elements.order(ByteOrder.LITTLE_ENDIAN);
+      FloatBuffer samples = elements.order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
       for (int i = 0; i < parsed.size(); i++) {
         ImageSize scaled = scaling.scaled(sizes.get(i));
         put(
             scaled(first + i, parsed.get(i), imageBytes, scaled),
             scaled,
             parsed.get(i).orientation(),
-            elements);
+            samples);
       }
       lease.keep(elements.capacity());
       good = true;
-      return new DecodedImages(shape(images.size(), seen), sizes, elements.flip(), lease);
+      return new DecodedImages(shape(images.size(), seen), sizes, elements, lease);
     } finally {
       if (!good) {
         lease.close();
@@ -272,24 +273,32 @@ public final class Preprocess {
     }
   }
 
-  private void put(float[][] channels, ImageSize scaled, Orientation saved, ByteBuffer into) {
+  /** Writes the upright image, cropped or framed, row by row. */
+  private void put(float[][] channels, ImageSize scaled, Orientation saved, FloatBuffer into) {
     ImageSize seen = scaling.croppedSize(scaled);
-    int top = (scaled.height() - seen.height()) / 2;
-    int left = (scaled.width() - seen.width()) / 2;
+    int height = scaled.height();
+    int width = scaled.width();
+    int top = (height - seen.height()) / 2;
+    int left = (width - seen.width()) / 2;
     int outer = channelsFirst ? channels.length : 1;
     int inner = channelsFirst ? 1 : channels.length;
+    int stride = saved.savedPixel(1, height, width) - saved.savedPixel(0, height, width);
+    float[] line = new float[seen.width() * inner];
     for (int o = 0; o < outer; o++) {
       for (int row = top; row < top + seen.height(); row++) {
-        for (int column = left; column < left + seen.width(); column++) {
-          boolean inside =
-              row >= 0 && row < scaled.height() && column >= 0 && column < scaled.width();
-          int pixel =
-              saved.savedPixel(row * scaled.width() + column, scaled.height(), scaled.width());
-          for (int c = o; c < o + inner; c++) {
-            float sample = inside ? channels[c][pixel] : Letterbox.GRAY;
-            into.putFloat((float) (sample * factors[c] + offsets[c]));
+        int columns = row >= 0 && row < height ? width : 0;
+        int start = saved.savedPixel(row * width, height, width);
+        for (int c = o; c < o + inner; c++) {
+          float[] samples = channels[c];
+          double factor = factors[c];
+          double offset = offsets[c];
+          for (int at = c - o, column = left; at < line.length; at += inner, column++) {
+            float sample =
+                column >= 0 && column < columns ? samples[start + column * stride] : Letterbox.GRAY;
+            line[at] = (float) (sample * factor + offset);
           }
         }
+        into.put(line);
       }
     }
   }
