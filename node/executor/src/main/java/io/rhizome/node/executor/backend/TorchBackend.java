@@ -86,8 +86,8 @@ public final class TorchBackend implements Backend {
     if (!isInstalled()) {
       throw new InferenceException(
           Code.LOCAL_FAULT,
-          "this installation has no PyTorch: convert the model to ONNX, or load it on a node with a"
-              + " full installation");
+          "this installation has no PyTorch: add the package rhizome-pytorch (Linux only), or convert"
+              + " the model to ONNX");
     }
     synchronized (INITIALISATION) {
       setIfAbsent("ai.djl.offline", "true");
