@@ -109,6 +109,22 @@ class SealedNodeTest {
   }
 
   @Test
+  void refusesToStayUnsealedIfItsCredentialsAreOutOfReach() throws IOException {
+    Path home = Files.createDirectory(dir.resolve("node"));
+    Files.writeString(home.resolve(NodeConfig.FILE), "");
+    NodeConfig config = config(home, Map.of());
+    Path others = Files.createDirectory(dir.resolve("other-credentials"));
+    // A loop of links stops root too, unlike a file mode.
+    Path closed = Files.createSymbolicLink(dir.resolve("closed"), dir.resolve("closed"));
+
+    assertThat(NodeSealing.key(config, Map.of("CREDENTIALS_DIRECTORY", others.toString())).hasKey())
+        .isFalse();
+    assertThatThrownBy(
+            () -> NodeSealing.key(config, Map.of("CREDENTIALS_DIRECTORY", closed.toString())))
+        .hasMessageContaining("cannot read the systemd credential " + closed);
+  }
+
+  @Test
   void refusesAKeyThatProtectsNothing() throws IOException {
     Path home = Files.createDirectory(dir.resolve("node"));
     Files.writeString(home.resolve(NodeConfig.FILE), "");

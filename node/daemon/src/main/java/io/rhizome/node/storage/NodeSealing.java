@@ -13,6 +13,7 @@ import io.rhizome.store.FileTrees;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,17 +41,27 @@ public final class NodeSealing {
   public static DiskSeal key(NodeConfig config, Map<String, String> environment) {
     Path file = config.storage().sealKey();
     if (file == null) {
-      Path credential =
-          Path.of(environment.getOrDefault("CREDENTIALS_DIRECTORY", ""), DiskSeal.CREDENTIAL);
-      return credential.isAbsolute() && Files.exists(credential)
-          ? DiskSeal.load(credential)
-          : DiskSeal.NONE;
+      return credential(Path.of(environment.getOrDefault("CREDENTIALS_DIRECTORY", "")));
     }
     if (isInside(config, file)) {
       throw new ConfigException(
           "'storage.sealKey' is "
               + file
               + ", inside the directory that it is to protect; move it to another device");
+    }
+    return DiskSeal.load(file);
+  }
+
+  /** Fails if the credential may be there but is out of reach: the node would stay unsealed. */
+  private static DiskSeal credential(Path directory) {
+    Path file = directory.resolve(DiskSeal.CREDENTIAL);
+    if (!directory.isAbsolute() || Files.notExists(file, LinkOption.NOFOLLOW_LINKS)) {
+      return DiskSeal.NONE;
+    }
+    if (!Files.isReadable(file)) {
+      throw new ConfigException(
+          "cannot read the systemd credential %s; in a container, run `mount --make-rshared /run` before the service starts, or set 'storage.sealKey'"
+              .formatted(file));
     }
     return DiskSeal.load(file);
   }
