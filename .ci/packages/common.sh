@@ -9,9 +9,7 @@ packages=$(realpath "${RHIZOME_PACKAGES:?must name the directory that deploy/pac
 port=${RHIZOME_FIRST_PORT:-25500}
 scratch=$(mktemp -d)
 started=()
-export DJL_CACHE_DIR=$scratch/engines RHIZOME_OPERATOR_KEY=$scratch/mesh/operator.key
-export RHIZOME_NODE=127.0.0.1:$((port + 1))
-# Emulated nodes run for too short a time to gain from the optimizing compiler.
+# These nodes run for too short a time to gain from the optimizing compiler.
 export RHIZOME_JAVA_OPTS=-XX:TieredStopAtLevel=1
 # shellcheck disable=SC2034 # used by the scripts that source this file
 {
@@ -36,7 +34,7 @@ clean_up() {
   stop_others || true
   kill "${started[@]}" 2>/dev/null || true
   wait
-  [ $status = 0 ] || tail -n 30 ./*.log >&2 || true
+  [ $status = 0 ] || find . -maxdepth 1 -name '*.log' -exec tail -n 30 {} + >&2
   rm -rf "$scratch"
 }
 trap clean_up EXIT
@@ -69,10 +67,21 @@ unpack() {
   tar -C "$1" --strip-components 1 -xzf "$packages"/rhizome-[0-9]*-"$1".tar.gz
 }
 
-# push_digits EXAMPLES
+# Points later commands at the first ports and the directory `mesh`, and keeps engines out of the user's home.
+use_scratch_mesh() {
+  export RHIZOME_NODE=127.0.0.1:$((port + 1)) RHIZOME_OPERATOR_KEY=$scratch/mesh/operator.key
+  export DJL_CACHE_DIR=$scratch/engines
+}
+
+# push_digits FILE NAME [OPTION...]
 push_digits() {
-  retry rhizome model push "$1/digits.onnx" --name digits \
+  rhizome model push "$1" --name "${@:2}" \
     --preprocess 'decode(gray) resize(8,8) scale(1/240)' --postprocess 'softmax topk(1)'
+}
+
+push_torchscript() {
+  push_digits "$checkout/deploy/models/digits.pt" torchscript \
+    --input 'pixels:FP32[-1,1,8,8]' --output 'logits:FP32[-1,10]'
 }
 
 # expect PATTERN COMMAND...: prints the command's output, and fails unless a line of it matches.
@@ -83,10 +92,16 @@ expect() {
   grep -Eq -- "$1" <<<"$output" || fail "no line matches '$1': ${*:2}"
 }
 
+# expect_refusal PATTERN COMMAND...: the command must fail, and a line of its output must match.
+expect_refusal() {
+  ! "${@:2}" >refusal 2>&1 || fail "not refused: ${*:2}"
+  expect "$1" cat refusal
+}
+
 # compare_models FROM TO: moves an ONNX model and a text model, which only the node FROM holds, to the node TO.
 # Both nodes must give the same answers.
 compare_models() {
-  push_digits "$checkout/deploy/models"
+  retry push_digits "$checkout/deploy/models/digits.onnx" digits
   rhizome model push "$checkout/node/executor/src/test/resources/tasks/sentiment" --name sentiment
   compare_model "$1" "$2" digits --input "$checkout/deploy/models/seven.png"
   compare_model "$1" "$2" sentiment --text 'a good film' --text 'a bad film'
@@ -100,10 +115,10 @@ compare_model() {
   diff <(grep -v '^served by' expected) <(grep -v '^served by' actual) || fail "$3 answers differently on $2"
 }
 
-# recognise_digit EXAMPLES: a newcomer's first commands.
+# recognise_digit EXAMPLES: a newcomer's three commands, with no setting and no second try. The node takes the
+# usual ports and looks for engines on loopback, so call this only in a network of its own.
 recognise_digit() {
-  rhizome init --nodes 1 mesh --no-default-placement "${first_ports[@]}" >/dev/null
-  start_node first rhizome up mesh/node-1
-  push_digits "$1"
+  start_node first rhizome up
+  push_digits "$1/digits.onnx" digits
   expect '^7\b' rhizome infer digits --input "$1/seven.png"
 }
