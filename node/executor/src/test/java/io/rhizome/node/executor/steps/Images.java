@@ -65,10 +65,14 @@ final class Images {
 
   /** Returns an IDAT chunk of compressed zeros. */
   static byte[] idat(int zeros) {
+    return idat(new byte[zeros]);
+  }
+
+  static byte[] idat(byte[] rows) {
     Deflater deflater = new Deflater();
-    deflater.setInput(new byte[zeros]);
+    deflater.setInput(rows);
     deflater.finish();
-    byte[] packed = new byte[zeros + 64];
+    byte[] packed = new byte[rows.length + 64];
     int length = deflater.deflate(packed);
     deflater.end();
     return chunk("IDAT", Arrays.copyOf(packed, length));

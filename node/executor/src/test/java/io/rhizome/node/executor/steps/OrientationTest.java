@@ -4,6 +4,7 @@ package io.rhizome.node.executor.steps;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,13 +23,30 @@ class OrientationTest {
     "7, FCEBDA",
     "8, DAEBFC"
   })
-  void appliesTheOrientationTag(int value, String saved) {
+  void appliesTheOrientationTag(int value, String saved) throws Exception {
     StringBuilder upright = new StringBuilder();
     for (int pixel = 0; pixel < saved.length(); pixel++) {
       upright.append(saved.charAt(new Orientation(value).savedPixel(pixel, 2, 3)));
     }
 
     assertThat(upright).hasToString("ABCDEF");
+    assertThat(Images.decode(grayPng(value, saved), "gray", 2, 3))
+        .containsExactly('A', 'B', 'C', 'D', 'E', 'F');
+  }
+
+  /** Returns a PNG file whose samples are the letters' codes. */
+  private static byte[] grayPng(int value, String saved) {
+    int width = new Orientation(value).swapsSides() ? 2 : 3;
+    // Each row begins with a filter type of 0.
+    byte[] rows = saved.replaceAll(".{" + width + "}", "\0$0").getBytes(StandardCharsets.US_ASCII);
+    byte[] exif = {
+      'M', 'M', 0, 42, 0, 0, 0, 8, 0, 1, 1, 0x12, 0, 3, 0, 0, 0, 1, 0, (byte) value, 0, 0
+    };
+    return Images.png(
+        Images.ihdr(width, 6 / width, 8, 0),
+        Images.chunk("eXIf", exif),
+        Images.idat(rows),
+        Images.iend());
   }
 
   @Test
