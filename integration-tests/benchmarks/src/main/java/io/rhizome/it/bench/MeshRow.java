@@ -48,4 +48,9 @@ public interface MeshRow<M extends MeshRow.Mesh> {
 
   /** Runs the row and reverts its faults. Prints details that the readings do not contain. */
   Readings run(M mesh, Scale scale) throws IOException, InterruptedException;
+
+  /** Prints a detail under the row's name, because rows run at the same time. */
+  default void note(String text) {
+    System.out.println("  " + name() + ": " + text.strip());
+  }
 }

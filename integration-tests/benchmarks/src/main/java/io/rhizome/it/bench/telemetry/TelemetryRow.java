@@ -21,9 +21,4 @@ interface TelemetryRow extends MeshRow<TelemetrySites> {
   default TelemetrySites createMesh(Checkout checkout) throws IOException, InterruptedException {
     return new TelemetrySites(checkout);
   }
-
-  /** Prints a detail under the row's name, because rows run at the same time. */
-  default void note(String text) {
-    System.out.println("  " + name() + ": " + text);
-  }
 }

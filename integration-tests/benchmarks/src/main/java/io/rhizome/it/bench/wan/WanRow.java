@@ -28,9 +28,4 @@ interface WanRow extends MeshRow<ThreeSites> {
   default ThreeSites createMesh(Checkout checkout) throws IOException, InterruptedException {
     return ThreeSites.reachable(checkout);
   }
-
-  /** Prints a detail under the row's name, because rows run at the same time. */
-  default void note(String text) {
-    System.out.println("  " + name() + ": " + text.strip());
-  }
 }
