@@ -94,6 +94,10 @@ final class PipelinesIT {
       kind: Pipeline
       name: playlist
       spec: {site: cloud, source: {file: list.mp4}, steps: [{model: digits}]}
+      ---
+      kind: Pipeline
+      name: orphan
+      spec: {site: plant, nodes: tier = gpu, source: {file: clip.mkv}, steps: [{model: digits}]}
       """;
 
   private final Deque<AutoCloseable> started = new ArrayDeque<>();
@@ -362,6 +366,13 @@ final class PipelinesIT {
       assertThat(Files.readString(node.log()))
           .doesNotContain("camera-pa55", Mosquitto.PASSWORD, WebhookReceiver.TOKEN);
     }
+  }
+
+  @Test
+  @Order(9)
+  void raisesAProblemForAPipelineThatNoNodeMayRun() throws Exception {
+    await()
+        .until(() -> mesh.tryToOperate(1, "status").out().contains("pipeline orphan has no node"));
   }
 
   private static List<String> readings(int first) {

@@ -44,6 +44,8 @@ final class LocalPipeline implements AutoCloseable {
   /** The latest failure of the source here. It lasts until the source works at any node. */
   private volatile String sourceFault = "";
 
+  private volatile boolean withoutNode;
+
   private record Running(SourceReader reader, PipelineRun run, RecentResults recent) {}
 
   /**
@@ -90,6 +92,11 @@ final class LocalPipeline implements AutoCloseable {
     }
     follow();
     return claim;
+  }
+
+  /** Notes whether this node is at the pipeline's site, and no node there may run it. */
+  void setWithoutNode(boolean none) {
+    withoutNode = none;
   }
 
   void onClaim(long nowNanos, NodeId from, Claim claim) {
@@ -216,7 +223,13 @@ final class LocalPipeline implements AutoCloseable {
     String steps = stats.stepFault();
     long droppedPercent = Math.round(100 * stats.droppedShare());
     String capacity = "lower source.fps, raise concurrency, or add copies of its models";
-    if (!source.isEmpty()) {
+    if (withoutNode) {
+      problems.add(
+          problem(
+              ProblemKind.PIPELINE_DOWN,
+              "has no node: its `nodes` selects none that is up at its site",
+              "start such a node, or change `nodes`"));
+    } else if (!source.isEmpty()) {
       problems.add(
           problem(
               ProblemKind.PIPELINE_DOWN,

@@ -156,6 +156,10 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     for (LocalPipeline pipeline : pipelines.values()) {
       List<NodeId> candidates =
           pipeline.spec.source() == null ? List.of() : sites.candidates(pipeline.spec);
+      pipeline.setWithoutNode(
+          pipeline.spec.source() != null
+              && candidates.isEmpty()
+              && sites.isAtSite(pipeline.spec, node.id()));
       long now = System.nanoTime();
       Claim claim =
           (stopping ? pipeline.release(now) : pipeline.onRound(now, candidates)).orElse(null);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Answers where a pipeline may run, and where its inputs and results may be. Thread-safe. */
 record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing, ModelNames names) {
@@ -26,9 +27,7 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
   List<NodeId> candidates(PipelineSpec spec) {
     return Ownership.candidates(
         spec.name(),
-        membership.get().members().values().stream()
-            .filter(member -> member.status().usable())
-            .filter(member -> member.state().labels().getOrDefault("site", "").equals(spec.site()))
+        usableAtSite(spec)
             .filter(
                 member ->
                     spec.selects(
@@ -36,6 +35,16 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
                             member.state().labels(), routing.place(member, member))))
             .map(Member::id)
             .toList());
+  }
+
+  boolean isAtSite(PipelineSpec spec, NodeId node) {
+    return usableAtSite(spec).anyMatch(member -> member.id().equals(node));
+  }
+
+  private Stream<Member> usableAtSite(PipelineSpec spec) {
+    return membership.get().members().values().stream()
+        .filter(member -> member.status().usable())
+        .filter(member -> member.state().labels().getOrDefault("site", "").equals(spec.site()));
   }
 
   /**
