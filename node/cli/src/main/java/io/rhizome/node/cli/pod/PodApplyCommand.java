@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.pod;
 
+import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.cli.policy.ResourceFiles;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -38,7 +39,9 @@ final class PodApplyCommand implements Callable<Integer> {
       // Reports a mistake in the documents before the wait.
       var unused = ResourceFiles.read(file);
     }
-    try (ReleaseOperator operator = ReleaseOperator.open(keys, service, spec.commandLine())) {
+    try (ReleaseOperator operator =
+        ReleaseOperator.open(
+            keys, new Endpoint(service, PodDirectory.API_PORT), spec.commandLine())) {
       operator.awaitMesh();
       if (file != null) {
         spec.commandLine().getOut().print(operator.apply(file));

@@ -157,7 +157,8 @@ final class PodPrepareCommand implements Callable<Integer> {
   private void prepareInFoundingRelease(
       PodName pod, PodDirectory directory, FoundingOptions founding) throws Exception {
     try (ReleaseOperator operator =
-        ReleaseOperator.open(keys, founding.service, spec.commandLine())) {
+        ReleaseOperator.open(
+            keys, new Endpoint(founding.service, PodDirectory.API_PORT), spec.commandLine())) {
       if (!directory.isEnrolled()) {
         enroll(pod, directory, operator, founding.foundedFile);
       }

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.pod;
 
 import io.grpc.StatusRuntimeException;
+import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.cli.access.TokenCommand;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.policy.ApplyCommand;
@@ -24,7 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine;
-import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Mixin;
 
 /**
  * Acts as the operator of a founding release, through its Service. Works on private copies of the
@@ -39,18 +40,23 @@ final class ReleaseOperator implements AutoCloseable {
   private static final int MAX_TRIES = 300;
 
   private final Path copies;
-  private final String service;
+  private final Endpoint service;
   private final PrintWriter err;
   private final MeshAuthority authority;
 
-  private ReleaseOperator(Path copies, String service, PrintWriter err) throws IOException {
+  /** Holds the options that policy commands share, which work only as part of a command. */
+  private static final class PolicyReader {
+    @Mixin PolicyOption policy = new PolicyOption();
+  }
+
+  private ReleaseOperator(Path copies, Endpoint service, PrintWriter err) throws IOException {
     this.copies = copies;
     this.service = service;
     this.err = err;
     this.authority = MeshAuthority.loadOrCreate(copies);
   }
 
-  static ReleaseOperator open(Path keys, String service, CommandLine command) throws IOException {
+  static ReleaseOperator open(Path keys, Endpoint service, CommandLine command) throws IOException {
     for (String key : KEYS) {
       if (!Files.exists(keys.resolve(key))) {
         throw new ConfigException(
@@ -79,12 +85,9 @@ final class ReleaseOperator implements AutoCloseable {
 
   /** Returns why no founded mesh answers at the Service; empty if one does. */
   Optional<String> whyNoMesh() {
-    PolicyOption policy = new PolicyOption();
-    new CommandLine(CommandSpec.create())
-        .addMixin("policy", policy)
-        .setErr(err)
-        .parseArgs(arguments().toArray(String[]::new));
-    try (PolicyView view = policy.open()) {
+    PolicyReader reader = new PolicyReader();
+    new CommandLine(reader).setErr(err).parseArgs(arguments().toArray(String[]::new));
+    try (PolicyView view = reader.policy.open()) {
       return view.snapshot().version() > 0
           ? Optional.empty()
           : Optional.of("its policy is being founded");
@@ -125,7 +128,7 @@ final class ReleaseOperator implements AutoCloseable {
 
   private List<String> arguments(String... first) {
     List<String> arguments = new ArrayList<>(List.of(first));
-    arguments.add("--node=" + service + ":" + PodDirectory.API_PORT);
+    arguments.add("--node=" + service);
     arguments.add("--operator-key=" + copies.resolve(NewMeshFiles.OPERATOR_KEY));
     return arguments;
   }
