@@ -128,7 +128,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 300
-          # Three successes take 4 s, in which a started node learns the members and the policy from its peers.
+          # Three successes take 4 s, in which a started node learns the members from its peers.
           readinessProbe:
             httpGet: {path: /v2/health/ready, port: http, scheme: {{ $scheme }}}
             periodSeconds: 2

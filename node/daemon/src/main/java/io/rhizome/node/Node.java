@@ -60,6 +60,8 @@ import java.util.concurrent.CompletionStage;
  * once. All other methods are thread-safe.
  */
 public final class Node implements AutoCloseable {
+  /** The wait of a start for the first policy. A voter behind a relay takes some 6 s. */
+  private static final Duration FIRST_POLICY_LIMIT = Duration.ofSeconds(10);
 
   private final NodeConfig config;
   private final ShutdownSequence shutdown;
@@ -79,7 +81,8 @@ public final class Node implements AutoCloseable {
   private volatile boolean ready;
 
   /**
-   * Starts a node. On return, the node serves the models that it served before it last stopped.
+   * Starts a node. On return, the node serves the models that it served before it last stopped. A
+   * node that has never received its mesh's policy is not ready until it does.
    *
    * @throws IOException if a file, directory or port is unusable; the message names it
    */
@@ -143,7 +146,9 @@ public final class Node implements AutoCloseable {
       feature.start();
     }
     requests.startStatsd(cluster);
+    policy.first.await(FIRST_POLICY_LIMIT);
     ready = true;
+    policy.first.onArrival(this::publishReadiness);
     publishReadiness();
   }
 
@@ -257,7 +262,7 @@ public final class Node implements AutoCloseable {
 
   /** True if clients should use this node. */
   private boolean isReady() {
-    return ready && revocation.problems().isEmpty();
+    return ready && !policy.first.isAwaited() && revocation.problems().isEmpty();
   }
 
   private synchronized void publishReadiness() {

@@ -8,6 +8,7 @@ import io.rhizome.node.cluster.MeshKeys;
 import io.rhizome.node.cluster.RevocationNotice;
 import io.rhizome.node.cluster.join.MeshKeySeeker;
 import io.rhizome.node.feature.Feature;
+import io.rhizome.node.identity.enrollment.FirstPolicy;
 import io.rhizome.node.identity.enrollment.Founding;
 import io.rhizome.node.identity.enrollment.MeshRules;
 import io.rhizome.node.mesh.MeshServer;
@@ -46,6 +47,7 @@ final class PolicyWiring {
 
   final Access access;
   final PolicyRouting routing;
+  final FirstPolicy first;
   private final GrpcVoterTransport voters;
   private final Epochs epochs;
   private final QuorumMember quorum;
@@ -58,14 +60,16 @@ final class PolicyWiring {
     voters = new GrpcVoterTransport(cluster.channels);
     epochs = openEpochs();
     quorum = cluster.shutdown.add(openQuorum());
-    boolean joinedPolicy = cluster.enrollments.known().policy().version() > 0;
     access =
         cluster.shutdown.add(
-            Access.watching(store(), cluster.region(), System::nanoTime, System::currentTimeMillis)
-                .closedWhile(() -> joinedPolicy && store().snapshot().version() == 0));
+            Access.watching(
+                store(), cluster.region(), System::nanoTime, System::currentTimeMillis));
     routing =
         PolicyRouting.watching(
             store(), KnownRules.get().routers(), () -> LocalTime.now(ZoneOffset.UTC));
+    // Created last, so that access and routing have the policy when it counts as arrived.
+    first = new FirstPolicy(store(), cluster.enrollments.known().policy().version());
+    access.closeWhile(first::isAwaited);
   }
 
   PolicyStore store() {

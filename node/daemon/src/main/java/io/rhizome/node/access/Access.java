@@ -91,13 +91,12 @@ public final class Access implements AutoCloseable {
   }
 
   /**
-   * Rejects anonymous callers until the policy arrives, because the policy may require keys.
+   * Tells all callers to retry until the policy arrives, because it decides who may call.
    *
    * @param awaited true while the mesh has a policy that this node has never received
    */
-  public Access closedWhile(BooleanSupplier awaited) {
+  public void closeWhile(BooleanSupplier awaited) {
     policyAwaited = awaited;
-    return this;
   }
 
   private final class IndexUpdater implements PolicyWatcher {
@@ -135,6 +134,11 @@ public final class Access implements AutoCloseable {
   Caller identify(
       boolean keysByDefault, InetAddress from, @Nullable String shown, @Nullable Bytes certificate)
       throws AccessException {
+    if (policyAwaited.getAsBoolean()) {
+      throw new AccessException(
+          Reason.STALE_POLICY,
+          "this node has just joined and does not have the mesh's policy yet; try again in a moment");
+    }
     AccessIndex policy = index;
     ApiKey key;
     if (shown != null) {
@@ -160,11 +164,6 @@ public final class Access implements AutoCloseable {
           Reason.NO_KEY,
           "this call needs an API key: send 'authorization: Bearer rzk1...'; an operator makes one"
               + " with: rhizome key create");
-    }
-    if (policyAwaited.getAsBoolean()) {
-      throw new AccessException(
-          Reason.STALE_POLICY,
-          "this node has just joined and does not have the mesh's policy yet; try again in a moment");
     }
     return Caller.anonymous(region);
   }

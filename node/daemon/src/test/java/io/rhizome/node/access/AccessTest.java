@@ -413,16 +413,17 @@ class AccessTest {
   }
 
   @Test
-  void servesNobodyWithoutAKeyWhilePolicyIsAwaited() throws AccessException {
+  void tellsEveryCallerToRetryWhilePolicyIsAwaited() throws AccessException {
     AtomicBoolean awaited = new AtomicBoolean(true);
-    PortAuthenticator authenticator =
-        new PortAuthenticator(access.closedWhile(awaited::get), false);
+    access.closeWhile(awaited::get);
+    String notYetKnown = KeyText.generate(new Random(4)).text();
+    String reason = "does not have the mesh's policy yet";
 
     refused(
-        Reason.STALE_POLICY,
-        "does not have the mesh's policy yet",
-        () -> authenticator.require(Permission.INFER, HERE, null, null));
+        Reason.STALE_POLICY, reason, () -> onLoopback.require(Permission.INFER, HERE, null, null));
+    refused(Reason.STALE_POLICY, reason, () -> infer(null));
+    refused(Reason.STALE_POLICY, reason, () -> infer(notYetKnown));
     awaited.set(false);
-    assertThat(authenticator.require(Permission.INFER, HERE, null, null).tenant()).isEmpty();
+    assertThat(onLoopback.require(Permission.INFER, HERE, null, null).tenant()).isEmpty();
   }
 }
