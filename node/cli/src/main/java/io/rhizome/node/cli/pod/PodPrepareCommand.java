@@ -147,11 +147,14 @@ final class PodPrepareCommand implements Callable<Integer> {
         join(pod, directory, token);
       }
     }
-    String advertised =
-        pod.ordinal() < exposedHosts.size() ? exposedHosts.get(pod.ordinal()) : address;
-    directory.writeSettings(address, advertised, allSeeds);
-    say("prepared " + pod.node(site) + " at " + advertised);
+    directory.writeSettings(address, advertised(pod), allSeeds);
+    say("prepared " + pod.node(site) + " at " + advertised(pod));
     return 0;
+  }
+
+  /** Returns the host at which peers reach the node. */
+  private String advertised(PodName pod) {
+    return pod.ordinal() < exposedHosts.size() ? exposedHosts.get(pod.ordinal()) : address;
   }
 
   private void prepareInFoundingRelease(
@@ -165,7 +168,8 @@ final class PodPrepareCommand implements Callable<Integer> {
       // Loopback is the address of `kubectl port-forward`.
       Set<String> hosts =
           new LinkedHashSet<>(
-              List.of(pod + "." + peers, founding.service, "localhost", "127.0.0.1"));
+              List.of(
+                  pod + "." + peers, founding.service, advertised(pod), "localhost", "127.0.0.1"));
       hosts.addAll(founding.certificateHosts);
       directory.certify(operator, hosts);
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.identity.NodeCertificate;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import java.io.IOException;
@@ -85,6 +86,23 @@ final class PodPrepareCommandTest {
         .isEqualTo("127.0.0.9");
     assertThat(prepare("mesh-1", "--exposed-host=127.0.0.9").mesh().advertise())
         .isEqualTo("127.0.0.3");
+  }
+
+  @Test
+  void theCertificateNamesTheAdvertisedHost() throws Exception {
+    found();
+    prepare("mesh-0");
+    assertThat(certifiedHosts()).contains("127.0.0.3");
+    prepare("mesh-0", "--exposed-host=127.0.0.9");
+    assertThat(certifiedHosts()).contains("127.0.0.9").doesNotContain("127.0.0.3");
+  }
+
+  private List<String> certifiedHosts() throws Exception {
+    String pem = Files.readString(node.resolve("identity").resolve(NodeCertificate.FILE));
+    return new NodeCertificate(derive("main-mesh-0", 0), pem)
+        .decode().getSubjectAlternativeNames().stream()
+            .map(name -> name.get(1).toString())
+            .toList();
   }
 
   @Test
