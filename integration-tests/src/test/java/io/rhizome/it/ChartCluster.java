@@ -20,7 +20,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
 import org.awaitility.Awaitility;
 import org.testcontainers.containers.Network;
@@ -43,9 +49,9 @@ final class ChartCluster implements AutoCloseable {
   private final Network internet;
   private final Network podNetwork;
   private final Network serviceNetwork;
-  private final Map<Integer, ChartPod> pods = new TreeMap<>();
-  private final Map<Integer, PublicPortClient> clients = new TreeMap<>();
-  private int nextHost = FIRST_HOST;
+  private final Map<Integer, ChartPod> pods = new ConcurrentSkipListMap<>();
+  private final Map<Integer, PublicPortClient> clients = new ConcurrentSkipListMap<>();
+  private final AtomicInteger nextHost = new AtomicInteger(FIRST_HOST);
 
   /** Creates cluster {@code number}, from 1 to 9, without pods. */
   ChartCluster(ChartRelease release, Path directory, int number, Network internet) {
@@ -83,7 +89,7 @@ final class ChartCluster implements AutoCloseable {
     return directory.resolve("claims-" + ordinal);
   }
 
-  int replicas() {
+  private int replicas() {
     return release.object("StatefulSet").at("/spec/replicas").asInt();
   }
 
@@ -99,10 +105,37 @@ final class ChartCluster implements AutoCloseable {
     return new ArrayList<>(clients.values());
   }
 
+  /** Starts all pods at once, as the StatefulSet does, and waits for their probes. */
+  void startAll() throws InterruptedException, ExecutionException {
+    ExecutorService threads = Executors.newCachedThreadPool();
+    try {
+      CompletionService<Integer> starts = new ExecutorCompletionService<>(threads);
+      for (int ordinal = 0; ordinal < replicas(); ordinal++) {
+        int own = ordinal;
+        var unused =
+            starts.submit(
+                () -> {
+                  start(own);
+                  return own;
+                });
+      }
+      for (int i = 0; i < replicas(); i++) {
+        starts.take().get();
+      }
+    } finally {
+      threads.shutdownNow();
+    }
+  }
+
+  /** Ends all pods without warning, as a power cut does. Their volumes stay. */
+  void killAll() {
+    List.copyOf(pods.keySet()).forEach(this::remove);
+  }
+
   /** Starts a pod, and waits for its probes. */
   void start(int ordinal) throws IOException, GeneralSecurityException {
     String name = release.object("StatefulSet").at("/metadata/name").asText() + "-" + ordinal;
-    int host = nextHost++;
+    int host = nextHost.getAndIncrement();
     ChartPod pod =
         new ChartPod(
             release,
@@ -126,7 +159,8 @@ final class ChartCluster implements AutoCloseable {
 
   /** Runs the policy Job, and then creates the other hooks' objects, as Helm does. */
   void runHooks() throws IOException {
-    Attachment own = new Attachment(serviceNetwork, servicePrefix() + nextHost++, List.of());
+    Attachment own =
+        new Attachment(serviceNetwork, servicePrefix() + nextHost.getAndIncrement(), List.of());
     try (ChartPod job =
         new ChartPod(release, "Job", "job", directory.resolve("job"), List.of(own))) {
       job.complete();
@@ -134,7 +168,7 @@ final class ChartCluster implements AutoCloseable {
     release.finishHooks();
   }
 
-  /** Removes a pod whose main container has ended. */
+  /** Removes a pod, and kills it if it still runs. */
   void remove(int ordinal) {
     client(ordinal).close();
     clients.remove(ordinal);

@@ -69,7 +69,12 @@ final class ChartPod implements AutoCloseable {
         create(spec.at("/containers/0"), List.of("sleep", "infinity"))
             .withNetwork(own.network())
             .withNetworkAliases(own.names().toArray(String[]::new))
-            .withCreateContainerCmdModifier(command -> command.withIpv4Address(address));
+            .withCreateContainerCmdModifier(
+                command -> {
+                  command.withIpv4Address(address);
+                  // Docker would pass unknown names on to the machine's name server.
+                  Objects.requireNonNull(command.getHostConfig()).withDns("127.0.0.1");
+                });
     sandbox.start();
     attachments.stream().skip(1).forEach(this::attach);
   }
@@ -203,7 +208,7 @@ final class ChartPod implements AutoCloseable {
                       .withCapDrop(Capability.valueOf(own.at("/capabilities/drop/0").asText()))
                       .withSecurityOpts(
                           List.of(
-                              "no-new-privileges:"
+                              "no-new-privileges="
                                   + !own.path("allowPrivilegeEscalation").asBoolean(true)));
                 });
     containers.add(created);

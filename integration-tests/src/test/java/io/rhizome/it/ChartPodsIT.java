@@ -40,12 +40,15 @@ final class ChartPodsIT {
 
   private static final String FOUNDING_VALUES =
       """
-      expose: {hosts: [%s, %s]}
-      tls: {hosts: [%1$s]}
+      tls: {hosts: [%s]}
       policy:
         - {kind: Mesh, name: mesh, spec: {clients: open}}
         - {kind: Placement, name: digits, spec: {model: digits, replicas: {min: 2}}}
       """
+          .formatted(ChartCluster.outsideAddress(1, 0));
+
+  private static final String EXPOSING_VALUES =
+      "expose: {hosts: [%s, %s]}"
           .formatted(ChartCluster.outsideAddress(1, 0), ChartCluster.outsideAddress(1, 1));
 
   private static final String JOINING_VALUES =
@@ -71,6 +74,10 @@ final class ChartPodsIT {
     try (Network internet = ChartCluster.network(ChartCluster.INTERNET)) {
       try {
         ChartCluster main = found(image, internet);
+        restartAll(main);
+        main.release.upgrade(COMMON_VALUES.formatted(image) + FOUNDING_VALUES + EXPOSING_VALUES);
+        restartAll(main);
+
         ChartCluster edge = install(image, JOINING_VALUES.formatted(token("edge", 2)), internet);
         awaitWholeMesh();
         awaitRelays("edge-rhizome-0");
@@ -85,6 +92,7 @@ final class ChartPodsIT {
         replace(edge, 0, false);
 
         assertThat(main.pod(0).log()).contains("rejoins").doesNotContain("founding a mesh");
+        assertThat(main.logs()).doesNotContain("does not name this node's address");
         assertThat(members(main.client(0))).isEqualTo(members);
         rejoinAfterRevocation(main, members);
         joinFromOutside(image, internet);
@@ -99,12 +107,10 @@ final class ChartPodsIT {
 
   private ChartCluster install(String image, String values, Network internet) throws Exception {
     ChartRelease release =
-        ChartRelease.render(directory, "rhizome", COMMON_VALUES.formatted(image) + values);
+        new ChartRelease(directory, "rhizome", COMMON_VALUES.formatted(image) + values);
     ChartCluster cluster = new ChartCluster(release, directory, clusters.size() + 1, internet);
     clusters.add(cluster);
-    for (int ordinal = 0; ordinal < cluster.replicas(); ordinal++) {
-      cluster.start(ordinal);
-    }
+    cluster.startAll();
     return cluster;
   }
 
@@ -118,7 +124,20 @@ final class ChartPodsIT {
     Files.setPosixFilePermissions(key, PosixFilePermissions.fromString("rw-------"));
     Files.copy(main.claims(0).resolve("data/node/ca.pem"), directory.resolve("ca.pem"));
     operate(Digits.pushArguments(Checkout.find().digitsModel(), Digits.MODEL));
+    awaitWholeMesh();
     return main;
+  }
+
+  /**
+   * Kills all pods and starts them at new addresses, so that only DNS tells where the peers are.
+   */
+  private void restartAll(ChartCluster cluster) throws Exception {
+    Map<String, String> before = members(cluster.client(0));
+    cluster.killAll();
+    cluster.startAll();
+    awaitWholeMesh();
+    assertThat(members(cluster.client(0))).isEqualTo(before);
+    assertThat(token("spare", 1)).as("a token, which takes a quorum").isNotEmpty();
   }
 
   /** Replaces a pod as a rolling update does, while clients send requests to all ready pods. */

@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The objects that Helm renders for one release of the chart, in the namespace {@code default}. */
 final class ChartRelease {
@@ -22,25 +24,38 @@ final class ChartRelease {
 
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  private final List<JsonNode> objects;
+  private final Path directory;
+  private final String name;
+  private List<JsonNode> objects;
   private boolean hooksDone;
 
-  private ChartRelease(List<JsonNode> objects) {
-    this.objects = objects;
+  /** Renders the chart with these values. */
+  ChartRelease(Path directory, String name, String values)
+      throws IOException, InterruptedException {
+    this.directory = directory;
+    this.name = name;
+    objects = render(values);
   }
 
-  /** Renders the chart with these values, and has kubectl convert the result to JSON. */
-  static ChartRelease render(Path directory, String name, String values)
-      throws IOException, InterruptedException {
+  /** Renders the chart with new values. The Secrets stay, as they do if Helm has a cluster. */
+  void upgrade(String values) throws IOException, InterruptedException {
+    Predicate<JsonNode> isSecret = object -> object.path("kind").asText().equals("Secret");
+    objects =
+        Stream.concat(
+                objects.stream().filter(isSecret),
+                render(values).stream().filter(isSecret.negate()))
+            .toList();
+  }
+
+  /** Has Helm render the chart, and kubectl convert the result to JSON. */
+  private List<JsonNode> render(String values) throws IOException, InterruptedException {
     Path tools = Path.of(System.getenv(TOOLS));
     Path chart = Checkout.find().root().resolve("deploy/helm/rhizome");
     Files.writeString(directory.resolve("values.yaml"), values);
-    String yaml =
-        run(directory, tools.resolve("helm"), "template", name, chart.toString(), "-fvalues.yaml");
+    String yaml = run(tools.resolve("helm"), "template", name, chart.toString(), "-fvalues.yaml");
     Files.writeString(directory.resolve("objects.yaml"), yaml);
     String json =
         run(
-            directory,
             tools.resolve("kubectl"),
             "patch",
             "--local",
@@ -48,12 +63,10 @@ final class ChartRelease {
             "--patch={}",
             "--filename=objects.yaml",
             "--output=json");
-    return new ChartRelease(
-        new ObjectMapper().readerFor(JsonNode.class).<JsonNode>readValues(json).readAll());
+    return new ObjectMapper().readerFor(JsonNode.class).<JsonNode>readValues(json).readAll();
   }
 
-  private static String run(Path directory, Path tool, String... arguments)
-      throws IOException, InterruptedException {
+  private String run(Path tool, String... arguments) throws IOException, InterruptedException {
     List<String> words = new ArrayList<>(List.of(tool.toString()));
     words.addAll(List.of(arguments));
     return Command.run(directory, LIMIT, words).orThrow().out();
@@ -73,10 +86,10 @@ final class ChartRelease {
   }
 
   /** Returns the files of a Secret or ConfigMap; empty if it does not exist yet. */
-  Optional<Map<String, String>> files(String kind, String name) {
+  Optional<Map<String, String>> files(String kind, String objectName) {
     return objects.stream()
         .filter(object -> object.path("kind").asText().equals(kind))
-        .filter(object -> object.at("/metadata/name").asText().equals(name))
+        .filter(object -> object.at("/metadata/name").asText().equals(objectName))
         .filter(object -> hooksDone || !object.at("/metadata/annotations").has("helm.sh/hook"))
         .findFirst()
         .map(object -> decode(object.path("data"), kind.equals("Secret")));
