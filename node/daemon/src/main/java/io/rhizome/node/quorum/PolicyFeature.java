@@ -23,12 +23,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Takes part in the replication of policy, and offers policy to operators. */
 public final class PolicyFeature implements Feature {
-  private final NodeId self;
   private final String mesh;
   private final QuorumMember quorum;
   private final Epochs epochs;
   private final GrpcVoterTransport voters;
-  private final Function<NodeId, FeedPace> pace;
+  private final PolicyFeedService feed;
   private final Predicate<NodeId> metered;
   private final @Nullable BootstrapProposer founder;
   private final KnownMembers members;
@@ -43,12 +42,17 @@ public final class PolicyFeature implements Feature {
       Predicate<NodeId> metered,
       @Nullable BootstrapProposer founder,
       KnownMembers members) {
-    this.self = self;
     this.mesh = mesh;
     this.quorum = quorum;
     this.epochs = epochs;
     this.voters = voters;
-    this.pace = pace;
+    this.feed =
+        new PolicyFeedService(
+            self,
+            quorum.store(),
+            new VotingEpoch(epochs, quorum::voterEpoch),
+            pace,
+            quorum.thread());
     this.metered = metered;
     this.founder = founder;
     this.members = members;
@@ -57,13 +61,7 @@ public final class PolicyFeature implements Feature {
   @Override
   public List<PeerService> peerServices() {
     return List.of(
-        PeerService.of(
-            new PolicyFeedService(
-                self,
-                quorum.store(),
-                new VotingEpoch(epochs, quorum::voterEpoch),
-                pace,
-                quorum.thread())),
+        PeerService.of(feed),
         PeerService.of(new EpochExchangeService(epochs, quorum.store()::status)),
         PeerService.of(new RaftService(voters, quorum::acceptInvitation)));
   }
@@ -97,5 +95,10 @@ public final class PolicyFeature implements Feature {
     if (founder != null) {
       founder.start();
     }
+  }
+
+  @Override
+  public void drain() {
+    feed.drain();
   }
 }

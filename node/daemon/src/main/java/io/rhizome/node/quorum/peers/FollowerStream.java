@@ -86,9 +86,7 @@ final class FollowerStream {
     PolicyStatus status = store.status();
     // Checked last, so that the status read above belongs to the statement's epoch.
     if (status.role() == PolicyStatus.Role.FOLLOWER || epoch.isSuperseded()) {
-      closed = true;
-      follower.onError(
-          Status.UNAVAILABLE.withDescription("the node is no longer a voter").asRuntimeException());
+      fail("the node is no longer a voter");
       return;
     }
     Voters voters = voters(status, statement);
@@ -115,6 +113,14 @@ final class FollowerStream {
       sentVoters = null;
     }
     send();
+  }
+
+  /** Ends the stream, so that the follower turns to another voter. */
+  synchronized void fail(String why) {
+    if (!closed && !follower.isCancelled()) {
+      closed = true;
+      follower.onError(Status.UNAVAILABLE.withDescription(why).asRuntimeException());
+    }
   }
 
   private synchronized void end() {

@@ -76,7 +76,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
     if (!streams.add(stream)) {
       observer.onError(
           Status.UNAVAILABLE
-              .withDescription("this voter has too many followers")
+              .withDescription("this voter has too many followers, or is stopping")
               .asRuntimeException());
       return;
     }
@@ -90,6 +90,11 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
       return;
     }
     ProposalResponder.answer(store, proposal -> {}, request, observer);
+  }
+
+  /** Ends the followers' streams, for which a stopping node would otherwise wait. */
+  public void drain() {
+    streams.close();
   }
 
   private RuntimeException noVote() {

@@ -57,6 +57,8 @@ class PolicyFeedServiceTest {
   private final ManagedChannel channel =
       InProcessChannelBuilder.forName("policy-feed").directExecutor().build();
   private volatile FeedPace pace = FeedPace.USUAL;
+  private final PolicyFeedService feed =
+      new PolicyFeedService(VOTER, voter, NO_EPOCH, any -> pace, thread);
   private Server server;
 
   private static void denyMallory(PolicySnapshot policy, Proposal proposal) throws PolicyException {
@@ -90,7 +92,7 @@ class PolicyFeedServiceTest {
     server =
         InProcessServerBuilder.forName("policy-feed")
             .directExecutor()
-            .addService(new PolicyFeedService(VOTER, voter, NO_EPOCH, any -> pace, thread))
+            .addService(feed)
             .build()
             .start();
   }
@@ -160,6 +162,18 @@ class PolicyFeedServiceTest {
             versions ->
                 assertThat(versions)
                     .containsExactlyElementsOf(LongStream.rangeClosed(1, 20).boxed().toList()));
+  }
+
+  @Test
+  void aStoppingVoterDoesNotWaitForItsFollowers() throws IOException {
+    FollowerPolicyStore follower = follower();
+    write(1);
+    await().until(() -> follower.snapshot().version() == 1);
+
+    feed.drain();
+    server.shutdown();
+
+    await().until(server::isTerminated);
   }
 
   @Test
