@@ -3,6 +3,9 @@
 {{- $joins := include "rhizome.joins" . }}
 {{- $scheme := ternary "HTTPS" "HTTP" .Values.tls.enabled }}
 {{- $resources := deepCopy .Values.resources }}
+{{- if hasKey .Values.settings "storage.sealKey" }}
+{{- fail "settings has storage.sealKey, but pods cannot be sealed; use encrypted volumes, and set storage.encrypted" }}
+{{- end }}
 {{- if .Values.gpu.count }}
 {{- $resources = merge $resources (dict "limits" (dict .Values.gpu.resourceName .Values.gpu.count)) }}
 {{- end }}
@@ -149,7 +152,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
             {{- include "rhizome.items" .Values.volumeMounts | indent 12 }}
       volumes:
-        - {name: tmp, emptyDir: {}}
+        - {name: tmp, emptyDir: {sizeLimit: {{ .Values.storage.size }}}}
         - {name: prepare-tmp, emptyDir: {medium: Memory}}
         - {name: keys, secret: {secretName: {{ include "rhizome.keysSecret" . | quote }}, defaultMode: 288}}
         {{- if $joins }}
