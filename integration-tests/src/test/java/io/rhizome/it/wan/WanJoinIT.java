@@ -40,7 +40,13 @@ final class WanJoinIT {
           .atMost(SOON)
           .until(() -> founder.tryToOperate("status", "--on", "node-2").out().contains("up for"));
 
-      assertThat(mesh.rhizome(joined.host(), "status").err()).contains("needs an API key");
+      // The node tells all clients to retry until the policy has crossed the thin link.
+      await()
+          .atMost(SOON)
+          .untilAsserted(
+              () ->
+                  assertThat(mesh.rhizome(joined.host(), "status").err())
+                      .contains("needs an API key"));
 
       far.setLink(WanLink.ofMillis(10));
       founder.operate("certify", "node-2");
