@@ -3,6 +3,7 @@ package io.rhizome.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -48,6 +49,8 @@ class MembersIT {
     mesh.pushBuiltInAs(3, ON_SHIP, "echo");
     mesh.awaitHolders(ON_SHIP, 1);
     mesh.awaitHolders(Digits.MODEL, 1);
+    // A mesh that has only two voters yet would lose its majority with node 3.
+    new MeshPolicy(mesh).awaitVoters(3);
   }
 
   @AfterAll
@@ -108,18 +111,22 @@ class MembersIT {
     for (int i : List.of(1, 4)) {
       awaitOutput(i, "node-3 +\\w+ +dead, last seen 20\\S+Z +ship", "nodes");
       awaitOutput(i, "3 usable of 4", "status");
-      assertThat(mesh.operate(i, "status").out())
-          .contains("no node of site ship is in reach: node-3", "model logbook is down");
-      assertThat(mesh.operate(i, "top", "--once").out()).contains("3 of 4 nodes up");
-      assertThat(mesh.operate(i, "model", "ls").out())
-          .containsPattern("logbook +1 +\\w+ +\\(down\\).* node-3");
-      assertThat(mesh.operate(i, "nodes", "--links").err()).contains("no report from node-3");
-      assertThat(get(i, "/v2/models/" + ON_SHIP).statusCode()).isEqualTo(503);
-      assertThat(get(i, "/metrics").body()).contains("rhizome_members{status=\"dead\"} 1");
-      assertThat(get(i, "/admin/v1/mesh").body()).contains("\"site\":\"ship\"");
+      await().untilAsserted(() -> assertShowsTheLostSite(i));
     }
     // The restart loaded the model under its new signature.
     awaitOutput(4, "digits +1 +\\w+ +node-1", "model", "ls");
+  }
+
+  private static void assertShowsTheLostSite(int i) throws Exception {
+    assertThat(mesh.operate(i, "status").out())
+        .contains("no node of site ship is in reach: node-3", "model logbook is down");
+    assertThat(mesh.operate(i, "top", "--once").out()).contains("3 of 4 nodes up");
+    assertThat(mesh.operate(i, "model", "ls").out())
+        .containsPattern("logbook +1 +\\w+ +\\(down\\).* node-3");
+    assertThat(mesh.operate(i, "nodes", "--links").err()).contains("no report from node-3");
+    assertThat(get(i, "/v2/models/" + ON_SHIP).statusCode()).isEqualTo(503);
+    assertThat(get(i, "/metrics").body()).contains("rhizome_members{status=\"dead\"} 1");
+    assertThat(get(i, "/admin/v1/mesh").body()).contains("\"site\":\"ship\"");
   }
 
   @Test
@@ -134,7 +141,9 @@ class MembersIT {
 
     awaitOutput(4, "3 usable of 3", "status");
     assertThat(mesh.operate(4, "nodes").out()).doesNotContain("node-3");
-    assertThat(get(4, "/v2/models/" + ON_SHIP).statusCode()).isEqualTo(404);
+    await()
+        .untilAsserted(
+            () -> assertThat(get(4, "/v2/models/" + ON_SHIP).statusCode()).isEqualTo(404));
   }
 
   @Test
@@ -151,11 +160,16 @@ class MembersIT {
             assertThat(mesh.operate(1, "retire", "node-1").out()).contains("Node/node-1 retired"));
 
     awaitOutput(4, "2 usable of 2", "status");
-    assertThat(mesh.operate(4, "model", "ls").out())
-        .containsPattern("digits +1 +\\w+ +node-[24]")
-        .containsPattern("shelved +1 +\\w+ +- +- +node-[24]");
-    assertThat(mesh.operate(4, "policy", "status", "--json").json().get("voters").toString())
-        .doesNotContain(id);
+    awaitOutput(4, "digits +1 +\\w+ +node-[24]", "model", "ls");
+    awaitOutput(4, "shelved +1 +\\w+ +- +- +node-[24]", "model", "ls");
+    await()
+        .untilAsserted(
+            () -> {
+              JsonNode policy = mesh.operate(4, "policy", "status", "--json").json();
+              assertThat(policy.get("voters").toString()).doesNotContain(id);
+              // The retirement ends with a new mesh key, on which the next rotation builds.
+              assertThat(policy.findValuesAsText("lag")).containsOnly("0");
+            });
     mesh.operate(4, "rotate-key");
   }
 
