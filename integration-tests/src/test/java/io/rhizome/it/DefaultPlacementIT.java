@@ -36,6 +36,17 @@ final class DefaultPlacementIT {
     mesh.useQuickJit();
     mesh.startAll();
     mesh.awaitMembers();
+    // A node takes no standby before it has the Placement, so another node would get it.
+    for (int node = 1; node <= SITES.size(); node++) {
+      awaitDefaultPlacement(node);
+    }
+  }
+
+  private void awaitDefaultPlacement(int node) {
+    eventually(
+        () ->
+            assertThat(mesh.tryToOperate(node, "get", "Placement").out())
+                .contains("rhizome-default"));
   }
 
   @AfterAll
@@ -66,9 +77,6 @@ final class DefaultPlacementIT {
   @Test
   @Order(1)
   void unloadAndRemovalReachTheStandby() throws Exception {
-    eventually(
-        () ->
-            assertThat(mesh.tryToOperate(1, "get", "Placement").out()).contains("rhizome-default"));
     assertThat(push(1, "gone").err()).doesNotContain("warning");
     awaitCopies(1, "gone", 1, "EVICTED", 2);
     eventually(
@@ -82,7 +90,7 @@ final class DefaultPlacementIT {
 
     awaitCopies(1, "gone", 1, "STORED");
     awaitCopies(3, "gone", 1, "STORED");
-    assertThat(mesh.ask(1, "model", "ls").out()).doesNotContain("gone");
+    eventually(() -> assertThat(mesh.ask(1, "model", "ls").orThrow().out()).doesNotContain("gone"));
   }
 
   @Test

@@ -82,20 +82,29 @@ final class PrometheusIT {
   void prometheusEvaluatesEveryQueryOfTheBoards() throws Exception {
     await().until(() -> servers.query("sum(up)").at("/data/result/0/value/1").asInt() == 4);
     for (String board : List.of("rhizome", "region", "mesh")) {
-      Path file = checkout.root().resolve("deploy/grafana/" + board + ".json");
-      int withData = 0;
-      for (JsonNode expression : new ObjectMapper().readTree(file.toFile()).findValues("expr")) {
-        String query =
-            expression
-                .asText()
-                .replace("$__rate_interval", "1m")
-                .replaceAll("[$](instance|region)", ".*");
-        JsonNode answer = servers.query(query);
-        assertThat(answer.path("status").asText()).as("%s: %s", query, answer).isEqualTo("success");
-        withData += answer.at("/data/result").isEmpty() ? 0 : 1;
-      }
-      assertThat(withData).as("queries of %s with data", board).isGreaterThanOrEqualTo(4);
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(countQueriesWithData(board))
+                      .as("queries of %s with data", board)
+                      .isGreaterThanOrEqualTo(4));
     }
+  }
+
+  private int countQueriesWithData(String board) throws Exception {
+    Path file = checkout.root().resolve("deploy/grafana/" + board + ".json");
+    int withData = 0;
+    for (JsonNode expression : new ObjectMapper().readTree(file.toFile()).findValues("expr")) {
+      String query =
+          expression
+              .asText()
+              .replace("$__rate_interval", "1m")
+              .replaceAll("[$](instance|region)", ".*");
+      JsonNode answer = servers.query(query);
+      assertThat(answer.path("status").asText()).as("%s: %s", query, answer).isEqualTo("success");
+      withData += answer.at("/data/result").isEmpty() ? 0 : 1;
+    }
+    return withData;
   }
 
   @Test
@@ -123,9 +132,12 @@ final class PrometheusIT {
     await()
         .until(
             () -> servers.get(admin + "problems").findValuesAsText("kind").contains("node-paused"));
-    assertThat(mesh.ask(1, "status").out())
-        .startsWith("SEVERITY")
-        .contains("node-2", "rhizome resume");
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(mesh.ask(1, "status").out())
+                    .startsWith("SEVERITY")
+                    .contains("node-2", "rhizome resume"));
     assertThat(mesh.ask(1, "alert", "list").out())
         .containsPattern("paused +node-paused +node-2 +b +firing");
     await()

@@ -34,10 +34,12 @@ final class ReportsIT {
       for (int i = 0; i < 3; i++) {
         assertThat(infer(mesh)).isEqualTo(200);
       }
-      assertThat(mesh.ask(HOLDER, "status", "--region", "eu").orThrow().out())
-          .contains("3 requests, 0 failed")
-          .containsPattern("digits +3 +0 +[0-9.]+ m?s")
-          .containsPattern("port -> ship +3 +0");
+      eventually(
+          () ->
+              assertThat(mesh.ask(HOLDER, "status", "--region", "eu").orThrow().out())
+                  .contains("3 requests, 0 failed")
+                  .containsPattern("digits +3 +0 +[0-9.]+ m?s")
+                  .containsPattern("port -> ship +3 +0"));
 
       mesh.node(HOLDER).kill();
       eventually(() -> assertThat(get(mesh, "/admin/v1/events?kind=site")).contains("site-away"));
