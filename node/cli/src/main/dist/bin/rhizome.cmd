@@ -16,6 +16,7 @@ set "flags=-Xms16m -Xmx256m -XX:TieredStopAtLevel=1 -Drhizome.terminal=false"
 call :find_command %*
 if "%command%"=="up" call :node_flags
 if "%command%"=="prepare" call :node_flags
+if "%command%"=="seal" call :node_flags
 if "%command%"=="sim" call :simulator_flags
 "%java%" -XX:+UseSerialGC -Xlog:disable --enable-native-access=ALL-UNNAMED %flags% %RHIZOME_JAVA_OPTS% -cp "%~dp0..\lib\*" io.rhizome.node.cli.Main %*
 exit /b %ERRORLEVEL%
