@@ -19,8 +19,9 @@ final class StorageCheck {
   private StorageCheck() {}
 
   static CheckResult run(NodeConfig config, Map<String, String> environment) throws IOException {
+    DiskSeal seal;
     try {
-      DiskSeal seal = NodeSealing.key(config, environment);
+      seal = NodeSealing.key(config, environment);
       // An absent key is no fault, because only the service sees systemd's credential.
       if (seal.hasKey()) {
         NodeSealing.requireOpens(seal, config.data());
@@ -48,6 +49,7 @@ final class StorageCheck {
           "secrets are sealed, but a thief of their device would also get " + key,
           "move the key to another device, or into a systemd credential that a TPM guards");
     }
-    return CheckResult.ok(CHECK, "secrets are sealed" + device);
+    String unchecked = seal.hasKey() ? "" : ", and the node needs a key that this command lacks";
+    return CheckResult.ok(CHECK, "secrets are sealed" + unchecked + device);
   }
 }

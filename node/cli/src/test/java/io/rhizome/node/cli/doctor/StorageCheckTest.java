@@ -41,6 +41,15 @@ class StorageCheckTest {
   }
 
   @Test
+  void saysThatASealedNodeNeedsAKeyIfItSeesNone() throws IOException {
+    NodeSealing.seal(config(""), DiskSeal.load(key()));
+    Map<String, String> service = Map.of("CREDENTIALS_DIRECTORY", credentials.toString());
+
+    assertThat(StorageCheck.run(config(""), Map.of()).summary()).contains("needs a key");
+    assertThat(StorageCheck.run(config(""), service).summary()).startsWith("secrets are sealed;");
+  }
+
+  @Test
   void failsForAKeyThatDoesNotOpenTheNode() throws IOException {
     Files.writeString(key(), "w".repeat(32));
 
