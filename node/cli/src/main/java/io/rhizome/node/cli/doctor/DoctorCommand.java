@@ -7,6 +7,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.setup.FirstRun;
 import io.rhizome.node.config.ConfigReport;
 import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.config.NodeConfig;
@@ -101,7 +102,7 @@ public final class DoctorCommand implements Callable<Integer> {
         return ConfigReport.read(file, System.getenv(), new TreeMap<>());
       }
     }
-    return ConfigReport.withoutFile(mesh.settings().resolveSibling(""), System.getenv());
+    return FirstRun.preview(mesh, System.getenv());
   }
 
   private static List<CheckResult> checkNode(ConfigReport settings) {

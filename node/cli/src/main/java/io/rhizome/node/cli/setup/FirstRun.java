@@ -23,8 +23,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** The steps that {@code rhizome up} adds if it has no settings and runs the {@link UserMesh}. */
-record FirstRun(UserMesh mesh, PrintWriter out) {
-  private static final int MESH_PORT = 7700;
+public record FirstRun(UserMesh mesh, PrintWriter out) {
+  private static final NodeYaml.Ports USUAL_PORTS =
+      new NodeYaml.Ports(NodeAddress.PORT, NodeAddress.REST_PORT, 7700);
+  private static final String MESH_BIND = "0.0.0.0";
   private static final int PORT_STEP = 10;
   private static final int PORTS_TRIED = 10;
   private static final String ENGINES = "engines";
@@ -61,11 +63,7 @@ record FirstRun(UserMesh mesh, PrintWriter out) {
     Path parent = Files.createDirectories(mesh.directory().resolveSibling(""));
     UserMesh draft = new UserMesh(Files.createTempDirectory(parent, "founding"));
     try {
-      NodeYaml.Ports ports =
-          new NodeYaml.Ports(
-              port(flags, "api.port", NodeAddress.PORT),
-              port(flags, "http.port", NodeAddress.REST_PORT),
-              port(flags, "mesh.port", MESH_PORT));
+      NodeYaml.Ports ports = choosePorts(flags, USUAL_PORTS);
       NewMeshFiles files =
           NewMeshFiles.onLoopback(
               draft.directory(),
@@ -81,7 +79,7 @@ record FirstRun(UserMesh mesh, PrintWriter out) {
                   UserMesh.NODE,
                   "../roster.yaml",
                   "../mesh.key",
-                  "0.0.0.0",
+                  MESH_BIND,
                   "127.0.0.1",
                   "",
                   ports,
@@ -91,6 +89,32 @@ record FirstRun(UserMesh mesh, PrintWriter out) {
     } finally {
       FileTrees.delete(draft.directory());
     }
+  }
+
+  /** Returns the settings that the node would get if the mesh were founded now. Writes nothing. */
+  public static ConfigReport preview(UserMesh mesh, Map<String, String> environment)
+      throws IOException {
+    return preview(mesh, environment, USUAL_PORTS);
+  }
+
+  static ConfigReport preview(UserMesh mesh, Map<String, String> environment, NodeYaml.Ports usual)
+      throws IOException {
+    NodeYaml.Ports ports = choosePorts(Map.of(), usual);
+    // These variables stand for the file, so the user's own variables override them.
+    Map<String, String> variables = new TreeMap<>(environment);
+    variables.putIfAbsent("RHIZOME_API_PORT", String.valueOf(ports.api()));
+    variables.putIfAbsent("RHIZOME_HTTP_PORT", String.valueOf(ports.http()));
+    variables.putIfAbsent("RHIZOME_MESH_PORT", String.valueOf(ports.mesh()));
+    variables.putIfAbsent("RHIZOME_MESH_BIND", MESH_BIND);
+    return ConfigReport.withoutFile(mesh.settings().resolveSibling(""), variables);
+  }
+
+  private static NodeYaml.Ports choosePorts(Map<String, String> flags, NodeYaml.Ports usual)
+      throws IOException {
+    return new NodeYaml.Ports(
+        port(flags, "api.port", usual.api()),
+        port(flags, "http.port", usual.http()),
+        port(flags, "mesh.port", usual.mesh()));
   }
 
   /** Returns the usual port, or a later one if it is taken: vLLM, for example, also uses 8000. */

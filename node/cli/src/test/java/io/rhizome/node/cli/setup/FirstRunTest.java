@@ -82,6 +82,21 @@ class FirstRunTest {
         .containsExactly("http://127.0.0.1:4");
   }
 
+  @Test
+  void previewsTheMoveFromATakenPortAndFoundsNothing() throws IOException {
+    UserMesh mesh = new UserMesh(dir.resolve("mesh"));
+    int taken = serve("");
+
+    NodeConfig config =
+        FirstRun.preview(mesh, Map.of("RHIZOME_API_PORT", "1"), new NodeYaml.Ports(0, taken, 0))
+            .config();
+
+    assertThat(config.http().port()).isGreaterThan(taken);
+    assertThat(config.api().port()).isEqualTo(1);
+    assertThat(config.mesh().onAny()).isTrue();
+    assertThat(dir).isEmptyDirectory();
+  }
+
   private NodeConfig prepare(Integer... ports) throws IOException {
     return new FirstRun(new UserMesh(dir.resolve("mesh")), new PrintWriter(new StringWriter()))
         .prepare(Map.of(), flags, List.of(ports))
