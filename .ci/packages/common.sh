@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# What the checks of the packages share. Source it in the root of the checkout. It changes to a temporary
+# Functions for the checks of the packages. Source it in the root of the checkout. It changes to a temporary
 # directory, and stops the nodes that start_node started when the script exits.
 set -euo pipefail
 

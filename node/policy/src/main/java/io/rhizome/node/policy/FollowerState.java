@@ -26,7 +26,7 @@ final class FollowerState {
   static final long MIN_WAIT_NANOS = 100_000_000L;
   static final long MAX_WAIT_NANOS = 5_000_000_000L;
 
-  /** How long a voter without a majority is followed. It may never learn that it lost its vote. */
+  /** The wait for a voter without a majority, which may never learn that it lost its vote. */
   static final long MIN_PATIENCE_NANOS = 2_000_000_000L;
 
   static final long MAX_PATIENCE_NANOS = 60_000_000_000L;
