@@ -270,14 +270,16 @@ class RecoveryTest {
   void theSurvivorKeepsEntriesNotKnownToBeCommitted() throws Exception {
     voters.grow(3);
     NodeId leader = voters.leader();
+    NodeId survivor = leader.equals(node(3)) ? node(2) : node(3);
+    // Without the third voter, each commit needs the survivor's log.
+    voters.wires.cut(leader.equals(node(1)) ? node(2) : node(1));
     for (int i = 0; i < 10; i++) {
       voters.write(leader, "m" + i);
     }
-    NodeId survivor = leader.equals(node(3)) ? node(2) : node(3);
 
     PolicyImage last =
         voters.store(survivor).retire().toCompletableFuture().get(10, TimeUnit.SECONDS);
 
-    assertThat(last.snapshot().version()).isGreaterThanOrEqualTo(9);
+    assertThat(last.snapshot().version()).isEqualTo(10);
   }
 }
