@@ -26,6 +26,7 @@ final class ScriptedServer implements AutoCloseable {
   private final ServerSocket socket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final Script script;
+  private final CompletableFuture<Void> accepting;
 
   /** The answer to one request. */
   interface Script {
@@ -35,7 +36,7 @@ final class ScriptedServer implements AutoCloseable {
 
   ScriptedServer(Script script) throws IOException {
     this.script = script;
-    threads.execute(this::accept);
+    accepting = CompletableFuture.runAsync(this::accept, threads);
   }
 
   EngineAddress address() {
@@ -117,6 +118,8 @@ final class ScriptedServer implements AutoCloseable {
   @Override
   public void close() throws IOException {
     socket.close();
+    // The port takes connections until the blocked accept has returned.
+    accepting.join();
     threads.shutdownNow();
   }
 }
