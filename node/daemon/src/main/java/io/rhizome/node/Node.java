@@ -60,7 +60,7 @@ import java.util.concurrent.CompletionStage;
  * once. All other methods are thread-safe.
  */
 public final class Node implements AutoCloseable {
-  /** The wait of a start for the first policy. A voter behind a relay takes some 6 s. */
+  /** The time that a start waits for the first policy, which takes about 6 s through a relay. */
   private static final Duration FIRST_POLICY_LIMIT = Duration.ofSeconds(10);
 
   private final NodeConfig config;

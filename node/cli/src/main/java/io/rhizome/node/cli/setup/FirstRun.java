@@ -100,7 +100,7 @@ public record FirstRun(UserMesh mesh, PrintWriter out) {
   static ConfigReport preview(UserMesh mesh, Map<String, String> environment, NodeYaml.Ports usual)
       throws IOException {
     NodeYaml.Ports ports = choosePorts(Map.of(), usual);
-    // These variables stand for the file, so the user's own variables override them.
+    // The chosen ports are passed as variables, unless the user has set those.
     Map<String, String> variables = new TreeMap<>(environment);
     variables.putIfAbsent("RHIZOME_API_PORT", String.valueOf(ports.api()));
     variables.putIfAbsent("RHIZOME_HTTP_PORT", String.valueOf(ports.http()));
