@@ -6,7 +6,7 @@
 
   <groupId>io.rhizome</groupId>
   <artifactId>rhizome</artifactId>
-  <version>0.3.0-SNAPSHOT</version>
+  <version>0.4.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Rhizome</name>
   <description>A peer-to-peer mesh for AI inference</description>

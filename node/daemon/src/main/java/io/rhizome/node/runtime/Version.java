@@ -3,7 +3,7 @@ package io.rhizome.node.runtime;
 
 /** The version of this build. */
 public final class Version {
-  public static final String NUMBER = "0.3.0";
+  public static final String NUMBER = "0.4.0";
 
   private Version() {}
 }
