@@ -17,6 +17,7 @@ import io.rhizome.node.alerts.rules.DeliveryLog;
 import io.rhizome.node.diagnosis.ReportedProblems;
 import io.rhizome.node.diagnosis.SitePresence;
 import io.rhizome.node.events.EventSink;
+import io.rhizome.node.problem.Observation;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.queue.DiskQueue;
 import io.rhizome.node.reports.MeshReports;
@@ -42,6 +43,7 @@ import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,13 +64,13 @@ final class AlertRounds {
   /**
    * The world of a node's alerts.
    *
-   * @param problems the problems that this node sees
+   * @param problems the problems that this node sees, each with the milliseconds that it has held
    * @param peers asks another node for its state; the result must complete
    * @param deliveries runs the deliveries, which block, one for each receiver at a time
    */
   record Ports(
       Supplier<AlertPolicy> policy,
-      Supplier<List<Problem>> problems,
+      Supplier<Map<Problem, Long>> problems,
       MeshReports reports,
       EventSink events,
       BiFunction<NodeId, GetAlertStateRequest, CompletableFuture<AlertState>> peers,
@@ -149,6 +151,8 @@ final class AlertRounds {
     AlertFindings findings =
         new AlertFindings(
             policy, site -> site.isEmpty() ? region : view.regionOf(site), presence::hides);
+    // Every node samples its problems, because its reports say how long they have held.
+    Map<Problem, Long> own = ports.problems().get();
     if (node == null
         || (alerts.isEmpty() && view.rankInRegion(self, region) == ReportOwners.Rank.NONE)) {
       return findings;
@@ -156,18 +160,19 @@ final class AlertRounds {
     ReportAnswer reported =
         cache.get(ReportedProblems.query().setRegion(region).build(), PROBLEM_WINDOW_MILLIS, now);
     findings.addReportingSites(reported);
-    List<Problem> own = ports.problems().get();
-    Set<Problem> seenHere = Set.copyOf(own);
-    for (Problem problem :
-        ReportedProblems.merge(own, ReportedProblems.newest(reported, node.name()), presence)) {
-      if (!presence.isSymptom(problem)) {
-        findings.addProblem(problem, seenHere.contains(problem));
-      }
-    }
+    own.forEach(
+        (problem, heldMillis) ->
+            findings.addProblem(
+                new Observation(problem, Observation.Source.OWN_VIEW, now, heldMillis)));
+    Stream.concat(
+            ReportedProblems.newest(reported, node.name()).stream(),
+            ReportedProblems.ended(reported, node.name()).stream())
+        .filter(seen -> !presence.isSymptom(seen.problem()))
+        .forEach(findings::addProblem);
     ReportQuery measured = ReportQuery.newBuilder().setRegion(region).setBySite(true).build();
     for (AlertRule rule : policy.rules()) {
       if (rule.isEnabled() && rule.windowMillis() > 0) {
-        findings.addMeasured(rule, cache.get(measured, rule.windowMillis(), now));
+        findings.addMeasured(rule, cache.get(measured, rule.windowMillis(), now), now);
       }
     }
     return findings;

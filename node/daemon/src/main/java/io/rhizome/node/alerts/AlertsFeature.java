@@ -65,7 +65,7 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
             node.config().data().resolve("alerts"),
             new AlertRounds.Ports(
                 () -> policy,
-                node.problems(),
+                diagnosis::sampleProblems,
                 reports,
                 node.events(),
                 this::ask,

@@ -48,7 +48,7 @@ final class ReportCache {
     Entry entry = entries.get(key);
 
     if (entry == null
-        || (entry.next().isDone() && nowMillis - entry.askedMillis() >= REFRESH_MILLIS)) {
+        || (entry.next().isDone() && Math.abs(nowMillis - entry.askedMillis()) >= REFRESH_MILLIS)) {
       long to = (nowMillis - ARRIVAL_MILLIS) / MINUTE_MILLIS * MINUTE_MILLIS;
       CompletableFuture<ReportAnswer> next =
           reports

@@ -9,6 +9,7 @@ import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.overview.OverviewFeature;
+import io.rhizome.node.problem.Observation;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.problem.Severity;
 import io.rhizome.node.reports.MeshReports;
@@ -21,6 +22,7 @@ import io.rhizome.v1.ReportGap;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -34,6 +36,7 @@ public final class DiagnosisFeature implements Feature {
   private static final Duration REUSE = Duration.ofSeconds(30);
 
   private final long startedNanos = System.nanoTime();
+  private final ProblemTimer timer = new ProblemTimer();
   private final FeatureContext node;
   private final SitesFeature sites;
   private final MeshReports reports;
@@ -62,12 +65,17 @@ public final class DiagnosisFeature implements Feature {
     return ReportedProblems.merge(node.problems().get(), List.of(), presence);
   }
 
-  /** Reports only what other nodes cannot see, and what will still be true when they read it. */
-  private void addToReport(Report.Builder report) {
-    SitePresence presence = presence();
-    seenHere(presence).stream()
-        .filter(problem -> !problem.isSeenByAll() && !presence.isSymptom(problem))
-        .forEach(problem -> report.addProblems(problem.toMessage()));
+  /**
+   * Returns the problems that this node sees, each with the milliseconds for which it has held.
+   * Leaves out what only follows from a missing link. The times are as exact as calls are frequent.
+   */
+  public synchronized Map<Problem, Long> sampleProblems() {
+    return timer.sample(presence().causes(node.problems().get()), System.nanoTime());
+  }
+
+  private synchronized void addToReport(Report.Builder report) {
+    var unused = sampleProblems();
+    timer.addToReport(report, System.nanoTime());
   }
 
   /** Reads the problems in reports; if {@code live}, from the sites themselves. */
@@ -83,8 +91,9 @@ public final class DiagnosisFeature implements Feature {
   }
 
   private List<Problem> inMesh(ReportAnswer answer) {
-    return ReportedProblems.merge(
-        node.problems().get(), ReportedProblems.newest(answer, nodeName()), presence());
+    List<Problem> reported =
+        ReportedProblems.newest(answer, nodeName()).stream().map(Observation::problem).toList();
+    return ReportedProblems.merge(node.problems().get(), reported, presence());
   }
 
   private CompletableFuture<String> scrapeMesh() {

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.diagnosis;
 
+import io.rhizome.node.problem.Observation;
+import io.rhizome.node.problem.Observation.Source;
 import io.rhizome.node.problem.Problem;
+import io.rhizome.v1.EndedProblem;
 import io.rhizome.v1.ProblemInfo;
 import io.rhizome.v1.Report;
 import io.rhizome.v1.ReportAnswer;
@@ -12,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** Takes the problems of other nodes out of reports, and merges them with a node's own. */
@@ -36,19 +40,48 @@ public final class ReportedProblems {
    * its earlier problems. Leaves out the problems that the node {@code self} sees itself, because
    * its view is newer.
    */
-  public static List<Problem> newest(ReportAnswer answer, String self) {
-    Map<String, List<ProblemInfo>> bySite = new HashMap<>();
+  public static List<Observation> newest(ReportAnswer answer, String self) {
+    Map<String, List<Observation>> bySite = new HashMap<>();
     for (Report report : answer.getReportsList()) {
-      List<ProblemInfo> problems = new ArrayList<>(report.getProblemsList());
+      List<Observation> problems = new ArrayList<>();
+      for (ProblemInfo problem : report.getProblemsList()) {
+        problems.add(observe(problem, Source.REPORT, endMillis(report)));
+      }
       bySite.getOrDefault(report.getSite(), List.of()).stream()
-          .filter(earlier -> report.getMissingNodesList().contains(earlier.getSubject()))
+          .filter(earlier -> report.getMissingNodesList().contains(earlier.problem().subject()))
           .forEach(problems::add);
       bySite.put(report.getSite(), problems);
     }
-    return bySite.values().stream()
-        .flatMap(List::stream)
-        .map(Problem::fromMessage)
-        .filter(problem -> !problem.subject().equals(self) && !problem.isSeenByAll())
+    return ofOthers(bySite.values().stream().flatMap(List::stream), self);
+  }
+
+  /** Returns the problems that ended within any of the reports, without those of {@code self}. */
+  public static List<Observation> ended(ReportAnswer answer, String self) {
+    List<Observation> problems = new ArrayList<>();
+    for (Report report : answer.getReportsList()) {
+      for (EndedProblem ended : report.getEndedProblemsList()) {
+        problems.add(
+            observe(ended.getProblem(), Source.ENDED, endMillis(report) - ended.getAgoMillis()));
+      }
+    }
+    return ofOthers(problems.stream(), self);
+  }
+
+  private static long endMillis(Report report) {
+    return TimeUnit.MINUTES.toMillis(report.getMinute() + report.getMinutes());
+  }
+
+  private static Observation observe(ProblemInfo problem, Source source, long seenMillis) {
+    return new Observation(
+        Problem.fromMessage(problem),
+        source,
+        seenMillis,
+        problem.hasHeldMillis() ? problem.getHeldMillis() : null);
+  }
+
+  private static List<Observation> ofOthers(Stream<Observation> all, String self) {
+    return all.filter(
+            seen -> !seen.problem().subject().equals(self) && !seen.problem().isSeenByAll())
         .toList();
   }
 

@@ -107,6 +107,13 @@ public final class SitePresence {
     return problem.is(ProblemKind.NODE_ABSENT) && absent.contains(problem.site());
   }
 
+  /** Lists each problem once, without those that another stands for and without symptoms. */
+  public List<Problem> causes(List<Problem> problems) {
+    return ReportedProblems.merge(problems, List.of(), this).stream()
+        .filter(problem -> !isSymptom(problem))
+        .toList();
+  }
+
   /** True if a problem may stem from this side's missing link, and says nothing about the mesh. */
   public boolean isSymptom(Problem problem) {
     return isCutOff()

@@ -9,6 +9,7 @@ import io.rhizome.mesh.v1.AlertState;
 import io.rhizome.mesh.v1.GetAlertStateRequest;
 import io.rhizome.node.alerts.rules.AlertPolicy;
 import io.rhizome.node.alerts.rules.AlertReceiver;
+import io.rhizome.node.diagnosis.ProblemTimer;
 import io.rhizome.node.diagnosis.SitePresence;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
@@ -16,7 +17,9 @@ import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.node.reports.MeshReports;
+import io.rhizome.node.reports.Minutes;
 import io.rhizome.node.reports.ReportOwners;
+import io.rhizome.node.reports.ReportSum;
 import io.rhizome.node.reports.ReportingNode;
 import io.rhizome.node.resources.ResourceYaml;
 import io.rhizome.v1.EventAnswer;
@@ -30,7 +33,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -39,8 +44,10 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * The alerts of six nodes in virtual time. Sites a and b form the region eu, and site c the region
@@ -57,17 +64,25 @@ final class AlertMesh {
   final Set<String> dead = new HashSet<>();
   final Set<String> cutSites = new HashSet<>();
 
-  /** The next report of each site; a site without an entry does not report. */
+  /**
+   * The content of each site's reports, beside its nodes' problems. A site without an entry does
+   * not report.
+   */
   final Map<String, Report.Builder> reports = new TreeMap<>();
 
-  /** The problems that all nodes see. */
+  /** The problems that all nodes see, and none reports. */
   final List<Problem> shared = new ArrayList<>();
+
+  /** The problems that only one node sees and reports, by its name. */
+  final Map<String, Problem> local = new HashMap<>();
 
   /** Tests whether a node reaches a receiver. */
   BiPredicate<String, String> reaches = (node, receiver) -> true;
 
   private final Path directory;
   private final Map<String, AlertRounds> nodes = new TreeMap<>();
+  private final Map<String, ProblemTimer> timers = new HashMap<>();
+  private final List<Report> minutes = new ArrayList<>();
   private final SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
   private AlertPolicy policy = AlertPolicy.of(PolicySnapshot.EMPTY);
   private long nowMillis = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
@@ -80,6 +95,8 @@ final class AlertMesh {
 
   void start(String name) {
     dead.remove(name);
+    ProblemTimer ofShared = new ProblemTimer();
+    timers.put(name, new ProblemTimer());
     nodes.put(
         name,
         new AlertRounds(
@@ -87,7 +104,7 @@ final class AlertMesh {
             directory.resolve(name),
             new AlertRounds.Ports(
                 () -> policy,
-                () -> problems(name),
+                () -> sample(name, ofShared),
                 new Reports(name),
                 (kind, subject, site, text, occurrence) -> events.add(text),
                 (peer, request) -> ask(name, peer, request),
@@ -114,7 +131,27 @@ final class AlertMesh {
               node.runRound();
             }
           });
+      if (nowMillis % 60_000 == 0) {
+        reports.forEach(this::closeMinute);
+      }
     }
+  }
+
+  private long nowNanos() {
+    return TimeUnit.MILLISECONDS.toNanos(nowMillis);
+  }
+
+  private void closeMinute(String site, Report.Builder content) {
+    ReportSum sum = new ReportSum().add(content.build());
+    timers.forEach(
+        (name, timer) -> {
+          if (site(name).equals(site) && !dead.contains(name)) {
+            Report.Builder report = Report.newBuilder();
+            timer.addToReport(report, nowNanos());
+            sum.add(report.build());
+          }
+        });
+    minutes.add(sum.toReport(site).setMinute(Minutes.of(nowMillis) - 1).setMinutes(1).build());
   }
 
   /** The owners of a region while all nodes are present. */
@@ -158,6 +195,16 @@ final class AlertMesh {
                         false))
             .toList(),
         (a, b) -> false);
+  }
+
+  private Map<Problem, Long> sample(String name, ProblemTimer ofShared) {
+    Map<Problem, Long> held =
+        new LinkedHashMap<>(
+            ofShared.sample(new SitePresence(view(name)).causes(problems(name)), nowNanos()));
+    held.putAll(
+        Objects.requireNonNull(timers.get(name))
+            .sample(Stream.ofNullable(local.get(name)).toList(), nowNanos()));
+    return held;
   }
 
   private List<Problem> problems(String from) {
@@ -211,11 +258,24 @@ final class AlertMesh {
     @Override
     public CompletableFuture<ReportAnswer> read(ReportQuery query) {
       ReportAnswer.Builder answer = ReportAnswer.newBuilder();
-      owners().sitesIn(query.getRegion()).stream()
-          .filter(site -> sees(self, site + "1") || sees(self, site + "2"))
-          .map(reports::get)
-          .filter(Objects::nonNull)
-          .forEach(answer::addReports);
+      List<String> sites = owners().sitesIn(query.getRegion());
+      List<Report> readable =
+          minutes.stream()
+              .filter(report -> sites.contains(report.getSite()))
+              .filter(
+                  report ->
+                      sees(self, report.getSite() + "1") || sees(self, report.getSite() + "2"))
+              .filter(report -> report.getMinute() >= Minutes.of(query.getFromMillis()))
+              .filter(report -> report.getMinute() < Minutes.of(query.getToMillis()))
+              .toList();
+      if (query.getStepMinutes() == 1) {
+        answer.addAllReports(readable);
+      } else {
+        // The newest minute of a site stands for the whole window of an objective.
+        Map<String, Report> newest = new TreeMap<>();
+        readable.forEach(report -> newest.put(report.getSite(), report));
+        answer.addAllReports(newest.values());
+      }
       return completedFuture(answer.build());
     }
 

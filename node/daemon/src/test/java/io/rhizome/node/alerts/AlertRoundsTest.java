@@ -165,9 +165,9 @@ class AlertRoundsTest {
     var report =
         mesh.report("b")
             .addProblems(ProblemKind.DISK_FULL.of("store", "b", "full", "delete").toMessage());
-    mesh.run(60);
+    mesh.run(180);
     mesh.reports.remove("b");
-    mesh.run(120);
+    mesh.run(420);
     mesh.dead.addAll(List.of("b1", "b2"));
     mesh.run(120);
     assertThat(toldOfDisk()).containsExactly("eu firing disk-full store");
@@ -222,7 +222,7 @@ class AlertRoundsTest {
         .addModels(ModelReport.newBuilder().setModel("few").putFailed("unavailable", 19))
         .addModels(
             ModelReport.newBuilder().setModel("bad").setSucceeded(94).putFailed("unavailable", 6));
-    mesh.run(120);
+    mesh.run(150);
     assertThat(mesh.told)
         .containsExactlyInAnyOrder("eu firing latency m1", "rest firing errors bad");
 
@@ -241,7 +241,7 @@ class AlertRoundsTest {
     mesh.report("a")
         .addProblems(ProblemKind.DRIFT.of("m/x", "a", "drifts", "look").withScore(1.5).toMessage())
         .addProblems(ProblemKind.DRIFT.of("m/y", "a", "drifts", "look").withScore(2.5).toMessage());
-    mesh.run(120);
+    mesh.run(180);
     assertThat(mesh.told).containsExactly("eu firing drift m/y");
     assertThat(mesh.list("a1").getAlerts(0).getRule()).isEqualTo("shift");
   }

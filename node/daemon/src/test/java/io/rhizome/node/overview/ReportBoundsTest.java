@@ -11,6 +11,7 @@ import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportSum;
 import io.rhizome.node.reports.history.History;
 import io.rhizome.node.reports.query.HistoryAnswers;
+import io.rhizome.v1.EndedProblem;
 import io.rhizome.v1.ModelReport;
 import io.rhizome.v1.ProblemInfo;
 import io.rhizome.v1.Report;
@@ -41,6 +42,29 @@ class ReportBoundsTest {
         .map(ProblemInfo::getSubject)
         .hasSize(32)
         .startsWith("out", "full", "node-0");
+  }
+
+  @Test
+  void aSitesReportKeepsTheLongestOccurrenceAndASpanTheLatest() {
+    ProblemInfo down = ProblemKind.PIPELINE_DOWN.of("door", "rome", "bad", "mend").toMessage();
+    ReportSum site = new ReportSum();
+    ReportSum span = new ReportSum();
+    for (long heldMillis : List.of(2_000L, 40_000L, 4_000L)) {
+      ProblemInfo timed = down.toBuilder().setHeldMillis(heldMillis).build();
+      Report report =
+          Report.newBuilder()
+              .addProblems(timed)
+              .addEndedProblems(EndedProblem.newBuilder().setProblem(timed))
+              .build();
+      site.add(report);
+      span.addLater(report);
+    }
+
+    assertThat(site.toReport("rome").getProblems(0).getHeldMillis()).isEqualTo(40_000);
+    assertThat(span.toReport("rome").getProblems(0).getHeldMillis()).isEqualTo(4_000);
+    assertThat(site.toReport("rome").getEndedProblemsList())
+        .map(ended -> ended.getProblem().getHeldMillis())
+        .containsExactly(40_000L);
   }
 
   @Test

@@ -2,6 +2,7 @@
 package io.rhizome.node.reports;
 
 import io.rhizome.v1.DriftStatus;
+import io.rhizome.v1.EndedProblem;
 import io.rhizome.v1.LinkReport;
 import io.rhizome.v1.ModelReport;
 import io.rhizome.v1.ProblemInfo;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BinaryOperator;
 
 /** Merges reports. The order in which they are added does not change the sums. Not thread-safe. */
 public final class ReportSum {
@@ -28,10 +30,20 @@ public final class ReportSum {
   private static final int MAX_DRIFT_SCORES = 128;
   private static final List<String> SEVERITIES = List.of("info", "warning", "critical");
 
+  /** The most severe problem comes first, and of equally severe ones the longest. */
+  private static final Comparator<ProblemInfo> WORST_FIRST =
+      Comparator.<ProblemInfo>comparingInt(problem -> SEVERITIES.indexOf(problem.getSeverity()))
+          .thenComparingLong(ProblemInfo::getHeldMillis)
+          .reversed();
+
+  private static final Comparator<EndedProblem> WORST_ENDED_FIRST =
+      Comparator.comparing(EndedProblem::getProblem, WORST_FIRST);
+
   private final Map<String, ModelSum> models = new TreeMap<>();
   private final Map<Ends, LinkSum> links =
       new TreeMap<>(Comparator.comparing(Ends::from).thenComparing(Ends::to));
   private final Map<List<String>, ProblemInfo> problems = new LinkedHashMap<>();
+  private final Map<List<String>, EndedProblem> endedProblems = new LinkedHashMap<>();
   private final Map<List<Object>, DriftStatus> driftScores = new LinkedHashMap<>();
   private final SortedSet<String> missingNodes = new TreeSet<>();
   private int nodeMinutes;
@@ -61,6 +73,7 @@ public final class ReportSum {
     gpuUsedBytes = Math.max(gpuUsedBytes, report.getGpuMemoryUsedBytes());
     gpuTotalBytes = Math.max(gpuTotalBytes, report.getGpuMemoryTotalBytes());
     reportedMinutes += report.getReportedMinutes();
+    report.getProblemsList().forEach(problem -> problems.remove(keyOf(problem)));
     return addCounts(report);
   }
 
@@ -82,9 +95,17 @@ public final class ReportSum {
       driftScores.put(List.of(score.getSubject(), score.getSite()), score);
     }
     for (ProblemInfo problem : report.getProblemsList()) {
-      problems.put(List.of(problem.getKind(), problem.getSubject(), problem.getSite()), problem);
+      problems.merge(keyOf(problem), problem, BinaryOperator.minBy(WORST_FIRST));
+    }
+    for (EndedProblem ended : report.getEndedProblemsList()) {
+      endedProblems.merge(
+          keyOf(ended.getProblem()), ended, BinaryOperator.minBy(WORST_ENDED_FIRST));
     }
     return this;
+  }
+
+  private static List<String> keyOf(ProblemInfo problem) {
+    return List.of(problem.getKind(), problem.getSubject(), problem.getSite());
   }
 
   /** Returns the sums as a report of a site, or of several if the name is empty. Sets no span. */
@@ -94,6 +115,7 @@ public final class ReportSum {
 
   /** Returns a report with the busiest models and links, at most {@code maxRows} of each. */
   public Report.Builder toReport(String site, int maxRows) {
+    int maxProblems = Math.min(maxRows, MAX_PROBLEMS);
     return Report.newBuilder()
         .setSite(site)
         .setNodeMinutes(nodeMinutes)
@@ -106,14 +128,9 @@ public final class ReportSum {
         .addAllLinks(busiestLinks(site, maxRows))
         .addAllDriftScores(
             driftScores.values().stream().limit(Math.min(maxRows, MAX_DRIFT_SCORES)).toList())
-        .addAllProblems(worstProblems(Math.min(maxRows, MAX_PROBLEMS)));
-  }
-
-  private List<ProblemInfo> worstProblems(int limit) {
-    return problems.values().stream()
-        .sorted(Comparator.comparingInt(problem -> -SEVERITIES.indexOf(problem.getSeverity())))
-        .limit(limit)
-        .toList();
+        .addAllProblems(problems.values().stream().sorted(WORST_FIRST).limit(maxProblems).toList())
+        .addAllEndedProblems(
+            endedProblems.values().stream().sorted(WORST_ENDED_FIRST).limit(maxProblems).toList());
   }
 
   private List<ModelReport> busiestModels(int limit) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.alerts.rules;
 
+import io.rhizome.node.problem.Observation;
+import io.rhizome.node.problem.Observation.Source;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.v1.AlertInfo;
 import io.rhizome.v1.ModelReport;
@@ -17,8 +19,8 @@ import java.util.function.UnaryOperator;
 
 /** The conditions that hold in one round, and those that cannot be judged for lack of reports. */
 public final class AlertFindings {
-  /** A condition that holds; {@code seenHere} if this node needs no reports to see it. */
-  record Finding(AlertInfo alert, boolean seenHere) {}
+  /** A rule's condition, with the evidence for it. */
+  record Finding(AlertInfo alert, Observation evidence) {}
 
   private final AlertPolicy policy;
   private final UnaryOperator<String> regionOfSite;
@@ -39,20 +41,13 @@ public final class AlertFindings {
     this.hidden = hidden;
   }
 
-  public void addProblem(Problem problem, boolean seenHere) {
-    for (AlertRule rule : policy.rulesFor(problem)) {
-      rule.check(problem)
+  public void addProblem(Observation seen) {
+    for (AlertRule rule : policy.rulesFor(seen.problem())) {
+      Long heldMillis = rule.hasThreshold() ? null : seen.heldMillis();
+      rule.check(seen.problem())
           .ifPresent(
-              fault -> {
-                AlertInfo.Builder alert = alert(rule, fault);
-                found.add(
-                    new Finding(
-                        (fault.site().isEmpty() && fault.isSeenByAll()
-                                ? alert.clearRegion()
-                                : alert)
-                            .build(),
-                        seenHere));
-              });
+              fault ->
+                  add(rule, new Observation(fault, seen.source(), seen.seenMillis(), heldMillis)));
     }
   }
 
@@ -62,23 +57,26 @@ public final class AlertFindings {
   }
 
   /** Checks an objective against one report of its window for each site. */
-  public void addMeasured(AlertRule rule, ReportAnswer answer) {
+  public void addMeasured(AlertRule rule, ReportAnswer answer, long nowMillis) {
     for (Report report : answer.getReportsList()) {
       measuredSitesByRule
           .computeIfAbsent(rule.name(), name -> new HashSet<>())
           .add(report.getSite());
       for (ModelReport model : report.getModelsList()) {
         rule.check(model, report.getSite())
-            .ifPresent(fault -> found.add(new Finding(alert(rule, fault).build(), false)));
+            .ifPresent(fault -> add(rule, new Observation(fault, Source.REPORT, nowMillis, null)));
       }
     }
   }
 
-  private AlertInfo.Builder alert(AlertRule rule, Problem fault) {
-    return AlertInfo.newBuilder()
-        .setRule(rule.name())
-        .setProblem(fault.toMessage())
-        .setRegion(regionOfSite.apply(fault.site()));
+  private void add(AlertRule rule, Observation evidence) {
+    Problem fault = evidence.problem();
+    AlertInfo.Builder alert =
+        AlertInfo.newBuilder().setRule(rule.name()).setProblem(fault.toMessage());
+    if (!fault.site().isEmpty() || !fault.isSeenByAll()) {
+      alert.setRegion(regionOfSite.apply(fault.site()));
+    }
+    found.add(new Finding(alert.build(), evidence));
   }
 
   List<Finding> found() {

@@ -69,6 +69,11 @@ public final class AlertRule {
     return windowMillis;
   }
 
+  /** True if the rule's condition is narrower than its problem, and may thus be younger. */
+  boolean hasThreshold() {
+    return spec.path("drift").has("above");
+  }
+
   /** True if the rule takes the problems that no other rule selects. */
   boolean isCatchAll() {
     return spec.path("problem").asText().equals("any");

@@ -5,20 +5,22 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.AlertNotice;
 import io.rhizome.mesh.v1.TrackedAlert;
 import io.rhizome.node.alerts.rules.AlertFindings.Finding;
+import io.rhizome.node.problem.Observation;
+import io.rhizome.node.problem.Observation.Source;
 import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.scheduler.Rendezvous;
 import io.rhizome.v1.AlertInfo;
 import io.rhizome.v1.ProblemInfo;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The open alerts of one node, as a state machine. Not thread-safe.
@@ -30,6 +32,10 @@ import java.util.function.Predicate;
  * firing  -> firing    a reminder is due, a silence has ended, or a receiver is new
  * firing  -> none      the condition has ended, or its rule: a notice for those that were told
  * </pre>
+ *
+ * <p>The node that has a problem measures how long it has held. If it does not, as for an objective
+ * or a node of release 0.3, the time from the first observation to the last one counts. A problem
+ * that held long enough and ended between two reports fires once, and then resolves.
  *
  * <p>Both owners produce every notice; {@link DeliveryLog} keeps the second from sending it again.
  * A former owner follows its firing alerts to their end, because the new owners may never have seen
@@ -45,6 +51,9 @@ public final class AlertTracker {
   /** The time that a restarted node takes to see its conditions again. */
   private static final long RESTART_MILLIS = 60_000;
 
+  /** An alert's end is remembered for longer than a report is read. */
+  private static final long REMEMBER_MILLIS = 600_000;
+
   private static final int MAX_ALERTS = 1_000;
 
   /** The outcome of a round: the alerts that changed, and the notices for each receiver. */
@@ -57,6 +66,9 @@ public final class AlertTracker {
 
   private final NodeId self;
   private final Map<Long, TrackedAlert.Builder> alerts = new LinkedHashMap<>();
+
+  /** The time at which each alert last resolved here. Earlier evidence does not raise it again. */
+  private final Map<Long, Long> resolvedMillis = new HashMap<>();
 
   /** Creates a tracker with the firing alerts of the node's last run. */
   public AlertTracker(NodeId self, List<TrackedAlert> saved, long nowMillis) {
@@ -99,7 +111,8 @@ public final class AlertTracker {
       AlertFindings findings,
       Predicate<String> backlogged) {
     Changes changes = new Changes(new ArrayList<>(), new ArrayList<>(), new TreeMap<>());
-    Set<Long> holding = track(nowMillis, owners, findings);
+    resolvedMillis.values().removeIf(at -> at > nowMillis || nowMillis - at > REMEMBER_MILLIS);
+    Map<Long, Long> heldMillis = track(nowMillis, policy, owners, findings);
     for (long id : List.copyOf(alerts.keySet())) {
       TrackedAlert.Builder tracked = Objects.requireNonNull(alerts.get(id));
       AlertInfo alert = tracked.getAlert();
@@ -108,19 +121,22 @@ public final class AlertTracker {
       AlertNotice.Builder notice =
           AlertNotice.newBuilder()
               .setTimeMillis(nowMillis)
+              .setObservedMillis(tracked.getObservedMillis())
               .setDelayMillis(rank * RANK_DELAY_MILLIS);
       if (!alert.getFiring()) {
-        if (!holding.contains(id) || rank >= AlertOwners.OWNERS) {
+        Long held = heldMillis.get(id);
+        if (held == null || rank >= AlertOwners.OWNERS) {
           alerts.remove(id);
-        } else if (nowMillis - alert.getSinceMillis() >= rule.orElseThrow().forMillis()) {
+        } else if (held >= rule.orElseThrow().forMillis()) {
           changes.fired().add(tracked.setAlert(alert.toBuilder().setFiring(true)).getAlert());
         }
       } else if (rule.isPresent()
-          && !holding.contains(id)
+          && !heldMillis.containsKey(id)
           && findings.isUnknown(rule.get(), alert, tracked.getSeenHere())) {
         tracked.setSeenMillis(Math.max(nowMillis, tracked.getSeenMillis()));
       } else if (rule.isEmpty() || nowMillis - tracked.getSeenMillis() >= CLEAR_MILLIS) {
         alerts.remove(id);
+        resolvedMillis.put(id, nowMillis);
         changes.resolved().add(alert);
         tracked
             .getNotifiedMillisMap()
@@ -135,28 +151,55 @@ public final class AlertTracker {
     return changes;
   }
 
-  /** Adds and refreshes the alerts whose conditions hold, and returns their ids. */
-  private Set<Long> track(long nowMillis, AlertOwners owners, AlertFindings findings) {
-    Set<Long> holding = new HashSet<>();
+  /** Adds and refreshes the alerts whose conditions hold. Returns how long each has held. */
+  private Map<Long, Long> track(
+      long nowMillis, AlertPolicy policy, AlertOwners owners, AlertFindings findings) {
+    Map<Long, Long> heldMillis = new HashMap<>();
     for (Finding finding : findings.found()) {
       long id = idOf(finding.alert());
+      Observation seen = finding.evidence();
+      long measuredMillis = Objects.requireNonNullElse(seen.heldMillis(), 0L);
+      long lastEndMillis = resolvedMillis.getOrDefault(id, 0L);
       TrackedAlert.Builder tracked = alerts.get(id);
-      if (tracked == null
-          && alerts.size() < MAX_ALERTS
-          && owners.rank(self, finding.alert()) < AlertOwners.OWNERS) {
+      if (seen.seenMillis() <= lastEndMillis
+          || (seen.source() == Source.ENDED && !raisesLate(finding, tracked, policy))) {
+        continue;
+      }
+      if (tracked == null) {
+        if (alerts.size() >= MAX_ALERTS
+            || owners.rank(self, finding.alert()) >= AlertOwners.OWNERS) {
+          continue;
+        }
         tracked =
             TrackedAlert.newBuilder()
-                .setAlert(finding.alert().toBuilder().setSinceMillis(nowMillis));
+                .setAlert(finding.alert().toBuilder().setSinceMillis(seen.seenMillis()));
         alerts.put(id, tracked);
       }
-      if (tracked != null && holding.add(id)) {
+      if (!heldMillis.containsKey(id)) {
+        AlertInfo.Builder alert =
+            tracked.getAlert().toBuilder().setProblem(finding.alert().getProblem());
+        if (!alert.getFiring() && seen.heldMillis() != null) {
+          alert.setSinceMillis(Math.max(lastEndMillis, seen.seenMillis() - measuredMillis));
+        }
         tracked
-            .setAlert(tracked.getAlert().toBuilder().setProblem(finding.alert().getProblem()))
+            .setAlert(alert)
             .setSeenMillis(nowMillis)
-            .setSeenHere(finding.seenHere());
+            .setObservedMillis(seen.seenMillis())
+            .setSeenHere(seen.source() == Source.OWN_VIEW);
       }
+      long observedMillis = seen.seenMillis() - tracked.getAlert().getSinceMillis();
+      heldMillis.merge(id, seen.heldMillis() == null ? observedMillis : measuredMillis, Math::max);
     }
-    return holding;
+    return heldMillis;
+  }
+
+  /** True if a problem that has ended held long enough, and its alert does not fire yet. */
+  private static boolean raisesLate(
+      Finding ended, TrackedAlert.@Nullable Builder tracked, AlertPolicy policy) {
+    Long heldMillis = ended.evidence().heldMillis();
+    return heldMillis != null
+        && heldMillis >= policy.rule(ended.alert().getRule()).orElseThrow().forMillis()
+        && (tracked == null || !tracked.getAlert().getFiring());
   }
 
   private static void notify(

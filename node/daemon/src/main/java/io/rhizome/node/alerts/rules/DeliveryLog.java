@@ -15,11 +15,6 @@ import java.util.Map;
 public final class DeliveryLog {
   private static final int MAX_ENTRIES = 4_096;
 
-  /**
-   * The owners may see a condition this far apart, because reports reach them at different times.
-   */
-  private static final long LAG_MILLIS = 180_000;
-
   private record Key(String receiver, long alertId) {}
 
   /** In the order of their last change. */
@@ -68,8 +63,13 @@ public final class DeliveryLog {
     if (notice.getResolved()) {
       return endedSince || last.getSinceMillis() > notice.getTimeMillis();
     }
-    long age = notice.getTimeMillis() - last.getTimeMillis();
-    return last.getResolved() ? endedSince && age < LAG_MILLIS : age < receiver.repeatMillis();
+    return last.getResolved()
+        ? last.getTimeMillis() >= observedMillis(notice)
+        : notice.getTimeMillis() - last.getTimeMillis() < receiver.repeatMillis();
+  }
+
+  private static long observedMillis(AlertNotice notice) {
+    return notice.getObservedMillis() > 0 ? notice.getObservedMillis() : notice.getTimeMillis();
   }
 
   public synchronized List<AlertDelivery> entries() {
