@@ -20,7 +20,7 @@ public record EpochStatement(
   /**
    * An epoch's versions start at the next multiple, so the lost voters' versions are not reused.
    */
-  static final long VERSIONS = 1_000_000;
+  public static final long VERSIONS = 1_000_000;
 
   public EpochStatement {
     if (number < 1) {

@@ -5,11 +5,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.cli.options.PluginOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.ProgressBar;
+import io.rhizome.node.cli.policy.MissingCredentials.Cause;
 import io.rhizome.node.policy.Change;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -41,6 +43,11 @@ final class PolicyRestoreCommand implements Callable<Integer> {
   @Option(names = "--other-mesh", description = "Allow a backup from another mesh.")
   boolean otherMesh;
 
+  @Option(
+      names = "--credentials",
+      description = "Also recreate the keys, tokens and admissions that a recovery may have lost.")
+  boolean credentials;
+
   @Option(names = "--dry-run", description = "Show the changes without applying them.")
   boolean dryRun;
 
@@ -55,7 +62,8 @@ final class PolicyRestoreCommand implements Callable<Integer> {
             "%s is from mesh %s, but this is mesh %s: pass --other-mesh to restore it anyway"
                 .formatted(file, backup.mesh(), view.mesh()));
       }
-      RestorePlan plan = RestorePlan.of(backup.image().snapshot(), view.snapshot(), sameMesh);
+      RestorePlan plan =
+          RestorePlan.of(backup.image().snapshot(), view.image(), sameMesh, credentials);
       if (plan.replaced() > 0 && !replace && !dryRun) {
         throw new ConfigException(
             ("policy has %d resources that the backup would change or delete: look with --dry-run,"
@@ -68,6 +76,7 @@ final class PolicyRestoreCommand implements Callable<Integer> {
         version = commit(view, commits);
       }
       print(plan, commits.size(), version);
+      warnings(plan).forEach(text -> spec.commandLine().getErr().println("warning: " + text));
       return 0;
     }
   }
@@ -85,6 +94,29 @@ final class PolicyRestoreCommand implements Callable<Integer> {
     return version;
   }
 
+  private static List<String> warnings(RestorePlan plan) {
+    List<String> warnings = new ArrayList<>();
+    plan.withheld()
+        .forEach(
+            (key, cause) ->
+                warnings.add(
+                    key
+                        + (cause == Cause.DELETED
+                            ? " was deleted after the backup, and stays deleted"
+                            : " is not restored, because it may have been deleted after the backup; if a recovery lost it, pass --credentials")));
+    plan.readmitted()
+        .forEach(
+            key ->
+                warnings.add(
+                    "%s is revoked in the backup, but the new founding admitted it; run: rhizome revoke %s"
+                        .formatted(key, key.name())));
+    if (plan.steps().keySet().stream().anyMatch(RestorePlan::isCredential)) {
+      warnings.add(
+          "the backup's keys, tokens and admissions are valid again; delete or revoke those that you removed after the backup");
+    }
+    return warnings;
+  }
+
   private void print(RestorePlan plan, int commits, long version) {
     PrintWriter out = spec.commandLine().getOut();
     if (policy.json) {
@@ -99,6 +131,7 @@ final class PolicyRestoreCommand implements Callable<Integer> {
                       .addObject()
                       .put("resource", key.toString())
                       .put("effect", step.effect()));
+      warnings(plan).forEach(warning -> root.withArrayProperty("warnings").add(warning));
       out.println(Json.document(root));
       return;
     }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
+import io.rhizome.node.cli.policy.MissingCredentials.Cause;
 import io.rhizome.node.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.identity.enrollment.EntryBody;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
@@ -15,18 +17,25 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The changes that restore policy from a backup.
  *
  * <p>User-declared resources are restored exactly. Internal resources, such as enrollments, are
- * never changed or deleted. They are recreated only if they are missing, were not revoked since,
- * and come from the same mesh. The mesh key and the founding record are never restored.
+ * never changed or deleted. They are recreated only if they come from the same mesh, and were lost
+ * rather than deleted. The mesh key and the founding record are never restored.
  *
  * @param steps the change for each resource
  * @param same the number of unchanged resources
+ * @param withheld the credentials that stay missing, with the cause
+ * @param readmitted the nodes and operators that the backup has revoked, and today's policy admits
  */
-record RestorePlan(SortedMap<ResourceKey, Step> steps, int same) {
+record RestorePlan(
+    SortedMap<ResourceKey, Step> steps,
+    int same,
+    SortedMap<ResourceKey, Cause> withheld,
+    List<ResourceKey> readmitted) {
   /** The size budget for a proposal's changes, which leaves space for its proof. */
   private static final int COMMIT_BYTES = 44 << 10;
 
@@ -39,13 +48,29 @@ record RestorePlan(SortedMap<ResourceKey, Step> steps, int same) {
    */
   record Step(String effect, Change change) {}
 
-  static RestorePlan of(PolicySnapshot backup, PolicySnapshot now, boolean sameMesh) {
+  /**
+   * Plans a restore.
+   *
+   * @param ofUnknownCause true to recreate the credentials that may have been lost or deleted
+   */
+  static RestorePlan of(
+      PolicySnapshot backup, PolicyImage image, boolean sameMesh, boolean ofUnknownCause) {
+    PolicySnapshot now = image.snapshot();
+    MissingCredentials missing = new MissingCredentials(backup, image);
+    SortedMap<ResourceKey, Cause> withheld = new TreeMap<>();
     SortedMap<ResourceKey, Step> steps = new TreeMap<>();
     int same = 0;
     for (Resource old : backup.resources().values()) {
       Resource present = now.resources().get(old.key());
       if (!declared(old.key()) && (present != null || !sameMesh || barred(old, now))) {
         continue;
+      }
+      if (isCredential(old.key())) {
+        Cause cause = missing.cause(old);
+        if (cause == Cause.DELETED || (cause == Cause.UNKNOWN && !ofUnknownCause)) {
+          withheld.put(old.key(), cause);
+          continue;
+        }
       }
       if (present == null) {
         steps.put(old.key(), new Step("created", Change.put(old.key(), old.body(), Change.ABSENT)));
@@ -62,7 +87,20 @@ record RestorePlan(SortedMap<ResourceKey, Step> steps, int same) {
             present.key(), new Step("deleted", Change.delete(present.key(), present.version())));
       }
     }
-    return new RestorePlan(steps, same);
+    return new RestorePlan(steps, same, withheld, sameMesh ? readmitted(backup, now) : List.of());
+  }
+
+  private static List<ResourceKey> readmitted(PolicySnapshot backup, PolicySnapshot now) {
+    return backup.list(EnrollmentKind.REVOKED.text()).keySet().stream()
+        .map(ResourceKey::name)
+        .flatMap(id -> Stream.of(EnrollmentKind.NODE.key(id), EnrollmentKind.OPERATOR.key(id)))
+        .filter(key -> now.resources().containsKey(key))
+        .toList();
+  }
+
+  /** Returns whether a resource lets somebody in. */
+  static boolean isCredential(ResourceKey key) {
+    return !declared(key) && !key.kind().equals(EnrollmentKind.REVOKED.text());
   }
 
   /** Returns whether the current policy forbids recreating the resource. */

@@ -303,9 +303,9 @@ class PolicyCommandsTest {
     resources.put(node, new Resource(node, 1, "{}", "operator:anna", 1));
     PolicySnapshot withNode = new PolicySnapshot(1, resources);
 
-    RestorePlan own = RestorePlan.of(withNode, PolicySnapshot.EMPTY, true);
-    RestorePlan others = RestorePlan.of(withNode, PolicySnapshot.EMPTY, false);
-    RestorePlan back = RestorePlan.of(tenants, withNode, true);
+    RestorePlan own = RestorePlan.of(withNode, PolicyImage.EMPTY, true, false);
+    RestorePlan others = RestorePlan.of(withNode, PolicyImage.EMPTY, false, false);
+    RestorePlan back = RestorePlan.of(tenants, new PolicyImage(withNode, List.of()), true, false);
 
     assertThat(own.commits()).extracting(List::size).containsExactly(64, 64, 3);
     assertThat(others.steps()).hasSize(130).doesNotContainKey(node);
