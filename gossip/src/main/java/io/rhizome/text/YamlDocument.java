@@ -25,7 +25,10 @@ import org.yaml.snakeyaml.nodes.Tag;
 public final class YamlDocument {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
   private static final Pattern INTEGER = Pattern.compile("-?(0|[1-9][0-9]{0,17})");
-  private static final Pattern DECIMAL = Pattern.compile("-?[0-9]{1,18}(\\.[0-9]{1,18})?");
+  private static final Pattern DECIMAL =
+      Pattern.compile(
+          "-?([0-9]{1,18}(\\.[0-9]{1,18})?|\\.[0-9]{1,18})([eE](-0?|\\+0?)?[1-9][0-9]?)?");
+  private static final int MAX_DIGITS = 18;
   private static final Pattern TYPOGRAPHIC_QUOTES = Pattern.compile("[“„”‘‚’].*[“”‘’]");
   private static final List<Tag> PLAIN =
       List.of(Tag.STR, Tag.INT, Tag.FLOAT, Tag.BOOL, Tag.TIMESTAMP);
@@ -210,7 +213,10 @@ public final class YamlDocument {
       throw unclear(pointer, text, "a decimal number of at most 18 digits");
     }
     if (DECIMAL.matcher(text).matches()) {
-      return NODES.numberNode(new BigDecimal(text));
+      BigDecimal number = new BigDecimal(text);
+      if (number.scale() <= MAX_DIGITS && number.precision() - number.scale() <= MAX_DIGITS) {
+        return NODES.numberNode(number);
+      }
     }
     throw unclear(pointer, text, "a decimal number such as 0.25");
   }

@@ -43,7 +43,9 @@ class YamlDocumentTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"007", "0x10", "1_000", "22:00", "1:30.5", "no", "On", "1e3", ".5", ".inf", "12e03"})
+  @CsvSource({
+    "007", "0x10", "1_000", "22:00", "1:30.5", "no", "On", "1e19", "1e-19", ".inf", "12e03"
+  })
   void scalarsThatYamlVersionsReadDifferentlyNeedQuotes(String scalar) {
     assertThatThrownBy(() -> YamlDocument.parseAll("f", "a: " + scalar, Scalars.JSON))
         .isInstanceOf(InputException.class)

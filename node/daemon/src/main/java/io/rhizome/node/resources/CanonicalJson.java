@@ -6,7 +6,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.math.BigDecimal;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /** Reads and writes canonical JSON: sorted keys, no spaces. */
 public final class CanonicalJson {
@@ -23,23 +25,40 @@ public final class CanonicalJson {
     }
   }
 
+  /** Writes a body with the shortest form of each number: 0.40 as 0.4, and 2.0 as 2. */
   static String text(JsonNode node) {
-    return sorted(node).toString();
+    return sorted(node, CanonicalJson::shortest).toString();
   }
 
-  private static JsonNode sorted(JsonNode node) {
+  /** Returns whether a body has sorted keys and no spaces. Its numbers may have any form. */
+  static boolean isCanonical(String body, JsonNode parsed) {
+    return sorted(parsed, UnaryOperator.identity()).toString().equals(body);
+  }
+
+  private static JsonNode shortest(JsonNode scalar) {
+    if (!scalar.isBigDecimal()) {
+      return scalar;
+    }
+    BigDecimal number = scalar.decimalValue().stripTrailingZeros();
+    return number.scale() > 0
+        ? JsonNodeFactory.instance.numberNode(number)
+        : JsonNodeFactory.instance.numberNode(number.toBigInteger());
+  }
+
+  private static JsonNode sorted(JsonNode node, UnaryOperator<JsonNode> scalars) {
     if (node.isObject()) {
       TreeMap<String, JsonNode> fields = new TreeMap<>();
-      node.properties().forEach(field -> fields.put(field.getKey(), sorted(field.getValue())));
+      node.properties()
+          .forEach(field -> fields.put(field.getKey(), sorted(field.getValue(), scalars)));
       ObjectNode object = JsonNodeFactory.instance.objectNode();
       fields.forEach(object::set);
       return object;
     }
     if (node.isArray()) {
       var array = JsonNodeFactory.instance.arrayNode();
-      node.forEach(item -> array.add(sorted(item)));
+      node.forEach(item -> array.add(sorted(item, scalars)));
       return array;
     }
-    return node;
+    return scalars.apply(node);
   }
 }

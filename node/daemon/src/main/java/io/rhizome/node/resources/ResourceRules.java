@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -31,6 +32,7 @@ public final class ResourceRules {
                   .build())
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+          .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
           .build();
 
   /**
@@ -60,7 +62,7 @@ public final class ResourceRules {
   private static JsonNode spec(Change change, String body) throws PolicyException {
     try {
       JsonNode spec = STRICT.readTree(body);
-      if (!CanonicalJson.text(spec).equals(body)) {
+      if (!CanonicalJson.isCanonical(body, spec)) {
         throw invalid(change, "its body is not in canonical form: keys sorted, no spaces");
       }
       return spec;

@@ -2,15 +2,20 @@
 package io.rhizome.node.resources;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.ResourceKey;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that {@code apply} reads the output of {@code get -o yaml} as the same resource. */
 class ResourceYamlRoundTripTest {
@@ -60,6 +65,34 @@ class ResourceYamlRoundTripTest {
           .put("a", new BigDecimal(number));
       comesBack(spec);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0.40,0.4",
+    "2.0,2",
+    "10.00,10",
+    "1e1,10",
+    "0.0,0",
+    ".5,0.5",
+    "2.5e-03,0.0025",
+    "0.00000010,1E-7"
+  })
+  void everyFormOfANumberGivesOneBodyThatVotersAccept(String written, String stored)
+      throws PolicyException {
+    String yaml = "{kind: Site, name: a, spec: {tier: edge, region: eu, pricePerHour: %s}}";
+    ResourceDocument site = ResourceYaml.parse("f", yaml.formatted(written)).get(0);
+
+    assertThat(site.body()).contains("\"pricePerHour\":" + stored + ",");
+    new ResourceRules().check(Change.put(site.key(), site.body(), Change.ABSENT));
+  }
+
+  @Test
+  void votersAcceptTrailingZerosInABodyThatAProgramWrote() {
+    String body = "{\"pricePerHour\":0.40,\"region\":\"eu\",\"tier\":\"edge\"}";
+    Change change = Change.put(new ResourceKey("Site", "a"), body, Change.ABSENT);
+
+    assertThatCode(() -> new ResourceRules().check(change)).doesNotThrowAnyException();
   }
 
   private static void comesBack(String text) {
