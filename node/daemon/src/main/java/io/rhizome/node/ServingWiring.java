@@ -21,6 +21,7 @@ import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.models.ModelsConfig;
 import io.rhizome.node.models.transfer.GrpcModelSource;
+import io.rhizome.node.outbound.Authorities;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.queue.DiskQueue;
 import io.rhizome.node.routing.PolicyRouting;
@@ -236,6 +237,7 @@ final class ServingWiring {
         : cluster.shutdown.add(
             OtlpTracing.to(
                 URI.create(collector),
+                Authorities.readCa("telemetry.otlpCa", cluster.config.telemetry().otlpCa()),
                 System.getenv(OtlpTracing.HEADERS_VARIABLE),
                 DiskQueue.open(
                     cluster.config.data().resolve("spans"),

@@ -5,8 +5,8 @@ import io.rhizome.mesh.v1.AlertNotice;
 import io.rhizome.node.alerts.rules.AlertReceiver;
 import io.rhizome.node.alerts.rules.AlertTracker;
 import io.rhizome.node.alerts.rules.DeliveryLog;
+import io.rhizome.node.outbound.HttpAnswer;
 import io.rhizome.node.queue.DiskQueue;
-import io.rhizome.node.queue.HttpPoster;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -171,7 +171,7 @@ final class AlertOutbox {
     List<AlertNotice> news =
         due.stream().filter(notice -> !deliveries.covers(receiver, notice)).toList();
     int status = news.isEmpty() ? 200 : sender.send(receiver, news);
-    if (HttpPoster.refusesBody(status)) {
+    if (HttpAnswer.of(status).refusesBody()) {
       if (news.size() > 1) {
         sendSingly = due.size();
         return deliverFirst(receiver, due, nowMillis);

@@ -268,6 +268,8 @@ public record NodeConfig(
    *
    * @param otlp {@code telemetry.otlp}; the OTLP/HTTP collector, such as {@code
    *     http://collector:4318}; empty to disable tracing
+   * @param otlpCa {@code telemetry.otlpCa}; the PEM file that verifies the collector; null for this
+   *     machine's authorities
    * @param jsonLogs true if {@code log.format} is {@code json}
    * @param slowRequests {@code log.slowRequests}; the threshold for logging a request; zero to
    *     disable
@@ -277,6 +279,7 @@ public record NodeConfig(
    */
   public record Telemetry(
       String otlp,
+      @Nullable Path otlpCa,
       boolean jsonLogs,
       Duration slowRequests,
       @Nullable Endpoint statsd,
@@ -331,6 +334,7 @@ public record NodeConfig(
         power(settings),
         new Telemetry(
             settings.url("telemetry.otlp"),
+            settings.optionalPath("telemetry.otlpCa", base),
             settings.choice("log.format", List.of("text", "json")).equals("json"),
             settings.durationOrOff("log.slowRequests"),
             settings.endpoint("telemetry.statsd"),

@@ -21,6 +21,7 @@ import io.netty.channel.EventLoop;
 import io.rhizome.node.engines.call.EngineListener;
 import io.rhizome.node.engines.call.EngineRequest;
 import io.rhizome.node.engines.call.StreamHandle;
+import io.rhizome.node.outbound.HostResolver;
 import io.rhizome.node.runtime.EventLoops;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -16,10 +16,8 @@ import io.rhizome.node.pipelines.steps.IngressCalls;
 import io.rhizome.node.pipelines.steps.StepInput;
 import io.rhizome.node.pipelines.steps.StepResult;
 import io.rhizome.node.pipelines.steps.StepRun;
-import io.rhizome.node.queue.HttpPoster;
 import io.rhizome.node.resources.PipelineSpec;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
@@ -27,11 +25,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** Connects the parts of a pipeline to this node. */
 final class RunFactory {
-  private static final Duration WEBHOOK_LIMIT = Duration.ofSeconds(30);
-
   private final FeatureContext node;
   private final IngressCalls.Dependencies calls;
-  private final HttpPoster poster = new HttpPoster(WEBHOOK_LIMIT);
 
   RunFactory(FeatureContext node) {
     this.node = node;
@@ -57,7 +52,7 @@ final class RunFactory {
   }
 
   SinkQueues sinks(PipelineSpec spec) {
-    return new SinkQueues(spec, queueDirectory().resolve(spec.name()), node.secrets(), poster);
+    return new SinkQueues(spec, queueDirectory().resolve(spec.name()), node.secrets());
   }
 
   InputSource source(PipelineSpec spec) {

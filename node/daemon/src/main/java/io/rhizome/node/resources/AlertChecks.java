@@ -4,12 +4,11 @@ package io.rhizome.node.resources;
 import static io.rhizome.node.resources.SemanticChecks.fault;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.outbound.Webhook;
 import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.node.resources.Schemas.Fault;
 import io.rhizome.text.Durations;
 import io.rhizome.text.Suggestions;
-import java.net.URI;
-import java.net.URISyntaxException;
 import java.time.Duration;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
@@ -18,7 +17,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Checks of the kinds Alert, Receiver and Silence that a schema cannot express. */
-public final class AlertChecks {
+final class AlertChecks {
   private static final List<String> CONDITIONS = List.of("problem", "latency", "errors", "drift");
 
   private AlertChecks() {}
@@ -57,24 +56,12 @@ public final class AlertChecks {
     if (spec.has("url") == spec.has("urlSecret")) {
       return fault("/spec", "give either url or urlSecret, and not both");
     }
-    return spec.has("url") && parseUrl(spec.path("url").asText()).isEmpty()
-        ? fault(
-            "/spec/url",
-            "must be a URL such as https://alerts.example/hook, without a user or password; name those with tokenSecret")
-        : Optional.empty();
-  }
-
-  /** Parses a receiver's URL; empty unless it is an HTTP URL without a user. */
-  public static Optional<URI> parseUrl(String text) {
-    try {
-      URI url = new URI(text);
-      boolean http = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
-      return http && url.getHost() != null && url.getPort() <= 0xffff && url.getUserInfo() == null
-          ? Optional.of(url)
-          : Optional.empty();
-    } catch (URISyntaxException e) {
-      return Optional.empty(); // The message would quote the URL, which may be secret.
+    if (spec.has("url") && Webhook.parseUrl(spec.path("url").asText()).isEmpty()) {
+      return fault(
+          "/spec/url",
+          "must be a URL such as https://alerts.example/hook, without a user or password; name those with tokenSecret");
     }
+    return SemanticChecks.ca("/spec", spec, "url", "https");
   }
 
   static Optional<Fault> silence(JsonNode spec) {

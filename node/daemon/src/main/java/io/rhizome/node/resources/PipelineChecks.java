@@ -5,12 +5,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.hivemq.client.mqtt.datatypes.MqttTopic;
 import com.hivemq.client.mqtt.datatypes.MqttTopicFilter;
 import io.rhizome.node.resources.Schemas.Fault;
-import java.io.ByteArrayInputStream;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.charset.StandardCharsets;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -30,8 +26,12 @@ final class PipelineChecks {
           "mqtt", List.of("username", "passwordSecret", "protocol", "ca", "topic", "fields"));
   private static final Map<String, List<String>> SINK_FIELDS =
       Map.of(
-          "mqtt", List.of("username", "passwordSecret", "protocol", "ca", "topic"),
-          "webhook", List.of("tokenSecret"));
+          "mqtt",
+          List.of("username", "passwordSecret", "protocol", "ca", "topic"),
+          "webhook",
+          List.of("tokenSecret", "ca"),
+          "urlSecret",
+          List.of("tokenSecret", "ca"));
   private static final List<String> OF_ALL_SINKS =
       List.of("name", "changes", "snapshot", "queueMb");
   private static final List<String> NEED_A_SOURCE =
@@ -120,6 +120,8 @@ final class PipelineChecks {
               at + "/topic",
               "the source would read the results in '%s' again; choose another".formatted(topic));
         }
+      } else {
+        SemanticChecks.ca(at, sink, "webhook", "https").ifPresent(faults::add);
       }
     }
   }
@@ -154,27 +156,7 @@ final class PipelineChecks {
   private void checkBroker(String at, JsonNode broker) {
     checkAddress(at, broker, "mqtt", "mqtt");
     require(broker.has("topic"), at, "needs a topic");
-    if (broker.has("ca")) {
-      require(
-          broker.path("mqtt").asText().startsWith("mqtts://"),
-          at + "/ca",
-          "needs an mqtts:// address");
-      require(
-          hasCertificates(broker.path("ca").asText()),
-          at + "/ca",
-          "must be the text of PEM certificates, without a private key");
-    }
-  }
-
-  private static boolean hasCertificates(String pem) {
-    try {
-      return !pem.contains("PRIVATE KEY")
-          && !CertificateFactory.getInstance("X.509")
-              .generateCertificates(new ByteArrayInputStream(pem.getBytes(StandardCharsets.UTF_8)))
-              .isEmpty();
-    } catch (CertificateException notPem) {
-      return false;
-    }
+    SemanticChecks.ca(at, broker, "mqtt", "mqtts").ifPresent(faults::add);
   }
 
   /** Checks an address of a scheme, or of the same scheme with TLS. */
@@ -188,7 +170,9 @@ final class PipelineChecks {
         !text.matches("(?s)[^/]*//[^/]*@.*") && !PASSWORD_IN_PATH.matcher(text).find(),
         at,
         "policy must hold no password; keep it in a secret on the nodes, and name that in "
-            + (field.equals("webhook") ? "tokenSecret" : "passwordSecret"));
+            + (field.equals("webhook")
+                ? "tokenSecret, or the whole URL in urlSecret"
+                : "passwordSecret"));
     require(
         isAddress(text, scheme),
         at,

@@ -4,6 +4,7 @@ package io.rhizome.node.resources;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.outbound.Webhook;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.text.Durations;
 import java.net.URI;
@@ -108,7 +109,7 @@ public record PipelineSpec(
   public record Topic(Broker broker, String topic) implements Destination {}
 
   /** An address to post to. */
-  public record Hook(URI url, String tokenSecret) implements Destination {}
+  public record Hook(Webhook webhook) implements Destination {}
 
   /** A destination with its queue. */
   public record Sink(
@@ -210,8 +211,7 @@ public record PipelineSpec(
         sink.path("name").asText("sink"),
         sink.has("mqtt")
             ? new Topic(broker(sink), sink.path("topic").asText())
-            : new Hook(
-                URI.create(sink.path("webhook").asText()), sink.path("tokenSecret").asText()),
+            : new Hook(Webhook.of(sink, "webhook")),
         sink.path("changes").asBoolean(),
         sink.path("snapshot").asBoolean(),
         sink.path("queueMb").asLong(256) << 20);

@@ -2,6 +2,7 @@
 package io.rhizome.node.resources;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.outbound.Authorities;
 import io.rhizome.node.resources.Schemas.Fault;
 import io.rhizome.scheduler.routers.Routers;
 import io.rhizome.text.Suggestions;
@@ -132,5 +133,19 @@ final class SemanticChecks {
 
   static Optional<Fault> fault(String pointer, String message) {
     return Optional.of(new Fault(pointer, "'" + YamlDocument.dotted(pointer) + "': " + message));
+  }
+
+  /** Checks the {@code ca} of a server, whose address must have the scheme for TLS. */
+  static Optional<Fault> ca(String at, JsonNode server, String addressField, String scheme) {
+    if (!server.has("ca")) {
+      return Optional.empty();
+    }
+    if (server.has(addressField)
+        && !server.path(addressField).asText().startsWith(scheme + "://")) {
+      return fault(at + "/ca", "needs an " + scheme + ":// address");
+    }
+    return Authorities.isCa(server.path("ca").asText())
+        ? Optional.empty()
+        : fault(at + "/ca", "must be the text of PEM certificates, without a private key");
   }
 }

@@ -40,6 +40,9 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
           // HttpServerPipelineConfigurator logs each client that does not speak TLS, with its
           // stack.
           Map.entry("com.linecorp.armeria.server.HttpServerPipelineConfigurator", Level.ERROR),
+          // HttpClientPipelineConfigurator does so for each refusal by a proxy, which the request
+          // reports.
+          Map.entry("com.linecorp.armeria.client.HttpClientPipelineConfigurator", Level.ERROR),
           // AbstractHttp2ConnectionHandler logs each client that breaks the rules of HTTP/2,
           // likewise.
           Map.entry(

@@ -18,9 +18,10 @@ import io.opentelemetry.sdk.trace.SpanLimits;
 import io.opentelemetry.sdk.trace.SpanProcessor;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.outbound.HttpTarget;
+import io.rhizome.node.outbound.OutboundHttp;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.queue.DiskQueue;
-import io.rhizome.node.queue.HttpPoster;
 import io.rhizome.node.serving.TraceContext;
 import io.rhizome.node.serving.Tracing;
 import io.rhizome.node.serving.reply.ServingError;
@@ -121,21 +122,31 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
    *
    * @param endpoint such as {@code http://collector:4318}; {@code /v1/traces} is appended unless
    *     the path ends in {@code /traces}
+   * @param ca the PEM certificates that verify the collector; empty for this machine's
    * @param headers OpenTelemetry's {@code name=value,...} format with percent-encoded values; null
    *     for none
    * @param queue holds the spans until the collector accepts them
    * @throws IllegalArgumentException for a malformed header, without revealing its value
    */
   public static OtlpTracing to(
-      URI endpoint, @Nullable String headers, DiskQueue queue, String nodeId, String node) {
+      URI endpoint,
+      String ca,
+      @Nullable String headers,
+      DiskQueue queue,
+      String nodeId,
+      String node) {
     SpanCounts counts = new SpanCounts();
     MeterProvider meters = SdkMeterProvider.builder().registerMetricReader(counts).build();
-    Map<String, String> sent = headers(headers);
     String path = endpoint.getPath().replaceFirst("/$", "");
     URI url = path.endsWith("/traces") ? endpoint : endpoint.resolve(path + TRACES);
-    HttpPoster http = new HttpPoster(SEND_LIMIT);
+    HttpTarget collector = new HttpTarget(url, ca, headers(headers));
     SpanSpool spool =
-        new SpanSpool(queue, request -> http.post(url, sent, "application/x-protobuf", request));
+        new SpanSpool(
+            queue,
+            request ->
+                OutboundHttp.shared()
+                    .post(collector, "application/x-protobuf", request, SEND_LIMIT)
+                    .status());
     spool.start();
     BatchSpanProcessor processor =
         BatchSpanProcessor.builder(spool)

@@ -6,10 +6,10 @@ import io.opentelemetry.exporter.internal.otlp.traces.TraceRequestMarshaler;
 import io.opentelemetry.sdk.common.CompletableResultCode;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
+import io.rhizome.node.outbound.HttpAnswer;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.node.queue.DiskQueue;
-import io.rhizome.node.queue.HttpPoster;
 import io.rhizome.node.runtime.RoundDriver;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -187,7 +187,7 @@ final class SpanSpool implements SpanExporter, RoundDriver.Rounds {
 
     int status = collector.post(request(records));
     // A refused post of several records is retried one by one, so that only a bad record is lost.
-    if (status / 100 != 2 && !(HttpPoster.refusesBody(status) && records.size() == 1)) {
+    if (status / 100 != 2 && !(HttpAnswer.of(status).refusesBody() && records.size() == 1)) {
       throw new IOException("HTTP status " + status);
     }
     synchronized (spansInRecords) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.mesh.v1.AlertNotice;
 import io.rhizome.node.alerts.rules.AlertReceiver;
 import io.rhizome.node.alerts.rules.DeliveryLog;
+import io.rhizome.node.outbound.Webhook;
 import io.rhizome.node.problem.Severity;
 import io.rhizome.node.queue.DiskQueue;
 import io.rhizome.v1.AlertInfo;
@@ -44,7 +45,7 @@ class AlertDeliveryTest {
 
   private static AlertReceiver receiver(boolean alertmanager) {
     return new AlertReceiver(
-        "eu", alertmanager, "http://eu.example", "", "", List.of(), Severity.INFO);
+        "eu", alertmanager, Webhook.at("http://eu.example"), List.of(), Severity.INFO);
   }
 
   private void send(String... subjects) {

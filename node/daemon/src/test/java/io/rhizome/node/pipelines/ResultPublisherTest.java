@@ -13,11 +13,9 @@ import io.rhizome.node.pipelines.sources.SourceInput;
 import io.rhizome.node.pipelines.steps.StepResult;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.queue.DiskQueue;
-import io.rhizome.node.queue.HttpPoster;
 import io.rhizome.node.resources.PipelineSpec;
 import io.rhizome.node.secret.NodeSecrets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -46,11 +44,7 @@ class ResultPublisherTest {
             ModelInferResponse.getDefaultInstance());
 
     try (SinkQueues sinks =
-        new SinkQueues(
-            spec,
-            dir,
-            new NodeSecrets(dir, Map.of(), DiskSeal.NONE),
-            new HttpPoster(Duration.ofMinutes(1)))) {
+        new SinkQueues(spec, dir, new NodeSecrets(dir, Map.of(), DiskSeal.NONE))) {
       new ResultPublisher(
               "p",
               "node",

@@ -165,6 +165,7 @@ class OtlpTracingTest {
         OtlpTracing tracing =
             OtlpTracing.to(
                 collector.url().resolve(path),
+                "",
                 "Authorization=Basic%20a+b=,",
                 queue(),
                 "id",
@@ -191,7 +192,8 @@ class OtlpTracingTest {
     for (String headers : List.of("Authorization=100%secret", "Authorization: secret")) {
       assertThatThrownBy(
               () ->
-                  OtlpTracing.to(URI.create("http://127.0.0.1:9"), headers, queue(), "id", "entry"))
+                  OtlpTracing.to(
+                      URI.create("http://127.0.0.1:9"), "", headers, queue(), "id", "entry"))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageStartingWith("OTEL_EXPORTER_OTLP_HEADERS: ")
           .hasNoCause()
@@ -204,7 +206,7 @@ class OtlpTracingTest {
   void keepsSpansWithoutBlockingIfTheCollectorHangs() throws IOException {
     int sent = 5_000;
     try (Collector collector = new Collector(new ConcurrentLinkedQueue<>(), collectorMayAnswer);
-        OtlpTracing tracing = OtlpTracing.to(collector.url(), null, queue(), "id", "entry")) {
+        OtlpTracing tracing = OtlpTracing.to(collector.url(), "", null, queue(), "id", "entry")) {
       for (int i = 0; i < sent; i++) {
         tracing.arrived(REQUEST, null).end();
       }

@@ -2,21 +2,20 @@
 package io.rhizome.node.alerts.rules;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.outbound.Webhook;
 import io.rhizome.node.problem.Severity;
 import java.time.Duration;
 import java.util.List;
 
 /**
- * A Receiver document. Absent texts are empty.
+ * A Receiver document.
  *
  * @param regions empty for all regions that no receiver names
  */
 public record AlertReceiver(
     String name,
     boolean alertmanager,
-    String url,
-    String urlSecret,
-    String tokenSecret,
+    Webhook webhook,
     List<String> regions,
     Severity minSeverity) {
 
@@ -24,9 +23,7 @@ public record AlertReceiver(
     return new AlertReceiver(
         name,
         spec.path("type").asText().equals("alertmanager"),
-        spec.path("url").asText(),
-        spec.path("urlSecret").asText(),
-        spec.path("tokenSecret").asText(),
+        Webhook.of(spec, "url"),
         spec.path("regions").valueStream().map(JsonNode::asText).toList(),
         Severity.parse(spec.path("minSeverity").asText("info")));
   }

@@ -9,15 +9,11 @@ import com.hivemq.client.mqtt.exceptions.MqttEncodeException;
 import com.hivemq.client.mqtt.lifecycle.MqttClientConnectedContext;
 import io.netty.channel.Channel;
 import io.reactivex.disposables.Disposable;
+import io.rhizome.node.outbound.Authorities;
 import io.rhizome.node.resources.PipelineSpec.Broker;
 import io.rhizome.node.secret.NodeSecrets;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +21,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,25 +75,9 @@ public final class BrokerConnection implements AutoCloseable {
 
   /** The client verifies the broker's host name with either kind of trust. */
   private static MqttClientSslConfig tlsConfig(String ca) throws IOException {
-    if (ca.isEmpty()) {
-      return MqttClientSslConfig.builder().build();
-    }
-    try {
-      KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
-      trusted.load(null, null);
-      for (Certificate certificate :
-          CertificateFactory.getInstance("X.509")
-              .generateCertificates(
-                  new ByteArrayInputStream(ca.getBytes(StandardCharsets.UTF_8)))) {
-        trusted.setCertificateEntry("ca-" + trusted.size(), certificate);
-      }
-      TrustManagerFactory trust =
-          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trust.init(trusted);
-      return MqttClientSslConfig.builder().trustManagerFactory(trust).build();
-    } catch (GeneralSecurityException e) {
-      throw new IOException("the certificates in 'ca' are unusable: " + e.getMessage(), e);
-    }
+    return MqttClientSslConfig.builder()
+        .trustManagerFactory(Authorities.shared().trustManagers(ca))
+        .build();
   }
 
   private void onConnected(MqttClientConnectedContext context) {

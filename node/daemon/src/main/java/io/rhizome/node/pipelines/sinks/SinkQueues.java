@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.pipelines.sinks;
 
-import io.rhizome.node.queue.HttpPoster;
 import io.rhizome.node.resources.PipelineSpec;
 import io.rhizome.node.secret.NodeSecrets;
 import io.rhizome.store.FileTrees;
@@ -21,14 +20,12 @@ public final class SinkQueues implements AutoCloseable {
   private final PipelineSpec spec;
   private final Path directory;
   private final NodeSecrets secrets;
-  private final HttpPoster poster;
   private final List<SinkQueue> open = new CopyOnWriteArrayList<>();
 
-  public SinkQueues(PipelineSpec spec, Path directory, NodeSecrets secrets, HttpPoster poster) {
+  public SinkQueues(PipelineSpec spec, Path directory, NodeSecrets secrets) {
     this.spec = spec;
     this.directory = directory;
     this.secrets = secrets;
-    this.poster = poster;
   }
 
   /**
@@ -58,7 +55,7 @@ public final class SinkQueues implements AutoCloseable {
       Outlet outlet =
           sink.destination() instanceof PipelineSpec.Topic topic
               ? new MqttOutlet(topic, secrets)
-              : new WebhookOutlet((PipelineSpec.Hook) sink.destination(), secrets, poster);
+              : new WebhookOutlet(((PipelineSpec.Hook) sink.destination()).webhook(), secrets);
       open.add(new SinkQueue(spec.name(), sink, directory.resolve(sink.name()), outlet));
     }
     return list();

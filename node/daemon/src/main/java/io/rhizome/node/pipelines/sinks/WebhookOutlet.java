@@ -2,27 +2,27 @@
 package io.rhizome.node.pipelines.sinks;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.rhizome.node.queue.HttpPoster;
-import io.rhizome.node.resources.PipelineSpec;
+import io.rhizome.node.outbound.HttpAnswer;
+import io.rhizome.node.outbound.HttpTarget;
+import io.rhizome.node.outbound.OutboundHttp;
+import io.rhizome.node.outbound.Webhook;
 import io.rhizome.node.secret.NodeSecrets;
 import java.io.IOException;
-import java.util.HashMap;
+import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /** Posts each result, with its id in the header {@code Idempotency-Key}. */
 final class WebhookOutlet implements Outlet {
   private static final JsonMapper JSON = JsonMapper.builder().build();
+  private static final Duration POST_LIMIT = Duration.ofSeconds(30);
 
-  private final PipelineSpec.Hook hook;
+  private final Webhook hook;
   private final NodeSecrets secrets;
-  private final HttpPoster poster;
 
-  WebhookOutlet(PipelineSpec.Hook hook, NodeSecrets secrets, HttpPoster poster) {
+  WebhookOutlet(Webhook hook, NodeSecrets secrets) {
     this.hook = hook;
     this.secrets = secrets;
-    this.poster = poster;
   }
 
   @Override
@@ -33,17 +33,15 @@ final class WebhookOutlet implements Outlet {
   @Override
   public Optional<String> deliver(List<byte[]> results) throws IOException, InterruptedException {
     byte[] result = results.get(0);
-    Map<String, String> headers = new HashMap<>();
-    headers.put("Idempotency-Key", JSON.readTree(result).path("id").asText());
-    if (!hook.tokenSecret().isEmpty()) {
-      headers.put("Authorization", "Bearer " + secrets.read(hook.tokenSecret()));
+    HttpTarget target =
+        hook.target(secrets)
+            .withHeader("Idempotency-Key", JSON.readTree(result).path("id").asText());
+    HttpAnswer answer = OutboundHttp.shared().post(target, "application/json", result, POST_LIMIT);
+    if (answer.refusesBody()) {
+      return Optional.of("the webhook refused a result with status " + answer.status());
     }
-    int status = poster.post(hook.url(), headers, "application/json", result);
-    if (HttpPoster.refusesBody(status)) {
-      return Optional.of("the webhook refused a result with status " + status);
-    }
-    if (status / 100 != 2) {
-      throw new IOException("the webhook answered with status " + status);
+    if (!answer.accepted()) {
+      throw new IOException("the webhook answered with status " + answer.status());
     }
     return Optional.empty();
   }

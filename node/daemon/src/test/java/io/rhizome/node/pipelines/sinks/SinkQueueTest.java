@@ -4,9 +4,9 @@ package io.rhizome.node.pipelines.sinks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rhizome.node.outbound.Webhook;
 import io.rhizome.node.resources.PipelineSpec;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SinkQueueTest {
   private static final PipelineSpec.Sink SMALL =
       new PipelineSpec.Sink(
-          "s", new PipelineSpec.Hook(URI.create("http://127.0.0.1/"), ""), false, false, 100);
+          "s", new PipelineSpec.Hook(Webhook.at("http://127.0.0.1/")), false, false, 100);
 
   private final List<Integer> delivered = new CopyOnWriteArrayList<>();
   private volatile boolean away = true;

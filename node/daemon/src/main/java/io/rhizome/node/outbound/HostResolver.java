@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.engines;
+package io.rhizome.node.outbound;
 
 import io.netty.resolver.AddressResolver;
 import io.netty.resolver.AddressResolverGroup;
@@ -16,10 +16,10 @@ import java.util.concurrent.Executor;
  * Looks up hosts as the operating system does, names such as {@code studio.local} included, on
  * threads that may block.
  */
-final class HostResolver extends AddressResolverGroup<InetSocketAddress> {
+public final class HostResolver extends AddressResolverGroup<InetSocketAddress> {
   private final Executor blocking;
 
-  HostResolver(Executor blocking) {
+  public HostResolver(Executor blocking) {
     this.blocking = blocking;
   }
 
