@@ -7,12 +7,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Disk space that models and jobs must leave free so that policy can still be written: 256 MiB, or
- * an eighth of a disk smaller than 2 GiB. Thread-safe.
+ * Disk space that models, jobs and queues must leave free so that policy can still be written: an
+ * eighth of the disk, but between 20 and 256 MiB. Thread-safe.
  */
 public final class DiskReserve {
   private static final long MOST_BYTES = 256L << 20;
   private static final int SHARE = 8;
+
+  /** A voter writes only while 16 MiB are free. */
+  private static final long LEAST_BYTES = 20L << 20;
 
   private final FileStore disk;
 
@@ -43,6 +46,8 @@ public final class DiskReserve {
   }
 
   private long reservedBytes() throws IOException {
-    return Math.min(MOST_BYTES, disk.getTotalSpace() / SHARE);
+    long total = disk.getTotalSpace();
+    // A disk that is too small for a voter is mounted for something else.
+    return Math.min(MOST_BYTES, Math.max(total / SHARE, total > LEAST_BYTES ? LEAST_BYTES : 0));
   }
 }

@@ -7,50 +7,54 @@ import io.rhizome.node.alerts.rules.AlertTracker;
 import io.rhizome.node.alerts.rules.DeliveryLog;
 import io.rhizome.node.outbound.HttpAnswer;
 import io.rhizome.node.queue.DiskQueue;
+import io.rhizome.node.queue.Outlet;
+import io.rhizome.node.queue.QueueLosses;
+import io.rhizome.node.queue.QueueSender;
+import io.rhizome.node.queue.Receipt;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The notices that wait for one receiver, on disk and oldest first. Notices that a full disk does
- * not take wait in memory. Thread-safe, but only one thread at a time may deliver.
+ * The notices that wait for one receiver, oldest first. Thread-safe, but only one thread at a time
+ * may deliver.
  */
 final class AlertOutbox {
   private static final Logger log = LoggerFactory.getLogger(AlertOutbox.class);
   private static final int MAX_IN_MESSAGE = 50;
-  private static final int MAX_IN_MEMORY = 1_000;
-  private static final long RETRY_MILLIS = 10_000;
+  private static final QueueSender.Retries RETRIES =
+      new QueueSender.Retries(Duration.ofSeconds(2), Duration.ofSeconds(10));
 
   /** The way to a receiver. */
   interface Sender {
-    /** Sends one message, and returns the HTTP status. Blocks. */
-    int send(AlertReceiver receiver, List<AlertNotice> notices)
+    /** Sends one message. Blocks. */
+    HttpAnswer send(AlertReceiver receiver, List<AlertNotice> notices)
         throws IOException, InterruptedException;
   }
 
+  /** The sending to one version of the Receiver document. */
+  private record Delivery(AlertReceiver receiver, QueueSender sender) {}
+
   private final DiskQueue queue;
+  private final QueueLosses losses;
   private final DeliveryLog deliveries;
   private final Sender sender;
   private final Consumer<List<AlertNotice>> askOwners;
-  private final Queue<AlertNotice> inMemory = new ArrayBlockingQueue<>(MAX_IN_MEMORY);
-  private final LongAdder lost = new LongAdder();
+  private final LongSupplier wallMillis;
   final LongAdder sent = new LongAdder();
-  private volatile @Nullable String failure;
-  private long triedMillis;
-  private @Nullable AlertReceiver triedReceiver;
-
-  /** The number of next notices that leave alone, because the receiver refused them together. */
-  private int sendSingly;
+  private volatile @Nullable Delivery delivery;
 
   /**
    * Creates an outbox.
@@ -61,138 +65,132 @@ final class AlertOutbox {
       DiskQueue queue,
       DeliveryLog deliveries,
       Sender sender,
-      Consumer<List<AlertNotice>> askOwners) {
+      Consumer<List<AlertNotice>> askOwners,
+      LongSupplier wallMillis) {
     this.queue = queue;
     this.deliveries = deliveries;
     this.sender = sender;
     this.askOwners = askOwners;
+    this.wallMillis = wallMillis;
+    losses = new QueueLosses("alerts", queue);
   }
 
   /** Queues notices. Blocks for the disk. */
   void add(List<AlertNotice> notices) {
     try {
-      // Notices in memory are delivered after those on disk, so later ones must not overtake them.
-      if (inMemory.isEmpty()) {
-        queue.append(notices.stream().map(AlertNotice::toByteArray).toList());
-        return;
-      }
+      queue.append(notices.stream().map(AlertNotice::toByteArray).toList());
     } catch (IOException e) {
-      log.warn("alerts wait in memory: {}", e.getMessage());
-    }
-    for (AlertNotice notice : notices) {
-      if (!inMemory.offer(notice)) {
-        lost.increment();
-      }
+      log.warn("alerts are lost: {}", e.getMessage());
+      losses.onNotQueued(notices.size());
     }
   }
 
   long waiting() {
-    return queue.size() + inMemory.size();
+    return queue.size();
   }
 
-  /** The notices that a bound dropped or the receiver refused. */
+  /**
+   * True if repetitions of open alerts would only pile up. A few refused notices do not count: only
+   * later notices show whether the receiver takes others.
+   */
+  boolean hasBacklog() {
+    Delivery now = delivery;
+    return waiting() > (now != null && now.sender().isRefused() ? MAX_IN_MESSAGE : 0);
+  }
+
+  /** The notices that a bound dropped, a damaged file held, or the receiver refused for good. */
   long lost() {
-    return queue.dropped() + lost.sum();
+    return losses.count();
   }
 
-  /** The reason why the last message did not arrive. */
+  /** The reason why notices wait, and the recent faults of their queue. */
   Optional<String> failure() {
-    return Optional.ofNullable(failure);
+    return Stream.of(
+            Optional.ofNullable(delivery).flatMap(now -> now.sender().failure(Duration.ZERO)),
+            losses.describe(nanos()))
+        .flatMap(Optional::stream)
+        .reduce((first, second) -> first + "; " + second);
   }
 
   /** Sends the notices that are due and that no other owner has delivered. Blocks. */
-  void deliver(AlertReceiver receiver, long nowMillis) {
-    if (!receiver.equals(triedReceiver)) {
-      // An operator has changed the receiver, so its last failure says nothing any more.
-      triedReceiver = receiver;
-      failure = null;
+  void deliver(AlertReceiver receiver) {
+    Delivery now = delivery;
+    if (now == null || !now.receiver().equals(receiver)) {
+      // An operator has changed the receiver, so its last answers say nothing any more.
+      now =
+          new Delivery(
+              receiver,
+              new QueueSender(
+                  "receiver " + receiver.name(),
+                  queue,
+                  new ReceiverOutlet(receiver),
+                  (notice, reason) -> losses.onRefused(1, reason),
+                  RETRIES,
+                  this::nanos));
+      delivery = now;
     }
-    if (failure != null && Math.abs(nowMillis - triedMillis) < RETRY_MILLIS) {
-      return;
-    }
-    triedMillis = nowMillis;
     try {
-      boolean progress = true;
-      while (progress) {
-        progress =
-            queue.size() > 0
-                ? deliverFromDisk(receiver, nowMillis)
-                : deliverFromMemory(receiver, nowMillis);
-      }
-    } catch (IOException e) {
-      fail(receiver, String.valueOf(e.getMessage()));
+      now.sender().sendDue();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private boolean deliverFromDisk(AlertReceiver receiver, long nowMillis)
-      throws IOException, InterruptedException {
-    List<DiskQueue.Entry> entries = queue.peek(MAX_IN_MESSAGE, Long.MAX_VALUE);
-    List<AlertNotice> oldest = new ArrayList<>();
-    for (DiskQueue.Entry entry : entries) {
-      oldest.add(AlertNotice.parseFrom(entry.content()));
-    }
-    int done = deliverFirst(receiver, oldest, nowMillis);
-    if (done > 0) {
-      queue.acknowledge(entries.get(done - 1).sequence());
-    }
-    return done > 0;
+  private long nanos() {
+    return TimeUnit.MILLISECONDS.toNanos(wallMillis.getAsLong());
   }
 
-  private boolean deliverFromMemory(AlertReceiver receiver, long nowMillis)
-      throws IOException, InterruptedException {
-    int done = deliverFirst(receiver, inMemory.stream().limit(MAX_IN_MESSAGE).toList(), nowMillis);
-    for (int i = 0; i < done; i++) {
-      inMemory.remove();
-    }
-    return done > 0;
-  }
+  private final class ReceiverOutlet implements Outlet {
+    private final AlertReceiver receiver;
 
-  /**
-   * Delivers the first notices as one message, which names no alert twice. Returns their number.
-   */
-  private int deliverFirst(AlertReceiver receiver, List<AlertNotice> oldest, long nowMillis)
-      throws IOException, InterruptedException {
-    Set<Long> ids = new HashSet<>();
-    // The absolute value lets a notice leave after the clock was set back.
-    List<AlertNotice> due =
-        oldest.stream()
-            .limit(sendSingly > 0 ? 1 : MAX_IN_MESSAGE)
-            .takeWhile(
-                notice ->
-                    Math.abs(nowMillis - notice.getTimeMillis()) >= notice.getDelayMillis()
-                        && ids.add(AlertTracker.idOf(notice.getAlert())))
-            .toList();
-    if (due.isEmpty()) {
-      return 0;
+    ReceiverOutlet(AlertReceiver receiver) {
+      this.receiver = receiver;
     }
-    askOwners.accept(due);
-    List<AlertNotice> news =
-        due.stream().filter(notice -> !deliveries.covers(receiver, notice)).toList();
-    int status = news.isEmpty() ? 200 : sender.send(receiver, news);
-    if (HttpAnswer.of(status).refusesBody()) {
-      if (news.size() > 1) {
-        sendSingly = due.size();
-        return deliverFirst(receiver, due, nowMillis);
+
+    /** A webhook takes a message for one incident, so each alert has its own. */
+    @Override
+    public int batchSize() {
+      return receiver.alertmanager() ? MAX_IN_MESSAGE : 1;
+    }
+
+    /** A message names no alert twice. */
+    @Override
+    public int countDue(List<byte[]> records) throws IOException {
+      long nowMillis = wallMillis.getAsLong();
+      Set<Long> ids = new HashSet<>();
+      // The absolute value lets a notice leave after the clock was set back.
+      return (int)
+          parse(records).stream()
+              .takeWhile(
+                  notice ->
+                      Math.abs(nowMillis - notice.getTimeMillis()) >= notice.getDelayMillis()
+                          && ids.add(AlertTracker.idOf(notice.getAlert())))
+              .count();
+    }
+
+    @Override
+    public Receipt deliver(List<byte[]> records) throws IOException, InterruptedException {
+      List<AlertNotice> due = parse(records);
+      askOwners.accept(due);
+      List<AlertNotice> news =
+          due.stream().filter(notice -> !deliveries.covers(receiver, notice)).toList();
+      if (news.isEmpty()) {
+        return Receipt.SKIPPED;
       }
-      lost.add(news.size());
-      fail(receiver, "HTTP status " + status);
-    } else if (status / 100 == 2) {
-      news.forEach(notice -> deliveries.record(receiver, notice));
-      sent.add(news.size());
-      failure = null;
-    } else {
-      throw new IOException("HTTP status " + status);
+      Receipt receipt = Receipt.of(sender.send(receiver, news));
+      if (receipt.isAccepted()) {
+        news.forEach(notice -> deliveries.record(receiver, notice));
+        sent.add(news.size());
+      }
+      return receipt;
     }
-    sendSingly = Math.max(0, sendSingly - due.size());
-    return due.size();
   }
 
-  private void fail(AlertReceiver receiver, String reason) {
-    if (!reason.equals(failure)) {
-      log.warn("receiver {} does not take alerts: {}", receiver.name(), reason);
+  private static List<AlertNotice> parse(List<byte[]> records) throws IOException {
+    List<AlertNotice> notices = new ArrayList<>();
+    for (byte[] record : records) {
+      notices.add(AlertNotice.parseFrom(record));
     }
-    failure = reason;
+    return notices;
   }
 }

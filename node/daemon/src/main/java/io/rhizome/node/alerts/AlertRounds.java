@@ -133,7 +133,7 @@ final class AlertRounds {
             policy,
             owners,
             find(now, policy, view),
-            name -> outboxes.containsKey(name) && outboxes.get(name).waiting() > 0);
+            name -> outboxes.containsKey(name) && outboxes.get(name).hasBacklog());
     alerts = tracker.alerts();
     outboxes.forEach((name, outbox) -> outbox.add(changes.notices().getOrDefault(name, List.of())));
     changes.fired().forEach(alert -> recordEvent("fired", alert));
@@ -189,18 +189,15 @@ final class AlertRounds {
           DiskQueue queue =
               DiskQueue.open(
                   directory.resolve("to-" + name), QUEUE_BYTES, DiskQueue.WhenFull.DROP_OLDEST);
-          AlertOutbox outbox = new AlertOutbox(queue, deliveryLog, ports.sender(), this::askOwners);
+          AlertOutbox outbox =
+              new AlertOutbox(
+                  queue, deliveryLog, ports.sender(), this::askOwners, ports.wallMillis());
           outboxes.put(name, outbox);
           deliveryTasks.put(
               name,
               new BackgroundTask(
                   ports.deliveries(),
-                  () ->
-                      ports
-                          .policy()
-                          .get()
-                          .receiver(name)
-                          .ifPresent(now -> outbox.deliver(now, ports.wallMillis().getAsLong()))));
+                  () -> ports.policy().get().receiver(name).ifPresent(outbox::deliver)));
         } catch (IOException e) {
           log.error("the queue of receiver {} cannot be opened: {}", name, e.toString());
         }

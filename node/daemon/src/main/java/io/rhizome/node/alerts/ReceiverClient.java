@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.mesh.v1.AlertNotice;
 import io.rhizome.node.alerts.rules.AlertReceiver;
+import io.rhizome.node.outbound.HttpAnswer;
 import io.rhizome.node.outbound.HttpTarget;
 import io.rhizome.node.outbound.OutboundHttp;
 import io.rhizome.node.secret.NodeSecrets;
@@ -29,15 +30,14 @@ final class ReceiverClient implements AlertOutbox.Sender {
   }
 
   @Override
-  public int send(AlertReceiver receiver, List<AlertNotice> notices)
+  public HttpAnswer send(AlertReceiver receiver, List<AlertNotice> notices)
       throws IOException, InterruptedException {
     JsonNode body =
         receiver.alertmanager()
             ? AlertMessages.forAlertmanager(notices, Instant.now())
             : AlertMessages.forWebhook(receiver.name(), nodeName, notices);
     return OutboundHttp.shared()
-        .post(target(receiver), "application/json", body.toString().getBytes(UTF_8), POST_LIMIT)
-        .status();
+        .post(target(receiver), "application/json", body.toString().getBytes(UTF_8), POST_LIMIT);
   }
 
   /** Throws if this node lacks a secret of the receiver. */

@@ -43,9 +43,12 @@ record ReceiverProbe(AlertOutbox.Sender sender, String nodeName) {
     String failure;
     try {
       int status =
-          sender.send(
-              receiver,
-              List.of(AlertNotice.newBuilder().setAlert(alert).setTimeMillis(nowMillis).build()));
+          sender
+              .send(
+                  receiver,
+                  List.of(
+                      AlertNotice.newBuilder().setAlert(alert).setTimeMillis(nowMillis).build()))
+              .status();
       if (status / 100 == 2) {
         return TestReceiverResponse.newBuilder().setSender(nodeName).build();
       }

@@ -4,13 +4,11 @@ package io.rhizome.node.pipelines;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.PipelineClaims.Claim;
 import io.rhizome.node.pipelines.Ownership.Health;
-import io.rhizome.node.pipelines.sinks.SinkQueue;
 import io.rhizome.node.pipelines.sinks.SinkQueues;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.node.resources.PipelineSpec;
 import io.rhizome.v1.PipelineInfo;
-import io.rhizome.v1.PipelineSinkInfo;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -202,18 +200,7 @@ final class LocalPipeline implements AutoCloseable {
 
   List<Problem> problems() {
     List<Problem> problems = ownProblems();
-    for (SinkQueue sink : sinks.list()) {
-      PipelineSinkInfo.Builder info = sink.info();
-      if (!info.getFault().isEmpty()) {
-        problems.add(
-            ProblemKind.PIPELINE_SINK.of(
-                spec.name() + "/" + info.getName(),
-                spec.site(),
-                "sink %s of pipeline %s has %d results waiting: %s"
-                    .formatted(info.getName(), spec.name(), info.getQueued(), info.getFault()),
-                "check its receiver; the results are sent when that answers"));
-      }
-    }
+    sinks.list().forEach(sink -> sink.problem(spec.site()).ifPresent(problems::add));
     return problems;
   }
 

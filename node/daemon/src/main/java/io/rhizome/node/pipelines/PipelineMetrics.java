@@ -20,6 +20,8 @@ record PipelineMetrics(Supplier<List<PipelineInfo>> pipelines) implements MultiC
     var owned = gauge("owned", "1 if this node runs the pipeline");
     var lag = gauge("lag_seconds", "Time from the arrival of an input to its result");
     var queued = gauge("sink_queued", "Results that wait on this node's disk");
+    var refused =
+        gauge("sink_refused", "Results that the receiver refused, and that are set aside");
     var inputs = counter("inputs", "Frames, messages and calls, by outcome");
     var escalations = counter("escalations", "Inputs that went to a second model, by outcome");
     var results = counter("sink_results", "Results that left a queue or found it full, by outcome");
@@ -37,6 +39,7 @@ record PipelineMetrics(Supplier<List<PipelineInfo>> pipelines) implements MultiC
       for (PipelineSinkInfo sink : info.getSinksList()) {
         Labels labels = pipeline.add("sink", sink.getName());
         set(queued, labels, (double) sink.getQueued());
+        set(refused, labels, (double) sink.getRefused());
         count(results, labels, "sent", sink.getSent());
         count(results, labels, "dropped", sink.getDropped());
       }
@@ -45,6 +48,7 @@ record PipelineMetrics(Supplier<List<PipelineInfo>> pipelines) implements MultiC
         owned.build(),
         lag.build(),
         queued.build(),
+        refused.build(),
         inputs.build(),
         escalations.build(),
         results.build());

@@ -117,7 +117,9 @@ final class PipelineViews {
     for (PipelineInfo part : parts) {
       if (part.getOwner().isEmpty()) {
         merged.addAllFaults(part.getFaultsList());
-        part.getSinksList().stream().filter(sink -> sink.getQueued() > 0).forEach(merged::addSinks);
+        part.getSinksList().stream()
+            .filter(sink -> sink.getQueued() > 0 || !sink.getFault().isEmpty())
+            .forEach(merged::addSinks);
       }
     }
     if (sites.candidates(spec).isEmpty()) {

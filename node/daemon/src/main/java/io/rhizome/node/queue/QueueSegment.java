@@ -47,13 +47,53 @@ final class QueueSegment {
     end = first;
   }
 
-  /** Opens a file of an earlier run, up to its first torn or damaged record. */
+  /** Opens a file of an earlier run, up to its first torn record or damaged header. */
   static QueueSegment recover(Path directory, String name) throws IOException {
     QueueSegment segment = new QueueSegment(directory, Long.parseLong(name.substring(0, 18)));
     segment.endOffset = Files.size(segment.file);
     segment.end = Long.MAX_VALUE;
-    segment.read(entry -> true);
+    long[] tornBytes = {0};
+    segment.walk(
+        (sequence, content, checksum) -> {
+          // A crash may leave zeros in place of a record's end.
+          boolean torn = checksum(content) != checksum && content[content.length - 1] == 0;
+          tornBytes[0] = torn ? HEADER_BYTES + content.length : 0;
+          return true;
+        });
+    if (tornBytes[0] > 0) {
+      segment.end--;
+      segment.endOffset -= tornBytes[0];
+    }
     return segment;
+  }
+
+  /**
+   * Tests whether the file goes on after its last record with other bytes than a crash leaves:
+   * zeros, or the beginning of a record.
+   */
+  boolean endsInDamage(long maxRecordBytes) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, READ)) {
+      InputStream in =
+          new BufferedInputStream(Channels.newInputStream(channel.position(endOffset)));
+      ByteBuffer header = ByteBuffer.wrap(in.readNBytes(HEADER_BYTES));
+      if (header.remaining() < HEADER_BYTES) {
+        return false;
+      }
+      int length = header.getInt();
+      if (length != 0) {
+        return length < 0 || length > maxRecordBytes;
+      }
+      int next = 0;
+      while (next == 0) {
+        next = in.read();
+      }
+      return next > 0;
+    }
+  }
+
+  /** False if the file was deleted or cut, so that a record appended to it could not be read. */
+  boolean isWhole() {
+    return file.toFile().length() >= endOffset;
   }
 
   long head() {
@@ -105,10 +145,40 @@ final class QueueSegment {
   }
 
   /**
-   * Passes the waiting records to {@code reader} until it returns false. A damaged record becomes
-   * the end of the segment.
+   * Passes the waiting records from a sequence number on to {@code reader}, until it returns false.
+   * Leaves out records whose content is damaged. A damaged header becomes the end of the segment.
    */
-  void read(Predicate<DiskQueue.Entry> reader) throws IOException {
+  void read(long from, Predicate<DiskQueue.Entry> reader) throws IOException {
+    if (from < end) {
+      walk(
+          (sequence, content, checksum) ->
+              sequence < from
+                  || checksum(content) != checksum
+                  || reader.test(new DiskQueue.Entry(sequence, content)));
+    }
+  }
+
+  /** Skips the records before the sequence number {@code next}. */
+  void skipTo(long next) throws IOException {
+    if (next >= end) {
+      head = end;
+      headOffset = endOffset;
+    } else if (next > head) {
+      walk(
+          (sequence, content, checksum) -> {
+            head++;
+            headOffset += HEADER_BYTES + content.length;
+            return head < next;
+          });
+    }
+  }
+
+  private interface Visitor {
+    /** Returns false to end the walk. */
+    boolean visit(long sequence, byte[] content, int checksum);
+  }
+
+  private void walk(Visitor visitor) throws IOException {
     if (size() == 0) {
       return;
     }
@@ -122,11 +192,12 @@ final class QueueSegment {
         if (length < 0 || length > endOffset - offset - HEADER_BYTES) {
           break;
         }
+        int checksum = header.getInt();
         byte[] content = in.readNBytes(length);
-        if (checksum(content) != header.getInt()) {
+        if (content.length < length || (length == 0 && checksum != checksum(content))) {
           break;
         }
-        if (!reader.test(new DiskQueue.Entry(sequence, content))) {
+        if (!visitor.visit(sequence, content, checksum)) {
           return;
         }
         sequence++;
@@ -137,21 +208,6 @@ final class QueueSegment {
     }
     end = sequence;
     endOffset = offset;
-  }
-
-  /** Skips the records before the sequence number {@code next}. */
-  void skipTo(long next) throws IOException {
-    if (next >= end) {
-      head = end;
-      headOffset = endOffset;
-    } else if (next > head) {
-      read(
-          entry -> {
-            head++;
-            headOffset += HEADER_BYTES + entry.content().length;
-            return head < next;
-          });
-    }
   }
 
   void delete() throws IOException {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * A bounded queue on disk, for records that must outlast an outage. Depends only on {@code
- * runtime}. Start reading at {@link io.rhizome.node.queue.DiskQueue}.
+ * A bounded queue on disk for spans, alerts and results that must outlast an outage, and its one
+ * sender. Depends only on {@code outbound} and {@code runtime}. Start reading at {@link
+ * io.rhizome.node.queue.DiskQueue}, then {@link io.rhizome.node.queue.SendSchedule}.
  */
 @NullMarked
 package io.rhizome.node.queue;

@@ -145,8 +145,8 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
             queue,
             request ->
                 OutboundHttp.shared()
-                    .post(collector, "application/x-protobuf", request, SEND_LIMIT)
-                    .status());
+                    .post(collector, "application/x-protobuf", request, SEND_LIMIT),
+            System::nanoTime);
     spool.start();
     BatchSpanProcessor processor =
         BatchSpanProcessor.builder(spool)
@@ -184,17 +184,17 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
 
   /** Returns the number of spans that the collector accepted. */
   public long exported() {
-    return spool.exported.sum();
+    return spool.exported();
   }
 
   /** Returns the number of spans that the collector refused as invalid. */
   public long failed() {
-    return spool.refused.sum();
+    return spool.refused();
   }
 
   /** Returns the number of spans dropped because a queue was full. */
   public long dropped() {
-    return counts.dropped() + spool.dropped.sum();
+    return counts.dropped() + spool.dropped();
   }
 
   /** Returns the bytes of the spans that wait on disk. */
@@ -202,9 +202,9 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
     return spool.waitingBytes();
   }
 
-  /** Returns the outage of the collector, if there is one. */
+  /** Returns the outage of the collector, or a recent loss of spans. */
   public List<Problem> problems() {
-    return spool.problems(System.nanoTime());
+    return spool.problems();
   }
 
   @Override

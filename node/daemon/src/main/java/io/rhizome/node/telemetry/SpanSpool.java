@@ -10,19 +10,23 @@ import io.rhizome.node.outbound.HttpAnswer;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.problem.ProblemKind;
 import io.rhizome.node.queue.DiskQueue;
-import io.rhizome.node.runtime.RoundDriver;
+import io.rhizome.node.queue.Outlet;
+import io.rhizome.node.queue.QueueLosses;
+import io.rhizome.node.queue.QueueSender;
+import io.rhizome.node.queue.Receipt;
+import io.rhizome.node.queue.SenderThread;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import org.jspecify.annotations.Nullable;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,186 +37,172 @@ import org.slf4j.LoggerFactory;
  * concatenation, so one post can carry many records. After each post the sender rests as long as
  * the post took, which leaves half of a thin link to requests.
  */
-final class SpanSpool implements SpanExporter, RoundDriver.Rounds {
+final class SpanSpool implements SpanExporter {
   private static final Logger log = LoggerFactory.getLogger(SpanSpool.class);
 
   /** A record of this many spans has about 25 kB, which a thin link carries in a few seconds. */
   private static final int SPANS_IN_RECORD = 64;
 
-  /** Posts of this many records stay below the 4 MB that collectors usually accept. */
   private static final int MAX_RECORDS_IN_POST = 32;
-
   private static final int HEADER_BYTES = Integer.BYTES;
-  private static final long QUICK_POST_NANOS = Duration.ofMillis(500).toNanos();
-  private static final long MIN_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
-  private static final long MAX_RETRY_NANOS = Duration.ofSeconds(15).toNanos();
-  private static final long PROBLEM_AFTER_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final Duration QUICK_POST = Duration.ofMillis(500);
+  private static final Duration PROBLEM_AFTER = Duration.ofMinutes(1);
+  private static final QueueSender.Retries RETRIES =
+      new QueueSender.Retries(Duration.ofSeconds(1), Duration.ofSeconds(15));
 
   /** The collector. */
   interface Destination {
-    /** Posts an OTLP request, and returns the HTTP status. Blocks. */
-    int post(byte[] request) throws IOException, InterruptedException;
+    /** Posts an OTLP request. Blocks. */
+    HttpAnswer post(byte[] request) throws IOException, InterruptedException;
   }
-
-  private record Outage(long sinceNanos, String reason) {}
 
   private final DiskQueue queue;
   private final Destination collector;
-  private final RoundDriver sender = new RoundDriver("spans", this);
-  final LongAdder exported = new LongAdder();
-  final LongAdder refused = new LongAdder();
-  final LongAdder dropped = new LongAdder();
-  private volatile @Nullable Outage outage;
+  private final LongSupplier nanos;
+  private final QueueLosses losses;
+  private final QueueSender sender;
+  private final SenderThread thread;
+  private final LongAdder exported = new LongAdder();
 
-  /** The numbers of spans in the newest records of the queue, oldest first. Guarded by itself. */
-  private final Deque<Integer> spansInRecords = new ArrayDeque<>();
+  /** Completes when the sender has nothing more to do for a node that stops. */
+  private final CompletableFuture<Boolean> drained = new CompletableFuture<>();
 
-  private int recordsInPost = 1;
-  private long restNanos;
+  private volatile boolean stopping;
 
-  SpanSpool(DiskQueue queue, Destination collector) {
+  SpanSpool(DiskQueue queue, Destination collector, LongSupplier nanos) {
     this.queue = queue;
     this.collector = collector;
+    this.nanos = nanos;
+    queue.countItemsWith(SpanSpool::spansIn);
+    losses = new QueueLosses("spans", queue);
+    Outlet outlet = new CollectorOutlet();
+    sender =
+        new QueueSender(
+            "the collector of traces",
+            queue,
+            outlet,
+            (record, reason) -> losses.onRefused(spansIn(record), reason),
+            RETRIES,
+            nanos);
+    thread = new SenderThread("spans", this::sendNext, outlet);
   }
 
-  /** Begins to send the spans of an earlier run. */
+  /** Begins to send, first the spans of an earlier run. */
   void start() {
-    sender.wake();
+    thread.start();
+  }
+
+  private long sendNext() throws InterruptedException {
+    long waitNanos = sender.sendNext();
+    if (stopping && isDrained()) {
+      drained.complete(true);
+    }
+    return waitNanos;
+  }
+
+  private boolean isDrained() {
+    return queue.size() == 0 || sender.failure(Duration.ZERO).isPresent();
   }
 
   @Override
   public CompletableResultCode export(Collection<SpanData> spans) {
-    List<byte[]> records = new ArrayList<>();
-
     try {
+      List<byte[]> records = new ArrayList<>();
       for (List<SpanData> part : Lists.partition(List.copyOf(spans), SPANS_IN_RECORD)) {
         ByteArrayOutputStream record = new ByteArrayOutputStream();
         record.writeBytes(ByteBuffer.allocate(HEADER_BYTES).putInt(part.size()).array());
         TraceRequestMarshaler.create(part).writeBinaryTo(record);
         records.add(record.toByteArray());
       }
-      append(records);
-      sender.wake();
+      queue.append(records);
+      thread.wake();
     } catch (IOException e) {
-      log.debug("spans bypass their queue", e);
-      (postUnqueued(records) ? exported : dropped).add(spans.size());
+      log.debug("spans are lost", e);
+      losses.onNotQueued(spans.size());
     }
     return CompletableResultCode.ofSuccess();
-  }
-
-  /** Appends records, and counts the spans of those that the full queue dropped for them. */
-  private void append(List<byte[]> records) throws IOException {
-    synchronized (spansInRecords) {
-      long droppedBefore = queue.dropped();
-      long sizeBefore = queue.size();
-      while (spansInRecords.size() > sizeBefore) {
-        spansInRecords.remove();
-      }
-      long inherited = sizeBefore - spansInRecords.size();
-      queue.append(records);
-      records.forEach(record -> spansInRecords.add(spansIn(record)));
-      for (long i = 0; i < queue.dropped() - droppedBefore && !spansInRecords.isEmpty(); i++) {
-        // The size of a record of an earlier run is unknown; it counts as one span.
-        dropped.add(i < inherited ? 1 : spansInRecords.remove());
-      }
-    }
   }
 
   private static int spansIn(byte[] record) {
     return ByteBuffer.wrap(record).getInt();
   }
 
-  /** Posts records that the disk did not take, so that a full disk alone loses no spans. */
-  private boolean postUnqueued(List<byte[]> records) {
-    try {
-      return collector.post(request(records)) / 100 == 2;
-    } catch (IOException e) {
-      log.debug("spans are lost: neither the disk nor the collector takes them", e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private final class CollectorOutlet implements Outlet {
+    private int recordsInPost = 1;
+
+    @Override
+    public int batchSize() {
+      return recordsInPost;
     }
-    return false;
-  }
 
-  private static byte[] request(List<byte[]> records) {
-    ByteArrayOutputStream request = new ByteArrayOutputStream();
-    records.forEach(record -> request.write(record, HEADER_BYTES, record.length - HEADER_BYTES));
-    return request.toByteArray();
-  }
-
-  @Override
-  public boolean hasWork() {
-    return queue.size() > 0;
-  }
-
-  @Override
-  public long intervalNanos() {
-    return restNanos;
-  }
-
-  @Override
-  public void runRound() {
-    long start = System.nanoTime();
-    try {
-      sendOldest();
-      restNanos = System.nanoTime() - start;
-      recordsInPost =
-          restNanos < QUICK_POST_NANOS
-              ? Math.min(MAX_RECORDS_IN_POST, 2 * recordsInPost)
-              : Math.max(1, recordsInPost / 2);
-      if (outage != null) {
-        log.info("the collector of traces accepts spans again");
-        outage = null;
-      }
-    } catch (IOException e) {
-      Outage before = outage;
-      if (before == null) {
-        log.warn("spans wait on disk for their collector: {}", e.getMessage());
-      }
-      outage =
-          new Outage(before == null ? start : before.sinceNanos(), String.valueOf(e.getMessage()));
+    @Override
+    public Receipt deliver(List<byte[]> records) throws IOException, InterruptedException {
+      ByteArrayOutputStream request = new ByteArrayOutputStream();
+      records.forEach(record -> request.write(record, HEADER_BYTES, record.length - HEADER_BYTES));
+      int recordsBefore = recordsInPost;
+      // Only an accepted post keeps the size.
       recordsInPost = 1;
-      restNanos = Math.min(MAX_RETRY_NANOS, Math.max(MIN_RETRY_NANOS, 2 * restNanos));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      long startNanos = nanos.getAsLong();
+      HttpAnswer answer = collector.post(request.toByteArray());
+      if (!answer.accepted()) {
+        return Receipt.of(answer);
+      }
+      count(records.stream().mapToLong(SpanSpool::spansIn).sum(), PartialSuccess.of(answer.body()));
+      Duration took = Duration.ofNanos(nanos.getAsLong() - startNanos);
+      recordsInPost =
+          took.compareTo(QUICK_POST) < 0
+              ? Math.min(MAX_RECORDS_IN_POST, 2 * recordsBefore)
+              : Math.max(1, recordsBefore / 2);
+      return new Receipt(Receipt.Outcome.ACCEPTED, "", took);
+    }
+
+    private void count(long posted, PartialSuccess partial) {
+      long rejected = Math.min(posted, partial.rejectedSpans());
+      if (rejected > 0) {
+        losses.onRefused(rejected, partial.reason());
+      }
+      exported.add(posted - Math.max(0, rejected));
     }
   }
 
-  private void sendOldest() throws IOException, InterruptedException {
-    List<DiskQueue.Entry> entries = queue.peek(recordsInPost, Long.MAX_VALUE);
-    if (entries.isEmpty()) {
-      return;
-    }
-    List<byte[]> records = entries.stream().map(DiskQueue.Entry::content).toList();
-
-    int status = collector.post(request(records));
-    // A refused post of several records is retried one by one, so that only a bad record is lost.
-    if (status / 100 != 2 && !(HttpAnswer.of(status).refusesBody() && records.size() == 1)) {
-      throw new IOException("HTTP status " + status);
-    }
-    synchronized (spansInRecords) {
-      queue.acknowledge(entries.get(entries.size() - 1).sequence());
-    }
-    for (byte[] record : records) {
-      (status / 100 == 2 ? exported : refused).add(spansIn(record));
-    }
+  /** The spans that the collector accepted. */
+  long exported() {
+    return exported.sum();
   }
 
-  /** The bytes of the spans that wait on disk. */
+  /** The spans that the collector refused, while it accepted others. */
+  long refused() {
+    return losses.refused();
+  }
+
+  /** The spans that the queue had no room for, or that a damaged file held. */
+  long dropped() {
+    return losses.count() - losses.refused();
+  }
+
+  /** The bytes of the spans that wait. */
   long waitingBytes() {
     return queue.bytes();
   }
 
-  /** The outage of the collector, once it has lasted a minute. */
-  List<Problem> problems(long nowNanos) {
-    Outage now = outage;
-    return now == null || nowNanos - now.sinceNanos() < PROBLEM_AFTER_NANOS
-        ? List.of()
-        : List.of(
-            ProblemKind.TRACES_WAITING.ofThisNode(
-                "%d kB of spans wait on disk for their collector: %s"
-                    .formatted(queue.bytes() / 1000, now.reason()),
-                "check the collector that telemetry.otlp names"));
+  /** The outage of the collector, once it has lasted a minute, and the recent losses. */
+  List<Problem> problems() {
+    return Stream.concat(
+            sender
+                .failure(PROBLEM_AFTER)
+                .map(
+                    reason ->
+                        "%d kB of spans wait on disk for their collector: %s"
+                            .formatted(queue.bytes() / 1000, reason))
+                .stream(),
+            losses.describe(nanos.getAsLong()).stream())
+        .reduce((first, second) -> first + "; " + second)
+        .map(
+            summary ->
+                ProblemKind.TRACES_WAITING.ofThisNode(
+                    summary, "check the collector that telemetry.otlp names, and the node's disk"))
+        .stream()
+        .toList();
   }
 
   @Override
@@ -225,18 +215,14 @@ final class SpanSpool implements SpanExporter, RoundDriver.Rounds {
    */
   @Override
   public CompletableResultCode shutdown() {
-    var unused =
-        sender
-            .submit(
-                () -> {
-                  while (hasWork() && outage == null && !Thread.currentThread().isInterrupted()) {
-                    runRound();
-                  }
-                  return true;
-                })
-            .completeOnTimeout(false, OtlpTracing.CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
-            .join();
-    sender.close();
+    stopping = true;
+    if (!isDrained()) {
+      var unused =
+          drained
+              .completeOnTimeout(false, OtlpTracing.CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+              .join();
+    }
+    thread.close();
     return CompletableResultCode.ofSuccess();
   }
 }

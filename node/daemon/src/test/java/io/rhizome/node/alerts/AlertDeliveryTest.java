@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.mesh.v1.AlertNotice;
 import io.rhizome.node.alerts.rules.AlertReceiver;
 import io.rhizome.node.alerts.rules.DeliveryLog;
+import io.rhizome.node.outbound.HttpAnswer;
 import io.rhizome.node.outbound.Webhook;
 import io.rhizome.node.problem.Severity;
 import io.rhizome.node.queue.DiskQueue;
@@ -14,6 +15,7 @@ import io.rhizome.v1.ProblemInfo;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -23,6 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 class AlertDeliveryTest {
   private final List<List<String>> messages = new ArrayList<>();
   private final AlertOutbox outbox;
+  private HttpAnswer answer = HttpAnswer.of(200);
+  private long nowMillis;
 
   AlertDeliveryTest(@TempDir Path directory) throws IOException {
     outbox =
@@ -30,17 +34,20 @@ class AlertDeliveryTest {
             DiskQueue.open(directory.resolve("queue"), 1 << 20, DiskQueue.WhenFull.DROP_OLDEST),
             new DeliveryLog(),
             (receiver, notices) -> receive(notices),
-            notices -> {});
+            notices -> {},
+            () -> nowMillis);
   }
 
-  private int receive(List<AlertNotice> notices) {
+  private HttpAnswer receive(List<AlertNotice> notices) {
     List<String> subjects =
         notices.stream().map(notice -> notice.getAlert().getProblem().getSubject()).toList();
     if (subjects.contains("bad")) {
-      return 400;
+      return HttpAnswer.of(400);
     }
-    messages.add(subjects);
-    return 200;
+    if (answer.accepted()) {
+      messages.add(subjects);
+    }
+    return answer;
   }
 
   private static AlertReceiver receiver(boolean alertmanager) {
@@ -55,7 +62,7 @@ class AlertDeliveryTest {
             .map(problem -> AlertInfo.newBuilder().setProblem(problem))
             .map(alert -> AlertNotice.newBuilder().setAlert(alert).build())
             .toList());
-    outbox.deliver(receiver(false), 0);
+    outbox.deliver(receiver(true));
   }
 
   @Test
@@ -66,16 +73,44 @@ class AlertDeliveryTest {
     assertThat(messages).containsExactly(List.of("a"), List.of("b"), List.of("c", "d"));
     assertThat(outbox.lost()).isEqualTo(1);
     assertThat(outbox.waiting()).isZero();
+    assertThat(outbox.failure())
+        .contains("lost 1 alerts that the receiver refused (HTTP status 400)");
   }
 
   @Test
-  void aRefusalStaysAFailureUntilTheReceiverIsChanged() {
-    send("bad");
-    outbox.deliver(receiver(false), 60_000);
+  void aReceiverThatRefusesEverythingLosesNothingOnceItIsChanged() {
+    answer = HttpAnswer.of(400);
+    send("a", "b", "c");
     assertThat(outbox.failure()).contains("HTTP status 400");
 
-    outbox.deliver(receiver(true), 62_000);
+    answer = HttpAnswer.of(200);
+    outbox.deliver(receiver(false));
+    assertThat(messages).containsExactly(List.of("a"), List.of("b"), List.of("c"));
+    assertThat(outbox.lost()).isZero();
     assertThat(outbox.failure()).isEmpty();
+  }
+
+  @Test
+  void aRefusedAlertDoesNotHoldBackTheRemindersOfOthers() {
+    send("bad");
+
+    assertThat(outbox.waiting()).isEqualTo(1);
+    assertThat(outbox.hasBacklog()).isFalse();
+  }
+
+  @Test
+  void waitsAsLongAsRetryAfterSays() {
+    answer = new HttpAnswer(429, Duration.ofSeconds(40), new byte[0]);
+    send("a");
+    answer = HttpAnswer.of(200);
+    nowMillis = 39_000;
+    send("b");
+    assertThat(messages).isEmpty();
+    assertThat(outbox.hasBacklog()).isTrue();
+
+    nowMillis = 40_000;
+    send();
+    assertThat(messages).containsExactly(List.of("a", "b"));
   }
 
   @Test

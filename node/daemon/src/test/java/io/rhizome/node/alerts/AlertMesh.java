@@ -11,6 +11,7 @@ import io.rhizome.node.alerts.rules.AlertPolicy;
 import io.rhizome.node.alerts.rules.AlertReceiver;
 import io.rhizome.node.diagnosis.ProblemTimer;
 import io.rhizome.node.diagnosis.SitePresence;
+import io.rhizome.node.outbound.HttpAnswer;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
@@ -229,7 +230,7 @@ final class AlertMesh {
         : CompletableFuture.failedFuture(new IOException("no path"));
   }
 
-  private int receive(String from, AlertReceiver receiver, List<AlertNotice> notices)
+  private HttpAnswer receive(String from, AlertReceiver receiver, List<AlertNotice> notices)
       throws IOException {
     if (!reaches.test(from, receiver.name())) {
       throw new IOException("cannot connect");
@@ -245,7 +246,7 @@ final class AlertMesh {
               problem.getSubject()));
       senders.add(from);
     }
-    return 200;
+    return HttpAnswer.of(200);
   }
 
   private final class Reports implements MeshReports {

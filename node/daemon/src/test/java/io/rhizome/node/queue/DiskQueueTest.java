@@ -9,6 +9,7 @@ import io.rhizome.node.queue.DiskQueue.WhenFull;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
@@ -61,6 +62,7 @@ class DiskQueueTest {
       byte[] torn = Arrays.copyOf(whole, length);
       for (byte[] left : List.of(torn, Arrays.copyOf(torn, 64))) {
         Files.write(segment(0), left);
+        assertThat(open(4096).dropped()).isZero();
         append(open(4096), "cc");
         assertThat(waiting(open(4096)))
             .isEqualTo(length < 10 ? List.of("cc") : List.of("aa", "cc"));
@@ -110,5 +112,76 @@ class DiskQueueTest {
     assertThat(waiting(queue)).containsExactly("bb");
     assertThat(queue.dropped()).isEqualTo(1);
     assertThat(open(100).dropped()).isEqualTo(1);
+  }
+
+  @Test
+  void losesOnlyTheRecordWhoseContentIsDamaged() throws IOException {
+    append(open(4096), "aa", "bb", "cc");
+    damage(18);
+
+    DiskQueue queue = open(4096);
+    assertThat(waiting(queue)).containsExactly("aa");
+    queue.acknowledge(0);
+    assertThat(waiting(queue)).containsExactly("cc");
+    assertThat(queue.dropped()).isEqualTo(1);
+  }
+
+  @Test
+  void reportsADamagedHeaderInTheLastFileForTenMinutes() throws IOException {
+    append(open(4096), "aa", "bb", "cc");
+    damage(10);
+
+    QueueLosses losses = new QueueLosses("results", open(4096));
+    assertThat(losses.describe(0)).contains("lost 1 results or more in damaged or deleted files");
+    assertThat(losses.describe(Duration.ofMinutes(10).toNanos())).isEmpty();
+  }
+
+  private void damage(int offset) throws IOException {
+    byte[] content = Files.readAllBytes(segment(0));
+    content[offset] ^= 0x55;
+    Files.write(segment(0), content);
+  }
+
+  @Test
+  void keepsNewRecordsAfterItsFileWasDeleted() throws IOException {
+    DiskQueue queue = open(4096);
+    append(queue, "aa");
+    Files.delete(segment(0));
+    append(queue, "bb");
+
+    assertThat(waiting(queue)).containsExactly("bb");
+    assertThat(queue.dropped()).isEqualTo(1);
+    assertThat(open(4096).dropped()).isEqualTo(1);
+  }
+
+  @Test
+  void aQueueThatDropsKeepsRecordsInMemoryUntilTheDiskTakesThem() throws IOException {
+    DiskQueue queue = DiskQueue.open(directory, 100, WhenFull.DROP_OLDEST);
+    QueueLosses losses = new QueueLosses("alerts", queue);
+    append(queue, "aa");
+    Files.createDirectory(segment(1));
+    append(queue, "bb");
+    assertThat(waiting(queue)).containsExactly("aa", "bb");
+    assertThat(losses.describe(0).orElseThrow()).startsWith("cannot write to the queue in");
+
+    Files.delete(segment(1));
+    append(queue, "cc");
+    assertThat(waiting(open(100))).containsExactly("aa", "bb", "cc");
+    assertThat(losses.describe(0)).isEmpty();
+  }
+
+  @Test
+  void aQueueThatDropsWorksInMemoryIfItCannotBeOpened() throws IOException {
+    Path file = Files.createFile(directory.resolve("file"));
+    assertThatThrownBy(() -> DiskQueue.open(file, 20, WhenFull.REFUSE))
+        .isInstanceOf(IOException.class);
+
+    DiskQueue queue = DiskQueue.open(file, 20, WhenFull.DROP_OLDEST);
+    append(queue, "aa", "bb");
+    append(queue, "cc");
+    queue.acknowledge(1);
+    assertThat(waiting(queue)).containsExactly("cc");
+    assertThat(new QueueLosses("spans", queue).describe(0).orElseThrow())
+        .contains("repair or delete it", "lost 1 spans for lack of room");
   }
 }

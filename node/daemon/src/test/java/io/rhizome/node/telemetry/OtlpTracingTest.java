@@ -13,6 +13,7 @@ import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.outbound.HttpAnswer;
 import io.rhizome.node.queue.DiskQueue;
 import io.rhizome.node.serving.TraceContext;
 import io.rhizome.node.serving.Tracing.Span;
@@ -69,7 +70,7 @@ class OtlpTracingTest {
     return new OtlpTracing(
         SimpleSpanProcessor.create(spans),
         new SpanCounts(),
-        new SpanSpool(queue(), request -> 200),
+        new SpanSpool(queue(), request -> HttpAnswer.of(200), System::nanoTime),
         "id",
         name);
   }

@@ -2,12 +2,13 @@
 package io.rhizome.node.pipelines.sinks;
 
 import io.rhizome.node.pipelines.mqtt.BrokerConnection;
+import io.rhizome.node.queue.Outlet;
+import io.rhizome.node.queue.Receipt;
 import io.rhizome.node.resources.PipelineSpec;
 import io.rhizome.node.secret.NodeSecrets;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -17,9 +18,6 @@ final class MqttOutlet implements Outlet {
   private final NodeSecrets secrets;
   private @Nullable BrokerConnection connection;
 
-  /** The results of a failed batch go singly, so that one bad result repeats no others. */
-  private int singlesLeft;
-
   MqttOutlet(PipelineSpec.Topic topic, NodeSecrets secrets) {
     this.topic = topic;
     this.secrets = secrets;
@@ -28,12 +26,17 @@ final class MqttOutlet implements Outlet {
   /** Brokers commonly allow 20 messages in flight. */
   @Override
   public int batchSize() {
-    return singlesLeft > 0 ? 1 : 20;
+    return 20;
   }
 
+  /**
+   * A broker refuses a message with a reason code, or by closing the connection, which is all that
+   * MQTT 3.1.1 offers. The end of a connection counts as a refusal only if the connection is new.
+   */
   @Override
-  public Optional<String> deliver(List<byte[]> results) throws IOException, InterruptedException {
+  public Receipt deliver(List<byte[]> results) throws IOException, InterruptedException {
     BrokerConnection open = connection;
+    boolean isNew = false;
     if (open == null || open.isLost()) {
       close();
       String clientId =
@@ -41,19 +44,17 @@ final class MqttOutlet implements Outlet {
       open = new BrokerConnection(topic.broker(), clientId, secrets);
       connection = open;
       open.connect();
+      isNew = true;
     }
-    Optional<String> refusal = Optional.empty();
     try {
       open.publish(topic.topic(), results);
+      return Receipt.ACCEPTED;
     } catch (IOException e) {
-      if (results.size() > 1 || !BrokerConnection.isTooLarge(e)) {
-        singlesLeft = Math.max(singlesLeft, results.size());
+      if (open.isLost() && !isNew) {
         throw e;
       }
-      refusal = Optional.of("a result was dropped: " + e.getMessage());
+      return Receipt.refused(String.valueOf(e.getMessage()));
     }
-    singlesLeft = Math.max(0, singlesLeft - 1);
-    return refusal;
   }
 
   @Override

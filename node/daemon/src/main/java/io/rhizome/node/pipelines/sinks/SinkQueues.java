@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.pipelines.sinks;
 
+import io.rhizome.node.queue.Outlet;
 import io.rhizome.node.resources.PipelineSpec;
 import io.rhizome.node.secret.NodeSecrets;
 import io.rhizome.store.FileTrees;

@@ -2,15 +2,15 @@
 package io.rhizome.node.pipelines.sinks;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.rhizome.node.outbound.HttpAnswer;
 import io.rhizome.node.outbound.HttpTarget;
 import io.rhizome.node.outbound.OutboundHttp;
 import io.rhizome.node.outbound.Webhook;
+import io.rhizome.node.queue.Outlet;
+import io.rhizome.node.queue.Receipt;
 import io.rhizome.node.secret.NodeSecrets;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 
 /** Posts each result, with its id in the header {@code Idempotency-Key}. */
 final class WebhookOutlet implements Outlet {
@@ -31,18 +31,11 @@ final class WebhookOutlet implements Outlet {
   }
 
   @Override
-  public Optional<String> deliver(List<byte[]> results) throws IOException, InterruptedException {
+  public Receipt deliver(List<byte[]> results) throws IOException, InterruptedException {
     byte[] result = results.get(0);
     HttpTarget target =
         hook.target(secrets)
             .withHeader("Idempotency-Key", JSON.readTree(result).path("id").asText());
-    HttpAnswer answer = OutboundHttp.shared().post(target, "application/json", result, POST_LIMIT);
-    if (answer.refusesBody()) {
-      return Optional.of("the webhook refused a result with status " + answer.status());
-    }
-    if (!answer.accepted()) {
-      throw new IOException("the webhook answered with status " + answer.status());
-    }
-    return Optional.empty();
+    return Receipt.of(OutboundHttp.shared().post(target, "application/json", result, POST_LIMIT));
   }
 }

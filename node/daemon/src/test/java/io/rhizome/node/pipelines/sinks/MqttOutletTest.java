@@ -2,9 +2,9 @@
 package io.rhizome.node.pipelines.sinks;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.queue.Receipt;
 import io.rhizome.node.resources.PipelineSpec;
 import io.rhizome.node.secret.NodeSecrets;
 import java.io.IOException;
@@ -28,6 +28,9 @@ class MqttOutletTest {
   private static final int CONNECT = 0x10;
   private static final int PUBLISH_AT_QOS_1 = 0x32;
 
+  /** The reason code "not authorized". The broker answers with a message's last byte as code. */
+  private static final byte FORBIDDEN = (byte) 0x87;
+
   /** Answers one client, whose packets are below 128 bytes and whose topic has one letter. */
   private static void serve(ServerSocket server) {
     try (Socket client = server.accept()) {
@@ -37,7 +40,9 @@ class MqttOutletTest {
         if (type == CONNECT) {
           client.getOutputStream().write(CONNACK);
         } else if (type == PUBLISH_AT_QOS_1) {
-          client.getOutputStream().write(new byte[] {0x40, 2, body[3], body[4]});
+          client
+              .getOutputStream()
+              .write(new byte[] {0x40, 3, body[3], body[4], body[body.length - 1]});
         }
       }
     } catch (IOException e) {
@@ -46,8 +51,7 @@ class MqttOutletTest {
   }
 
   @Test
-  void aResultAboveTheBrokersLimitIsRefusedAloneAndTheOthersGoOn(@TempDir Path dir)
-      throws Exception {
+  void aResultAboveTheBrokersLimitOrWithAnErrorCodeIsRefused(@TempDir Path dir) throws Exception {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       Thread answering = new Thread(() -> serve(server));
       answering.setDaemon(true);
@@ -64,12 +68,13 @@ class MqttOutletTest {
       try (MqttOutlet outlet =
           new MqttOutlet(
               new PipelineSpec.Topic(broker, "t"), new NodeSecrets(dir, Map.of(), DiskSeal.NONE))) {
-        assertThatThrownBy(() -> outlet.deliver(List.of(large, small)))
-            .isInstanceOf(IOException.class);
-        assertThat(outlet.batchSize()).isEqualTo(1);
-        assertThat(outlet.deliver(List.of(large)).orElseThrow()).contains("maximum packet size");
-        assertThat(outlet.deliver(List.of(small))).isEmpty();
-        assertThat(outlet.batchSize()).isGreaterThan(1);
+        assertThat(outlet.deliver(List.of(small))).isEqualTo(Receipt.ACCEPTED);
+        Receipt tooLarge = outlet.deliver(List.of(large));
+        assertThat(tooLarge.outcome()).isEqualTo(Receipt.Outcome.REFUSED);
+        assertThat(tooLarge.reason()).contains("maximum packet size");
+        assertThat(outlet.deliver(List.of(new byte[] {FORBIDDEN})).outcome())
+            .isEqualTo(Receipt.Outcome.REFUSED);
+        assertThat(outlet.deliver(List.of(small))).isEqualTo(Receipt.ACCEPTED);
       }
     }
   }
