@@ -8,6 +8,7 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -25,6 +26,7 @@ public final class WebhookReceiver implements AutoCloseable {
   public WebhookReceiver() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/", this::receive);
+    server.createContext("/refusing", WebhookReceiver::refuse);
     server.start();
   }
 
@@ -43,6 +45,18 @@ public final class WebhookReceiver implements AutoCloseable {
       }
       exchange.sendResponseHeaders(status, -1);
     }
+  }
+
+  private static void refuse(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      exchange.getRequestBody().readAllBytes();
+      exchange.sendResponseHeaders(400, -1);
+    }
+  }
+
+  /** An address that answers 400 to everything, as a TLS port of nginx does to plain HTTP. */
+  public String refusingUrl() {
+    return URI.create(url()).resolve("/refusing").toString();
   }
 
   public String url() {
