@@ -39,7 +39,7 @@ class SealedNodeTest {
   @TempDir Path dir;
 
   @Test
-  void aSealedNodeHoldsNoSecretAndStartsOnlyWithItsKey() throws Exception {
+  void aSealedNodeHoldsNoSecretAndStartsOnlyWithItsKeyWhichCanBeChanged() throws Exception {
     Path home = dir.resolve("mesh/node-1");
     Path key = Files.writeString(dir.resolve("rhizome-seal"), "k".repeat(32));
     Map<String, String> sealed =
@@ -103,9 +103,23 @@ class SealedNodeTest {
                 .read(home.resolve("engines.json")))
         .asString(StandardCharsets.UTF_8)
         .contains(ENGINE_KEY);
+    Path recoveryCopy = Files.copy(key, dir.resolve("recovery"));
     Files.writeString(key, "w".repeat(32));
     assertThatThrownBy(() -> Node.start(config(home, sealed)))
         .hasMessageContaining("sealed with another key");
+
+    CliRun change =
+        CliRun.of(
+            "seal",
+            home.toString(),
+            "--set",
+            "storage.sealKey=" + key,
+            "--old-key=" + recoveryCopy);
+    assertThat(change.status()).as(change.err()).isZero();
+    try (Node node = Node.start(config(home, sealed))) {
+      awaitWrite(node, "token", "create");
+      assertThat(run(node, "engine", "ls").out()).contains(url);
+    }
   }
 
   @Test

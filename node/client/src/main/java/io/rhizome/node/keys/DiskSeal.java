@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DiskSeal {
   /** The seal of a node without a key: writes plain bytes, and refuses to read sealed ones. */
-  public static final DiskSeal NONE = new DiskSeal(null);
+  public static final DiskSeal NONE = new DiskSeal(null, null);
 
   /** The name of the systemd credential that holds the key. */
   public static final String CREDENTIAL = "rhizome-seal";
@@ -42,29 +42,43 @@ public final class DiskSeal {
 
   private final @Nullable SecretKey key;
 
-  private DiskSeal(@Nullable SecretKey key) {
+  /** The seal that this one replaces, and whose bytes it opens too. */
+  private final @Nullable DiskSeal replaced;
+
+  private DiskSeal(@Nullable SecretKey key, @Nullable DiskSeal replaced) {
     this.key = key;
+    this.replaced = replaced;
   }
 
-  /** Reads a file of random bytes, in any encoding. HKDF-Extract (RFC 5869) makes the key of it. */
+  /** Reads a key from a file, as {@link #load(InputStream, String)} does. */
   public static DiskSeal load(Path file) {
-    byte[] material;
     try (InputStream in = Files.newInputStream(file)) {
-      material = in.readNBytes(MAX_KEY_BYTES + 1);
+      return load(in, file.toString());
     } catch (IOException e) {
       throw new ConfigException(
-          "the sealing key " + file + " cannot be read; provide it, or correct 'storage.sealKey'",
+          "the sealing key "
+              + file
+              + " cannot be read; provide it or its recovery copy, or correct 'storage.sealKey'",
           e);
     }
+  }
+
+  /**
+   * Reads random bytes, in any encoding. HKDF-Extract (RFC 5869) makes the key of them.
+   *
+   * @param source names the stream in messages
+   */
+  public static DiskSeal load(InputStream in, String source) throws IOException {
+    byte[] material = in.readNBytes(MAX_KEY_BYTES + 1);
     if (material.length < MIN_KEY_BYTES || material.length > MAX_KEY_BYTES) {
       throw new ConfigException(
           "the sealing key %s must have %d to %d random bytes; make one with: head -c 32 /dev/urandom"
-              .formatted(file, MIN_KEY_BYTES, MAX_KEY_BYTES));
+              .formatted(source, MIN_KEY_BYTES, MAX_KEY_BYTES));
     }
     try {
       Mac mac = Mac.getInstance("HmacSHA256");
       mac.init(new SecretKeySpec(HEADER, mac.getAlgorithm()));
-      return new DiskSeal(new SecretKeySpec(mac.doFinal(material), "AES"));
+      return new DiskSeal(new SecretKeySpec(mac.doFinal(material), "AES"), null);
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every JDK has HMAC-SHA256", e);
     }
@@ -72,6 +86,31 @@ public final class DiskSeal {
 
   public boolean hasKey() {
     return key != null;
+  }
+
+  /** Returns the key of another seal, sealed with this one, for {@link #replacing}. */
+  public byte[] wrap(DiskSeal other) {
+    if (key == null || other.key == null) {
+      throw new IllegalArgumentException("both seals need a key");
+    }
+    return seal(other.key.getEncoded());
+  }
+
+  /** Returns a seal that writes with this key, and also opens what the wrapped key has sealed. */
+  public DiskSeal replacing(byte[] wrapped, Path source) {
+    return new DiskSeal(key, new DiskSeal(new SecretKeySpec(open(wrapped, source), "AES"), null));
+  }
+
+  /** Tests whether bytes are sealed, and this seal opens them. */
+  public boolean opens(byte[] stored) {
+    return isSealed(stored) && decrypt(stored) != null;
+  }
+
+  /** Tests whether a file is sealed. Reads only its start. */
+  public static boolean isSealed(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      return isSealed(in.readNBytes(HEADER.length));
+    }
   }
 
   public static boolean isSealed(byte[] stored) {
@@ -109,19 +148,31 @@ public final class DiskSeal {
     }
     if (key == null) {
       throw new ConfigException(
-          "%s is sealed, and there is no key to open it; pass the systemd credential %s, or set 'storage.sealKey' to the key's file"
+          "%s is sealed, and there is no key to open it; pass the systemd credential %s, or set 'storage.sealKey' to the key's file or its recovery copy"
               .formatted(source, CREDENTIAL));
     }
     if (stored.length < PREFIX_BYTES + TAG_BYTES) {
       throw new ConfigException(source + " is sealed but cut short; restore it from a backup");
     }
+    byte[] plain = decrypt(stored);
+    if (plain == null) {
+      throw new ConfigException(
+          source
+              + " was sealed with another key, or is damaged; provide the key that sealed it or its recovery copy, or change to this key with `rhizome seal DIR --old-key FILE`");
+    }
+    return plain;
+  }
+
+  /** Returns the content of sealed bytes; null if no key of this seal opens them. */
+  private byte @Nullable [] decrypt(byte[] stored) {
+    if (key == null || stored.length < PREFIX_BYTES + TAG_BYTES) {
+      return null;
+    }
     try {
       return cipher(Cipher.DECRYPT_MODE, key, stored)
           .doFinal(stored, PREFIX_BYTES, stored.length - PREFIX_BYTES);
     } catch (AEADBadTagException e) {
-      throw new ConfigException(
-          source + " was sealed with another key, or is damaged; provide the key that sealed it",
-          e);
+      return replaced == null ? null : replaced.decrypt(stored);
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every JDK has AES-GCM", e);
     }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * leaves no stale lock.
  */
 public final class DirectoryLock implements AutoCloseable {
-  private static final String FILE = ".lock";
+  public static final String FILE = ".lock";
   private static final int MAX_PID_BYTES = 32;
 
   private final FileChannel channel;

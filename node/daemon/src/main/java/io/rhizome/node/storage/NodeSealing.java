@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds a node's sealing key, and seals the secrets in its directory. Blocks on disk. */
 public final class NodeSealing {
-  private static final String NODE_KEY = "identity/node.key";
+  static final String NODE_KEY = "identity/node.key";
 
   /**
    * The node's id in the clear, for health checks that run without the sealing key. It is written
@@ -39,6 +39,10 @@ public final class NodeSealing {
 
   /** Loads the key that the settings name, or else systemd's credential. Changes nothing. */
   public static DiskSeal key(NodeConfig config, Map<String, String> environment) {
+    return SealKeyChange.withOldKey(config.data(), configuredKey(config, environment));
+  }
+
+  private static DiskSeal configuredKey(NodeConfig config, Map<String, String> environment) {
     Path file = config.storage().sealKey();
     if (file == null) {
       return credential(Path.of(environment.getOrDefault("CREDENTIALS_DIRECTORY", "")));
@@ -70,7 +74,7 @@ public final class NodeSealing {
    * Seals all secrets that are still plain, if the seal has a key. The caller holds the directory's
    * lock. Each file is replaced atomically and readers accept both forms, so the next call
    * completes one that a crash interrupted. The node's key comes first: from then on, nothing
-   * starts or changes without the right sealing key.
+   * starts or changes without the right sealing key. Also completes a {@link SealKeyChange}.
    */
   public static void seal(NodeConfig config, DiskSeal seal) throws IOException {
     Path data = config.data();
@@ -87,6 +91,7 @@ public final class NodeSealing {
       }
     }
     FileTrees.delete(data.resolve("policy/raft.deleted"));
+    SealKeyChange.finish(data, seal);
     for (Path log : logs(data)) {
       SealedLog.seal(log, cipher(seal, log));
     }
@@ -111,11 +116,11 @@ public final class NodeSealing {
   }
 
   private static boolean isPlain(Path file) throws IOException {
-    return !DiskSeal.isSealed(Files.readAllBytes(file));
+    return !DiskSeal.isSealed(file);
   }
 
   /** Lists the directories of the voter's log and of one that was set aside. */
-  private static List<Path> logs(Path data) {
+  static List<Path> logs(Path data) {
     return Stream.of("policy/raft", "policy/raft.old")
         .map(data::resolve)
         .filter(Files::isDirectory)
@@ -193,7 +198,7 @@ public final class NodeSealing {
     return seal.hasKey() ? cipher(seal, log) : null;
   }
 
-  private static LogCipher cipher(DiskSeal seal, Path log) {
+  static LogCipher cipher(DiskSeal seal, Path log) {
     return new LogCipher() {
       @Override
       public byte[] encrypt(byte[] plain) {

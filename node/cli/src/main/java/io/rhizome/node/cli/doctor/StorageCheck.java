@@ -5,6 +5,7 @@ import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.storage.EncryptedDevices;
 import io.rhizome.node.storage.NodeSealing;
+import io.rhizome.node.storage.SealKeyChange;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,6 +35,12 @@ final class StorageCheck {
     String device = "; the device is " + (encrypted ? "encrypted" : "not known to be encrypted");
     if (!NodeSealing.isSealed(config.data())) {
       return CheckResult.ok(CHECK, "secrets are not sealed" + device);
+    }
+    if (SealKeyChange.isUnfinished(config.data())) {
+      return CheckResult.warning(
+          CHECK,
+          "a change of the sealing key was interrupted, so the old key still opens some secrets",
+          "start the node with the new key, or run `rhizome seal` with it");
     }
     List<Path> plain = NodeSealing.stillPlain(config);
     if (!plain.isEmpty()) {

@@ -5,18 +5,21 @@ import io.rhizome.node.config.DirectoryLock;
 import io.rhizome.node.config.NodeConfig;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.storage.NodeSealing;
+import io.rhizome.node.storage.SealKeyChange;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome seal}: seals a stopped node, as its next start with the key would. */
+/** {@code rhizome seal}: seals a stopped node, as its next start would, or changes its key. */
 @Command(
     name = "seal",
     description =
@@ -24,6 +27,13 @@ import picocli.CommandLine.Spec;
 public final class SealCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin ConfigFile file = new ConfigFile();
+
+  @Option(
+      names = "--old-key",
+      paramLabel = "FILE",
+      description =
+          "Change the key: open the secrets with this one, such as the recovery copy. - reads standard input.")
+  @Nullable Path oldKey;
 
   @Override
   public Integer call() throws IOException {
@@ -39,7 +49,8 @@ public final class SealCommand implements Callable<Integer> {
     }
     DirectoryLock lock = DirectoryLock.acquire(config.data());
     try {
-      NodeSealing.seal(config, seal);
+      NodeSealing.seal(
+          config, oldKey == null ? seal : SealKeyChange.begin(config.data(), load(oldKey), seal));
     } finally {
       lock.close();
     }
@@ -50,6 +61,18 @@ public final class SealCommand implements Callable<Integer> {
           "warning: " + plain + " is not sealed, because it lies outside the node's directory");
     }
     return 0;
+  }
+
+  private static DiskSeal load(Path oldKey) throws IOException {
+    if (oldKey.toString().equals("-")) {
+      return DiskSeal.load(System.in, "on standard input");
+    }
+    if (!Files.isReadable(oldKey)) {
+      throw new ConfigException(
+          "--old-key is %s, which this user cannot read; correct it, or pass the key on standard input with --old-key -"
+              .formatted(oldKey));
+    }
+    return DiskSeal.load(oldKey);
   }
 
   /** Sealed files belong to the user who writes them, and only that user can read them. */

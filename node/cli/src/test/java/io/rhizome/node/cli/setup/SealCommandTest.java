@@ -8,8 +8,10 @@ import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.storage.NodeSealing;
+import io.rhizome.node.storage.SealKeyChange;
 import io.rhizome.store.DurableFiles;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -33,6 +35,70 @@ class SealCommandTest {
     assertThat(NodeSealing.nodeId(home)).isEqualTo(identity.nodeId());
     assertThat(home.resolve("identity/.node.key.tmp")).doesNotExist();
     assertThat(DiskSeal.isSealed(Files.readAllBytes(home.resolve("mesh.key")))).isTrue();
+  }
+
+  private Path key(String letter) throws IOException {
+    return Files.writeString(dir.resolve(letter), letter.repeat(32));
+  }
+
+  private Path sealedNode() throws IOException {
+    Path home = Files.createDirectory(dir.resolve("node"));
+    Files.writeString(home.resolve("rhizome.yaml"), "");
+    DurableFiles.replacePrivate(home.resolve("secrets/pager"), "token");
+    assertThat(seal(home, "a").status()).isZero();
+    return home;
+  }
+
+  private CliRun seal(Path home, String key) throws IOException {
+    return CliRun.of("seal", home.toString(), "--set", "storage.sealKey=" + key(key));
+  }
+
+  private CliRun change(Path home, String from, String to) throws IOException {
+    return CliRun.of(
+        "seal", home.toString(), "--set", "storage.sealKey=" + key(to), "--old-key=" + key(from));
+  }
+
+  @Test
+  void changesTheKeyOfFilesThatNoSettingNamesAndCanBeRepeated() throws IOException {
+    Path home = sealedNode();
+    DiskSeal.load(key("a")).write(home.resolve("tls/earlier.key"), new byte[] {7});
+    Files.writeString(home.resolve("secrets/.cut.tmp"), "rhizome-sealed-1\ncut");
+
+    assertThat(change(home, "a", "b").status()).isZero();
+    assertThat(change(home, "a", "b").status()).isZero();
+
+    assertThat(DiskSeal.load(key("b")).read(home.resolve("tls/earlier.key"))).containsExactly(7);
+    assertThat(seal(home, "a").err()).contains("another key", "recovery copy", "--old-key");
+  }
+
+  @Test
+  void aWrongKeyChangesNothing() throws IOException {
+    Path home = sealedNode();
+
+    assertThat(change(home, "c", "b").err()).contains("the old key does not open");
+    assertThat(change(home, "a", "a").err()).contains("are the same");
+
+    assertThat(seal(home, "a").status()).isZero();
+  }
+
+  @Test
+  void theNewKeyAloneCompletesAChangeThatStoppedHalfWay() throws IOException {
+    Path home = sealedNode();
+    // A log that cannot be read stops the change after the files. One of those is then set back.
+    Path obstacle = Files.createDirectories(home.resolve("policy/raft/snapshot.sealed"));
+    byte[] underOldKey = Files.readAllBytes(home.resolve("secrets/pager"));
+    assertThat(change(home, "a", "b").status()).isNotZero();
+    Files.delete(obstacle);
+    Files.write(home.resolve("secrets/pager"), underOldKey);
+
+    assertThat(seal(home, "a").err()).contains("was interrupted", "provide the new key");
+    assertThat(change(home, "b", "c").err()).contains("was interrupted");
+    assertThat(seal(home, "b").status()).isZero();
+
+    assertThat(DiskSeal.load(key("b")).read(home.resolve("secrets/pager")))
+        .asString(StandardCharsets.UTF_8)
+        .isEqualTo("token");
+    assertThat(SealKeyChange.isUnfinished(home)).isFalse();
   }
 
   @Test

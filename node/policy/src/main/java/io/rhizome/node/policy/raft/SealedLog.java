@@ -41,12 +41,25 @@ public final class SealedLog {
    * so the next call completes one that a crash interrupted.
    */
   public static void seal(Path directory, LogCipher cipher) throws IOException {
+    seal(directory, cipher, false);
+  }
+
+  /**
+   * Like {@link #seal}, but also encrypts anew what is sealed. This changes the key if the cipher
+   * decrypts with the old key and the new one.
+   */
+  public static void reseal(Path directory, LogCipher cipher) throws IOException {
+    seal(directory, cipher, true);
+    SealedSnapshots.reseal(directory, cipher);
+  }
+
+  private static void seal(Path directory, LogCipher cipher, boolean anew) throws IOException {
     TornTail.report(directory);
     Namespace format = format(cipher);
     try (Stream<Path> files = Files.list(directory)) {
       for (Path file : files.toList()) {
         if (file.toString().endsWith(".log")) {
-          sealSegment(file, format);
+          sealSegment(file, format, anew);
         } else if (file.toString().endsWith(".next")) {
           Files.deleteIfExists(file);
         }
@@ -56,7 +69,7 @@ public final class SealedLog {
   }
 
   /** Also erases the bytes after the last whole entry, where truncated entries may remain. */
-  private static void sealSegment(Path segment, Namespace format) throws IOException {
+  private static void sealSegment(Path segment, Namespace format, boolean anew) throws IOException {
     byte[] before = Files.readAllBytes(segment);
     ByteBuffer in = ByteBuffer.wrap(before);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -65,7 +78,7 @@ public final class SealedLog {
     while (TornTail.isWhole(in, at)) {
       int from = at + TornTail.ENTRY_HEADER_BYTES;
       at = from + in.getInt(at);
-      byte[] entry = sealEntry(Arrays.copyOfRange(before, from, at), format);
+      byte[] entry = sealEntry(Arrays.copyOfRange(before, from, at), format, anew);
       CRC32 checksum = new CRC32();
       checksum.update(entry);
       out.write(
@@ -81,7 +94,7 @@ public final class SealedLog {
     }
   }
 
-  private static byte[] sealEntry(byte[] stored, Namespace format) {
+  private static byte[] sealEntry(byte[] stored, Namespace format, boolean anew) {
     Object entry = format.deserialize(ByteBuffer.wrap(stored));
     if (!(entry instanceof CommandEntry)) {
       return stored;
@@ -89,7 +102,7 @@ public final class SealedLog {
     ByteBuffer sealed = ByteBuffer.allocate(Voter.ENTRY_BYTES);
     format.serialize(entry, sealed);
     // Sealing lengthens a command, so one that keeps its length was sealed already.
-    return sealed.position() == stored.length
+    return sealed.position() == stored.length && !anew
         ? stored
         : Arrays.copyOf(sealed.array(), sealed.position());
   }

@@ -81,6 +81,14 @@ final class SealedSnapshots extends SnapshotStore {
     }
   }
 
+  /** Encrypts the stored snapshot anew, if there is one. */
+  static void reseal(Path directory, LogCipher cipher) throws IOException {
+    Path file = directory.resolve(FILE);
+    if (Files.exists(file)) {
+      ForcedFile.replace(file, cipher.encrypt(cipher.decrypt(Files.readAllBytes(file))));
+    }
+  }
+
   /** Replaces the snapshot files of Atomix by an encrypted copy of the newest. */
   static void sealPlain(Path directory, LogCipher cipher) throws IOException {
     // A copy that exists is complete. Only the deletion below can have been interrupted.

@@ -50,8 +50,21 @@ class SealedLogTest {
     }
   }
 
+  private record KeyChange(LogCipher from, LogCipher to) implements LogCipher {
+    @Override
+    public byte[] encrypt(byte[] plain) {
+      return to.encrypt(plain);
+    }
+
+    @Override
+    public byte[] decrypt(byte[] stored) {
+      return from.decrypt(stored);
+    }
+  }
+
   @Test
-  void sealsALogWithItsSnapshotAndReplicatesItToAVoterWithAnotherKey() throws Exception {
+  void sealsALogWithItsSnapshotChangesItsKeyAndReplicatesItToAVoterWithAnotherKey()
+      throws Exception {
     try (Voters voters = new Voters(dir, (proposal, policy) -> {})) {
       voters.grow(1);
       Path log = voters.directory(FIRST);
@@ -67,7 +80,8 @@ class SealedLogTest {
 
       SealedLog.seal(log, new Mask(1));
       SealedLog.seal(log, new Mask(1));
-      voters.ciphers.put(FIRST, new Mask(1));
+      SealedLog.reseal(log, new KeyChange(new Mask(1), new Mask(3)));
+      voters.ciphers.put(FIRST, new Mask(3));
       voters.start(FIRST, new TreeSet<>());
       assertThat(voters.write(voters.leader(), "after")).isEqualTo(version + 1);
 
