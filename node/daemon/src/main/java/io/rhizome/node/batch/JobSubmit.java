@@ -70,6 +70,9 @@ final class JobSubmit implements Subscriber<HttpObject> {
   @Override
   public void onSubscribe(Subscription given) {
     subscription = given;
+    // The wait for the job store has its own limit, and its error names the reason.
+    ctx.clearRequestTimeout();
+    RestErrors.setReceiving(ctx, true);
     then(
         () -> {
           BodyUnpacker.requireKnown(ctx.request().headers());

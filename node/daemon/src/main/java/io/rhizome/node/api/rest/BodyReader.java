@@ -147,6 +147,7 @@ final class BodyReader implements Subscriber<HttpObject> {
 
   private CompletableFuture<Body> start(HttpRequest http) {
     ctx.setRequestTimeoutMillis(TimeoutMode.EXTEND, declaredBytes / SLOWEST_BYTES_A_MILLI);
+    RestErrors.setReceiving(ctx, true);
     http.subscribe(this, ctx.eventLoop());
     return result;
   }
@@ -267,6 +268,7 @@ final class BodyReader implements Subscriber<HttpObject> {
         resize(length);
       }
       hold.arrived();
+      RestErrors.setReceiving(ctx, false);
       Body whole = new Body(bytes, hold);
       bytes = NOTHING;
       result.complete(whole);

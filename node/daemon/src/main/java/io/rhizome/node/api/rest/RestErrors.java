@@ -6,6 +6,7 @@ import com.linecorp.armeria.common.CancellationException;
 import com.linecorp.armeria.common.ClosedSessionException;
 import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
@@ -20,6 +21,7 @@ import com.linecorp.armeria.server.ServerErrorHandler;
 import com.linecorp.armeria.server.ServiceConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.netty.handler.codec.compression.DecompressionException;
+import io.netty.util.AttributeKey;
 import io.rhizome.node.api.ApiErrors;
 import io.rhizome.node.api.json.SizeLimit;
 import io.rhizome.node.api.openai.ApiRoute;
@@ -31,6 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Renders application and server errors in the format of the API that a request uses. */
 public final class RestErrors implements ServerErrorHandler {
+  private static final AttributeKey<Boolean> RECEIVING =
+      AttributeKey.valueOf(RestErrors.class, "receiving");
 
   private final SizeLimit limit;
 
@@ -46,6 +50,14 @@ public final class RestErrors implements ServerErrorHandler {
   /** Renders an error in the format of the request's API. */
   static HttpResponse respond(ServiceRequestContext ctx, ServingError error) {
     return response(style(ctx.path()), error.code().http(), error).toHttpResponse();
+  }
+
+  /**
+   * Records whether the node waits for the request's body, so that a time-out blames the right
+   * side.
+   */
+  public static void setReceiving(ServiceRequestContext ctx, boolean receiving) {
+    var unused = ctx.setAttr(RECEIVING, receiving);
   }
 
   private static ApiStyle style(String path) {
@@ -91,7 +103,19 @@ public final class RestErrors implements ServerErrorHandler {
     if (cause instanceof HttpStatusException status) {
       return renderStatus(ctx.request().headers(), status.httpStatus()).toHttpResponse();
     }
+    if (cause instanceof RequestTimeoutException && !Boolean.TRUE.equals(ctx.attr(RECEIVING))) {
+      return respond(ctx, unanswered(ctx));
+    }
     return respond(ctx, errorOfBody(cause));
+  }
+
+  private static ServingError unanswered(ServiceRequestContext ctx) {
+    return new ServingError(
+        ErrorCode.UNAVAILABLE,
+        "this node has the request, but the mesh did not answer in time; `rhizome status` names its problems"
+            + (ctx.method() == HttpMethod.GET
+                ? ""
+                : ". The change may still take effect, so check that before you repeat it"));
   }
 
   @Override

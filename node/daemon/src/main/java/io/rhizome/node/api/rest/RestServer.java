@@ -36,6 +36,7 @@ import java.security.KeyStore.PrivateKeyEntry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -199,8 +200,10 @@ public final class RestServer implements AutoCloseable {
         // Body readers enforce their own limits with a readable error. Above this hard limit the
         // connection is closed.
         .maxRequestLength((long) settings.maxBytes() * CUT_OFF_FACTOR)
-        // Covers only receiving the request. RequestExecution enforces the deadline afterwards.
+        // Routes whose work has a deadline of its own clear this once the request has arrived.
         .requestTimeout(settings.defaultTimeout().plus(GRACE))
+        // RestErrors answers and logs failures. Armeria would also log each time-out's stack trace.
+        .unloggedExceptionsReportInterval(Duration.ZERO)
         .gracefulShutdownTimeout(QUIET, STOP_LIMIT)
         // A no-op registry per server: two nodes in one process would collide in a shared one.
         .meterRegistry(new CompositeMeterRegistry());
@@ -244,7 +247,7 @@ public final class RestServer implements AutoCloseable {
 
   /** Returns the bound port. */
   public int port() {
-    return server.activeLocalPort();
+    return Objects.requireNonNull(server.activePort()).localAddress().getPort();
   }
 
   /** Rejects a request that arrives while the server is draining. */

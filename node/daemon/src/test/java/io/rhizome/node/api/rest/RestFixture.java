@@ -127,6 +127,10 @@ final class RestFixture implements AutoCloseable {
   /** The dead and departed members. */
   final List<Member> absent = new CopyOnWriteArrayList<>();
 
+  /** The mesh's answer to a list of pipelines. */
+  volatile CompletableFuture<ListPipelinesResponse> pipelines =
+      CompletableFuture.completedFuture(ListPipelinesResponse.getDefaultInstance());
+
   /** Jobs of its site. */
   final FakeJobs jobs = new FakeJobs();
 
@@ -227,11 +231,7 @@ final class RestFixture implements AutoCloseable {
                   routes -> new JobEndpoints(routes, tenantJobs, blocking).add(),
                   routes ->
                       new PipelineEndpoints(
-                              routes,
-                              () ->
-                                  CompletableFuture.completedFuture(
-                                      ListPipelinesResponse.getDefaultInstance()),
-                              (name, viewer) -> new CompletableFuture<>())
+                              routes, () -> pipelines, (name, viewer) -> new CompletableFuture<>())
                           .add(),
                   routes -> new AdminEndpoints(routes, proofs).add(),
                   routes ->

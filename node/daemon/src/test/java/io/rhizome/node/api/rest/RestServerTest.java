@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.store.Datatype;
+import io.rhizome.v1.ListPipelinesResponse;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.net.Socket;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +30,7 @@ import java.util.zip.GZIPOutputStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RestServerTest {
@@ -40,6 +43,7 @@ class RestServerTest {
   @BeforeEach
   void answerWell() {
     node.executor.answerWell();
+    node.pipelines = CompletableFuture.completedFuture(ListPipelinesResponse.getDefaultInstance());
   }
 
   @Test
@@ -68,6 +72,18 @@ class RestServerTest {
     HttpResponse<byte[]> index = node.post("/v2/repository/index", new byte[0]);
     assertThat(RestFixture.json(index).get(0).toString())
         .isEqualTo("{\"name\":\"echo\",\"version\":\"3\",\"state\":\"READY\",\"reason\":\"\"}");
+  }
+
+  @Test
+  @Tag("slow")
+  void blamesTheMeshAndNotTheClientIfNoAnswerComes() throws Exception {
+    node.pipelines = new CompletableFuture<>();
+
+    HttpResponse<byte[]> answer =
+        node.send(node.to("/admin/v1/pipelines").timeout(Duration.ofMinutes(2)).build());
+
+    assertThat(answer.statusCode()).isEqualTo(503);
+    assertThat(RestFixture.json(answer).toString()).contains("the mesh did not answer in time");
   }
 
   @Test
