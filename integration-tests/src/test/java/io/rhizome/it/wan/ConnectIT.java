@@ -37,6 +37,38 @@ final class ConnectIT {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   @Test
+  void aNodeAndConnectListenOnOneInterface(@TempDir Path files) throws Exception {
+    WanBed.missing().ifPresent(Assumptions::abort);
+    try (WanBed bed = WanBed.open()) {
+      WanHost host = bed.addSite("a", WanLink.ofMillis(1)).addHost();
+      try (WanMesh mesh = WanMesh.create(checkout, List.of(host))) {
+        mesh.startAll("--set", "http.bind=" + host.address());
+        Path log = files.resolve("log");
+        String listen = host.address() + ":9000";
+        host.start(
+            log,
+            mesh.commandLine(
+                "connect",
+                host.address(),
+                "--listen=" + listen,
+                "--ca=" + mesh.directory().resolve("ca.pem"),
+                "--api-key-file=" + Files.writeString(files.resolve("key"), mesh.clientKey()),
+                "--state=" + files.resolve("entries")));
+        await()
+            .atMost(LIMIT)
+            .untilAsserted(
+                () -> assertThat(log).content(UTF_8).contains("ready: http://" + listen));
+
+        List<String> ask =
+            List.of("curl", "-sS", "--noproxy", "*", "http://" + listen + "/v2/models");
+        await()
+            .atMost(LIMIT)
+            .untilAsserted(() -> assertThat(host.run(LIMIT, ask).out()).contains("\"models\""));
+      }
+    }
+  }
+
+  @Test
   void losesNoRequestWhenItsEntryIsCutOffOrItsAddressChanges(@TempDir Path files) throws Exception {
     WanBed.missing().ifPresent(Assumptions::abort);
     try (WanBed bed = WanBed.open()) {

@@ -16,6 +16,7 @@ import io.rhizome.node.serving.reply.ServingError;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -90,7 +91,7 @@ final class LocalEndpoint implements AutoCloseable {
   }
 
   int port() {
-    return server.activeLocalPort();
+    return Objects.requireNonNull(server.activePort()).localAddress().getPort();
   }
 
   private HttpResponse serve(ServiceRequestContext ctx, HttpRequest request) {
