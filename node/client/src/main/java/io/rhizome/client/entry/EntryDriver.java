@@ -90,7 +90,7 @@ public final class EntryDriver<C> implements AutoCloseable {
     this.credentials = credentials;
     this.transport = transport;
     this.report = report;
-    file = state == null ? null : new EntryFile(state, seed.toString());
+    file = state == null ? null : new EntryFile(state, seed.toString(), credentials);
     known = new KnownEntries(seed);
     if (file != null) {
       file.loadInto(known);
@@ -221,9 +221,10 @@ public final class EntryDriver<C> implements AutoCloseable {
     return new NodeAddress(entry.endpoint(), plain ? Transport.PLAIN : Transport.TLS, null);
   }
 
+  /** A doubted entry must show a trusted certificate, because its id proves no membership. */
   private Credentials credentials(Entry entry) {
     NodeId id = entry.id();
-    return id == null ? credentials : credentials.expecting(id);
+    return id == null || known.areDoubted() ? credentials : credentials.expecting(id);
   }
 
   private void probe(Entry entry, boolean wantsList) {

@@ -34,6 +34,7 @@ final class KnownEntries {
   private EntryList known = EntryList.getDefaultInstance();
   private Set<ByteString> listed = Set.of();
   private long digest;
+  private boolean doubted;
 
   KnownEntries(NodeAddress seed) {
     this.seed = new Entry(seed.endpoint(), null);
@@ -89,6 +90,8 @@ final class KnownEntries {
     EntryList before = known;
     EntryList list = known;
     if (answer.hasList()) {
+      before = doubted ? EntryList.getDefaultInstance() : known;
+      doubted = false;
       list = answer.getList();
       digest = answer.getDigest();
       listed = list.getNodesList().stream().map(EntryNode::getId).collect(Collectors.toSet());
@@ -127,6 +130,15 @@ final class KnownEntries {
     EntryList.Builder saved = EntryList.newBuilder();
     TextFormat.Parser.newBuilder().setAllowUnknownFields(true).build().merge(text, saved);
     keep(saved.build(), saved.getNodesList().stream());
+  }
+
+  /** Marks the entries as possibly those of another mesh. The next list replaces them. */
+  void doubt() {
+    doubted = true;
+  }
+
+  boolean areDoubted() {
+    return doubted;
   }
 
   /** Leaves out malformed entries, and addresses that would lead to this machine or its link. */

@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.client.calls.Credentials;
+import io.rhizome.client.calls.KnownMesh;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.v1.EntryList;
 import io.rhizome.v1.EntryNode;
 import io.rhizome.v1.ListEntriesResponse;
 import java.io.IOException;
@@ -73,12 +76,12 @@ final class KnownEntriesTest {
   @Test
   void restoresOnlyWhatWasLearnedFromTheSameAddress(@TempDir Path dir) throws IOException {
     learn("a:1");
-    new EntryFile(dir.resolve("entries"), "seed:8001").save(known.toText());
+    new EntryFile(dir.resolve("entries"), "seed:8001", Credentials.NONE).save(known.toText());
     KnownEntries same = new KnownEntries(SEED);
     KnownEntries other = new KnownEntries(SEED);
 
-    new EntryFile(dir.resolve("entries"), "seed:8001").loadInto(same);
-    new EntryFile(dir.resolve("entries"), "other:8001").loadInto(other);
+    new EntryFile(dir.resolve("entries"), "seed:8001", Credentials.NONE).loadInto(same);
+    new EntryFile(dir.resolve("entries"), "other:8001", Credentials.NONE).loadInto(other);
 
     assertThat(same.entries()).isEqualTo(known.entries());
     assertThat(addresses(other)).containsExactly("seed:8001");
@@ -89,7 +92,60 @@ final class KnownEntriesTest {
     Path notes = Files.writeString(dir.resolve("notes"), "precious");
 
     assertThatIOException()
-        .isThrownBy(() -> new EntryFile(notes, "seed:8001").loadInto(known))
+        .isThrownBy(() -> new EntryFile(notes, "seed:8001", Credentials.NONE).loadInto(known))
         .withMessageContaining("is not a file of entry nodes");
+  }
+
+  private static Credentials trusting(Path ca, String text, String key) throws IOException {
+    return new Credentials(key, null, null, KnownMesh.NOTHING.with(Files.writeString(ca, text)));
+  }
+
+  private static KnownEntries loaded(Path file, Credentials credentials) throws IOException {
+    KnownEntries entries = new KnownEntries(SEED);
+    new EntryFile(file, "seed:8001", credentials).loadInto(entries);
+    return entries;
+  }
+
+  @Test
+  void restoresOnlyTheEntriesOfTheSameMesh(@TempDir Path dir) throws IOException {
+    Path file = dir.resolve("entries");
+    Path ca = dir.resolve("ca.pem");
+    learn("a:1");
+    new EntryFile(file, "seed:8001", trusting(ca, "first", "rzk1.a.secret")).save(known.toText());
+
+    assertThat(addresses(loaded(file, trusting(ca, "first", "rzk1.b.secret")))).contains("a:1");
+    assertThat(addresses(loaded(file, trusting(ca, "second", "rzk1.a.secret"))))
+        .containsExactly("seed:8001");
+  }
+
+  @Test
+  void tellsMeshesWithoutACaApartByTheKey(@TempDir Path dir) throws IOException {
+    Path file = dir.resolve("entries");
+    Credentials first = new Credentials("rzk1.a.secret", null, null, KnownMesh.NOTHING);
+    Credentials second = new Credentials("rzk1.b.secret", null, null, KnownMesh.NOTHING);
+    learn("a:1");
+    new EntryFile(file, "seed:8001", first).save(known.toText());
+
+    assertThat(addresses(loaded(file, first))).contains("a:1");
+    assertThat(addresses(loaded(file, second))).containsExactly("seed:8001");
+  }
+
+  @Test
+  void doubtsTheEntriesOfAFileThatNamesNoMeshUntilAListReplacesThem(@TempDir Path dir)
+      throws IOException {
+    learn("a:1");
+    Path file = dir.resolve("entries");
+    Files.writeString(
+        file, "# The entry nodes that were learned from seed:8001\n" + known.toText());
+    KnownEntries entries = loaded(file, trusting(dir.resolve("ca.pem"), "first", ""));
+    assertThat(addresses(entries)).contains("a:1");
+    assertThat(entries.areDoubted()).isTrue();
+
+    entries.learn(
+        entries.entries().get(0),
+        ListEntriesResponse.newBuilder().setList(EntryList.getDefaultInstance()).build());
+
+    assertThat(addresses(entries)).containsExactly("seed:8001");
+    assertThat(entries.areDoubted()).isFalse();
   }
 }
