@@ -164,6 +164,21 @@ final class AccessIT {
     assertThat(mesh.command("status", "--node", secureAddress).err()).contains("UNAUTHENTICATED");
     assertThat(mesh.command("status", "--node", secureAddress, "--api-key", viewer).orThrow().out())
         .contains("node-2");
+    String guess = Files.writeString(mesh.directory().resolve("guess.json"), "{}").toString();
+    assertThat(
+            mesh.command(
+                    "explain",
+                    "digits",
+                    "--tenant",
+                    "acme",
+                    "--body",
+                    guess,
+                    "--node",
+                    secureAddress,
+                    "--api-key",
+                    viewer)
+                .err())
+        .contains("only an operator may look up a prompt");
     Path file = mesh.directory().resolve("viewer.yaml");
     Files.writeString(file, "kind: Tenant\nname: mine\nspec: {}\n");
     Command applied =

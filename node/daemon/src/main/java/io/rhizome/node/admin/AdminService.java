@@ -174,14 +174,14 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   @Override
   public void explain(ExplainRequest request, StreamObserver<ExplainResponse> observer) {
-    // The caches would tell one tenant whether another has sent a given text.
+    // The caches tell whether a client has sent a given text. A caller without a key may run
+    // inference as its tenant, and learns no more here.
     Caller caller = AccessGuard.CALLER.get();
     if (!request.getBody().isEmpty()
         && caller != null
-        && !caller.tenant().equals(request.getTenant())) {
+        && (caller.role() != null || !caller.tenant().equals(request.getTenant()))) {
       String why =
-          "only an operator may look up a prompt for another tenant; name the tenant '%s'"
-              .formatted(caller.tenant());
+          "only an operator may look up a prompt in the engines' caches; pass --operator-key FILE, or leave out --body";
       observer.onError(Status.PERMISSION_DENIED.withDescription(why).asException());
       return;
     }
