@@ -31,6 +31,9 @@ public final class StatsdExport implements AutoCloseable {
       Pattern.compile("([\\w:]+)(?:\\{(.*)})? (-?[0-9][0-9.eE+-]*)");
   private static final Pattern LABEL = Pattern.compile("(\\w+)=\"((?:[^\"\\\\]++|\\\\.)*+)\"");
 
+  /** Increments are whole numbers, so a counter of seconds is also sent in microseconds. */
+  private static final Pattern SECONDS = Pattern.compile("_seconds(_sum|_total)$");
+
   /** The characters that separate the parts of a line in some dialect of StatsD. */
   private static final Pattern SEPARATORS = Pattern.compile("[\\\\|,:#=@\\s]");
 
@@ -75,20 +78,23 @@ public final class StatsdExport implements AutoCloseable {
       if (line.startsWith("# TYPE ")) {
         gauge = line.endsWith(" gauge") || line.endsWith(" untyped");
       } else if (sample.matches()) {
-        Meter.Id id =
-            new Meter.Id(
-                sample.group(1),
-                tags(sample),
-                null,
-                null,
-                gauge ? Meter.Type.GAUGE : Meter.Type.COUNTER);
+        Meter.Type type = gauge ? Meter.Type.GAUGE : Meter.Type.COUNTER;
+        Meter.Id id = new Meter.Id(sample.group(1), tags(sample), null, null, type);
         double value = Double.parseDouble(sample.group(3));
-        series.computeIfAbsent(id, same -> register(id, value)).value = value;
-        seen.add(id);
+        set(id, value, seen);
+        Matcher seconds = SECONDS.matcher(id.getName());
+        if (!gauge && seconds.find()) {
+          set(id.withName(seconds.replaceFirst("_microseconds$1")), value * 1e6, seen);
+        }
       }
     }
     series.keySet().stream().filter(id -> !seen.contains(id)).forEach(registry::remove);
     series.keySet().retainAll(seen);
+  }
+
+  private void set(Meter.Id id, double value, Set<Meter.Id> seen) {
+    series.computeIfAbsent(id, same -> register(id, value)).value = value;
+    seen.add(id);
   }
 
   private Tags tags(Matcher sample) {

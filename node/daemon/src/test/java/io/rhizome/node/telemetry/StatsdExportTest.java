@@ -22,8 +22,10 @@ class StatsdExportTest {
         # TYPE rhizome_problem gauge
         rhizome_problem{site="",subject="m:2|x"} 1.0
         rhizome_policy_age_seconds +Inf
+        # TYPE rhizome_run_seconds histogram
+        rhizome_run_seconds_sum %s
         """
-        .formatted(requests);
+        .formatted(requests, requests / 8.0);
   }
 
   /** Returns the next line that starts with {@code start} and is no increment of zero. */
@@ -58,6 +60,24 @@ class StatsdExportTest {
           .isEqualTo("rhizome_requests_total:5|c|#statistic:count,instance:n1,outcome:served");
       export.mirror(scrape(7));
       assertThat(next(server, "rhizome_requests")).startsWith("rhizome_requests_total:2|c");
+    }
+  }
+
+  @Test
+  void sendsSumsOfLessThanASecond() throws IOException {
+    try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress());
+        StatsdExport export =
+            new StatsdExport(
+                new Endpoint("127.0.0.1", server.getLocalPort()),
+                "datadog",
+                "n1",
+                Duration.ofMillis(100))) {
+      server.setSoTimeout(60_000);
+      export.mirror(scrape(0));
+      assertThat(next(server, "rhizome_problem")).isNotEmpty();
+      export.mirror(scrape(1));
+      assertThat(next(server, "rhizome_run_micro"))
+          .startsWith("rhizome_run_microseconds_sum:125000|c");
     }
   }
 }
