@@ -45,6 +45,12 @@ public final class DiskReserve {
     return Math.max(0, disk.getUsableSpace() - reservedBytes());
   }
 
+  /** The part of the reserve that may be used for a moment, if as much is freed afterwards. */
+  public long lendableBytes() throws IOException {
+    long reserve = reservedBytes();
+    return Math.max(0, Math.min(reserve / 2, reserve - LEAST_BYTES));
+  }
+
   private long reservedBytes() throws IOException {
     long total = disk.getTotalSpace();
     // A disk that is too small for a voter is mounted for something else.

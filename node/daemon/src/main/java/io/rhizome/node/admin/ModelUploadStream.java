@@ -123,13 +123,40 @@ final class ModelUploadStream implements StreamObserver<PushModelRequest> {
             .setName(pushed.manifest().name())
             .setVersion(pushed.manifest().version())
             .build();
-    ModelResponses.answer(
-        models.importModel(pushed, staged), done -> addWarnings.apply(accepted), observer);
+    ModelResponses.onCompletion(
+        models.importModel(pushed, staged),
+        done -> {
+          observer.onNext(
+              addWarnings.apply(accepted.toBuilder().addAllWarnings(deletions()).build()));
+          observer.onCompleted();
+        },
+        this::fail);
+  }
+
+  /** Names the old versions that were deleted for this push. */
+  private List<String> deletions() {
+    SignedManifest pushed = manifest;
+    return pushed == null
+        ? List.of()
+        : models.room().takeDeletedFor(pushed.id()).stream()
+            .map(
+                old ->
+                    "the old version %d of %s was deleted from this node to make room"
+                        .formatted(old.version(), old.name()))
+            .toList();
+  }
+
+  private void fail(StatusException error) {
+    Status status = error.getStatus();
+    for (String deletion : deletions()) {
+      status = status.augmentDescription(deletion);
+    }
+    observer.onError(status.asException(error.getTrailers()));
   }
 
   private void refuse(StatusException status) {
     abort();
-    observer.onError(status);
+    fail(status);
   }
 
   private void abort() {

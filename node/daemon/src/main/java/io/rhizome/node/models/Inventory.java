@@ -156,6 +156,15 @@ final class Inventory {
     return config.maxModels() - catalogue.all().size();
   }
 
+  long lendableDiskBytes() {
+    try {
+      return reserve.lendableBytes();
+    } catch (IOException e) {
+      LOG.debug("cannot read the size of the disk", e);
+      return 0;
+    }
+  }
+
   long freeDiskBytes() {
     try {
       return reserve.spareBytes();
@@ -180,7 +189,8 @@ final class Inventory {
    *
    * @param promisedBytes the further bytes that are needed, or negative if fewer are
    */
-  void requireRoom(SignedManifest manifest, long promisedBytes) throws ModelException {
+  void requireRoom(SignedManifest manifest, long promisedBytes, int borrowedSlots)
+      throws ModelException {
     for (Manifest.File file : manifest.manifest().files()) {
       if (file.bytes() > config.maxFileBytes()) {
         throw new ModelException(
@@ -192,7 +202,7 @@ final class Inventory {
     if (catalogue.get(manifest.id()).isPresent()) {
       return;
     }
-    if (catalogue.all().size() >= config.maxModels()) {
+    if (freeSlots() + borrowedSlots <= 0) {
       throw new ModelException(
           Code.FULL,
           "this node keeps "

@@ -61,7 +61,7 @@ final class ModelImport {
   /** Validates the manifest and opens a writer for one of its files. Thread-safe. */
   BlobWriter stage(SignedManifest manifest, Manifest.File file) throws ModelException {
     requireAcceptable(manifest);
-    room.await(manifest, 0);
+    room.awaitForTrial(manifest);
     if (!manifest.manifest().files().contains(file)) {
       throw new ModelException(Code.INVALID, manifest + " has no file '" + file.name() + "'");
     }
@@ -85,7 +85,7 @@ final class ModelImport {
       return false;
     }
     // The staged files have taken their room on disk already.
-    room.make(manifest, -staged.stream().mapToLong(BlobWriter::written).sum());
+    room.makeForTrial(manifest, -staged.stream().mapToLong(BlobWriter::written).sum());
     boolean kept = false;
     try {
       for (BlobWriter file : staged) {
@@ -93,6 +93,7 @@ final class ModelImport {
       }
       requireFiles(manifest);
       loader.load(manifest, inventory.device(manifest), progress -> {});
+      takeRoom(manifest);
       inventory.keep(manifest);
       kept = true;
     } catch (DamagedFileException e) {
@@ -103,6 +104,16 @@ final class ModelImport {
       }
     }
     return true;
+  }
+
+  /** Deletes the old versions whose room the model borrowed. They may share files with it. */
+  private void takeRoom(SignedManifest manifest) throws ModelException, IOException {
+    store.retain(manifest);
+    try {
+      room.make(manifest, 0);
+    } finally {
+      store.release(manifest);
+    }
   }
 
   static void abort(List<BlobWriter> staged) {

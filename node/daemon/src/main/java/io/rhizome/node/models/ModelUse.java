@@ -57,6 +57,10 @@ public final class ModelUse {
     return active == 0;
   }
 
+  synchronized boolean wasUsedWithin(long nanos, long nowNanos) {
+    return recent > 0 && nowNanos - lastNanos < nanos;
+  }
+
   synchronized long lastNanos() {
     return lastNanos;
   }

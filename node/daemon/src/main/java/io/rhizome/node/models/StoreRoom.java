@@ -10,6 +10,7 @@ import io.rhizome.store.SignedManifest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -17,9 +18,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,6 +36,14 @@ public final class StoreRoom {
   /** The time for which a refused model counts as a sign of a full store. */
   private static final Duration REFUSAL_LIFE = Duration.ofMinutes(10);
 
+  /** The time after a request for which a version is deleted only by hand. */
+  private static final Duration USE_LIFE = Duration.ofHours(1);
+
+  /** The number of deletions that are remembered for the answers to pushes. */
+  private static final int MAX_DELETIONS = 256;
+
+  private final Deque<Deletion> deletions = new ConcurrentLinkedDeque<>();
+  private volatile Predicate<Manifest> heldElsewhere = manifest -> false;
   private final ModelsConfig config;
   private final Inventory inventory;
   private final VerifyingLoader engine;
@@ -41,6 +53,13 @@ public final class StoreRoom {
   private volatile @Nullable Refusal refusal;
 
   private record Refusal(String message, long nanos) {}
+
+  private record Deletion(Manifest deleted, Digest roomFor) {}
+
+  /** A step on the models thread. */
+  private interface Making {
+    void run() throws ModelException, IOException;
+  }
 
   StoreRoom(
       ModelsConfig config,
@@ -54,12 +73,17 @@ public final class StoreRoom {
   }
 
   /**
-   * Sets the policy. Neither argument may block.
+   * Sets the policy. No argument may block.
    *
    * @param oldestFirst lists the versions that may go, given whether an operator asks for that
+   * @param elsewhere tells whether another living node has a version
    * @param deleted is told of each deleted version
    */
-  public void setPolicy(Function<Boolean, List<Digest>> oldestFirst, Consumer<Manifest> deleted) {
+  public void setPolicy(
+      Function<Boolean, List<Digest>> oldestFirst,
+      Predicate<Manifest> elsewhere,
+      Consumer<Manifest> deleted) {
+    heldElsewhere = elsewhere;
     expendable = oldestFirst;
     onDeleted = deleted;
   }
@@ -110,18 +134,35 @@ public final class StoreRoom {
         });
   }
 
+  /** Returns the versions that were deleted to make room for a model, and forgets them. */
+  public List<Manifest> takeDeletedFor(Digest model) {
+    List<Deletion> taken = deletions.stream().filter(each -> each.roomFor().equals(model)).toList();
+    deletions.removeAll(taken);
+    return taken.stream().map(Deletion::deleted).toList();
+  }
+
   /** Like {@link #make}, on any other thread. Waits for the models thread only if room is short. */
   void await(SignedManifest model, long promisedBytes) throws ModelException {
-    if (shortage(model, promisedBytes).isEmpty()) {
-      return;
+    if (shortage(model, promisedBytes, List.of()).isPresent()) {
+      onModelsThread(model, () -> make(model, promisedBytes));
     }
+  }
+
+  /** Like {@link #makeForTrial}, on any other thread. */
+  void awaitForTrial(SignedManifest model) throws ModelException {
+    if (shortage(model, 0, List.of()).isPresent()) {
+      onModelsThread(model, () -> makeForTrial(model, 0));
+    }
+  }
+
+  private void onModelsThread(SignedManifest model, Making making) throws ModelException {
     String what = "making room for " + model;
     try {
       BoundedWait.forResult(
           operations.submit(
               what,
               () -> {
-                make(model, promisedBytes);
+                making.run();
                 return model;
               }),
           config.loadTimeout(),
@@ -140,37 +181,108 @@ public final class StoreRoom {
    * @param promisedBytes the further bytes that are needed, or negative if fewer are
    */
   void make(SignedManifest model, long promisedBytes) throws ModelException, IOException {
-    if (shortage(model, promisedBytes).isPresent()) {
-      List<SignedManifest> old = candidates(false);
-      boolean tooLarge =
-          model.manifest().files().stream().anyMatch(file -> file.bytes() > config.maxFileBytes())
-              || inventory.missingBytes(model) + promisedBytes
-                  > inventory.freeDiskBytes() + freedBytes(old);
-      Iterator<SignedManifest> next = old.iterator();
-      while (!tooLarge && next.hasNext() && shortage(model, promisedBytes).isPresent()) {
-        delete(next.next());
+    make(model, promisedBytes, candidates(false), List::of);
+  }
+
+  /**
+   * Like {@link #make}, for a pushed model that may yet be rejected. It borrows the room of old
+   * versions first, and deletes only those that another node has. {@link #make} pays it back.
+   */
+  void makeForTrial(SignedManifest model, long promisedBytes) throws ModelException, IOException {
+    List<SignedManifest> copies =
+        candidates(false).stream().filter(old -> heldElsewhere.test(old.manifest())).toList();
+    make(model, promisedBytes, copies, () -> candidates(false));
+  }
+
+  /**
+   * Deletes versions until a model fits, unless it would not fit without all of them either.
+   *
+   * @param old the versions that may be deleted
+   * @param lenders lists the versions whose room the model may borrow
+   */
+  private void make(
+      SignedManifest model,
+      long promisedBytes,
+      List<SignedManifest> old,
+      Supplier<List<SignedManifest>> lenders)
+      throws ModelException, IOException {
+    Optional<ModelException> left = shortage(model, promisedBytes, lenders.get());
+    if (left.isPresent() && fitsWithout(model, promisedBytes, old, lenders.get())) {
+      for (Iterator<SignedManifest> next = old.iterator(); left.isPresent() && next.hasNext(); ) {
+        deleteFor(model, next.next());
+        left = shortage(model, promisedBytes, lenders.get());
       }
     }
-    Optional<ModelException> left = shortage(model, promisedBytes);
     refusal =
         left.map(error -> new Refusal(String.valueOf(error.getMessage()), System.nanoTime()))
             .orElse(null);
     if (left.isPresent()) {
-      throw left.get();
+      throw withRemedy(left.get());
     }
   }
 
-  private Optional<ModelException> shortage(SignedManifest model, long promisedBytes) {
+  private boolean fitsWithout(
+      SignedManifest model,
+      long promisedBytes,
+      List<SignedManifest> old,
+      List<SignedManifest> lenders) {
+    List<SignedManifest> staying =
+        lenders.stream().filter(lender -> !old.contains(lender)).toList();
+    return shortage(
+            model,
+            promisedBytes,
+            old.size() + staying.size(),
+            freedBytes(old) + borrowedBytes(staying))
+        .isEmpty();
+  }
+
+  private ModelException withRemedy(ModelException full) {
+    return freedBytes(candidates(true)) == 0
+            || String.valueOf(full.getMessage()).contains("model gc")
+        ? full
+        : new ModelException(
+            Code.FULL,
+            full.getMessage()
+                + ". Old versions that are in use or have no other copy go only with `rhizome model gc --old-versions`",
+            full);
+  }
+
+  private void deleteFor(SignedManifest model, SignedManifest old)
+      throws ModelException, IOException {
+    if (delete(old)) {
+      deletions.add(new Deletion(old.manifest(), model.id()));
+      if (deletions.size() > MAX_DELETIONS) {
+        deletions.poll();
+      }
+    }
+  }
+
+  private Optional<ModelException> shortage(
+      SignedManifest model, long promisedBytes, List<SignedManifest> lenders) {
+    return shortage(model, promisedBytes, lenders.size(), borrowedBytes(lenders));
+  }
+
+  private Optional<ModelException> shortage(
+      SignedManifest model, long promisedBytes, int borrowedSlots, long borrowedBytes) {
     try {
-      inventory.requireRoom(model, promisedBytes);
+      inventory.requireRoom(model, promisedBytes - borrowedBytes, borrowedSlots);
       return Optional.empty();
     } catch (ModelException full) {
       return Optional.of(full);
     }
   }
 
+  /** Borrowed bytes come from the disk's reserve. */
+  private long borrowedBytes(List<SignedManifest> lenders) {
+    return Math.min(freedBytes(lenders), inventory.lendableDiskBytes());
+  }
+
   private List<SignedManifest> candidates(boolean byHand) {
-    return expendable.apply(byHand).stream().flatMap(id -> inventory.get(id).stream()).toList();
+    long now = System.nanoTime();
+    return expendable.apply(byHand).stream()
+        .flatMap(id -> inventory.get(id).stream())
+        .filter(old -> byHand || !inventory.use(old.id()).wasUsedWithin(USE_LIFE.toNanos(), now))
+        .toList();
   }
 
   /** The size of the files that only these models use. */

@@ -15,6 +15,7 @@ import io.rhizome.scheduler.storage.Retention;
 import io.rhizome.scheduler.storage.Retention.ModelState;
 import io.rhizome.scheduler.storage.Retention.StoredVersion;
 import io.rhizome.store.Digest;
+import io.rhizome.store.Manifest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -68,6 +69,13 @@ final class OldVersions {
       }
     }
     return Retention.expendable(stored, states);
+  }
+
+  /** Returns whether another living node has a version. */
+  boolean isHeldElsewhere(Manifest version) {
+    NodeId self = membership.get().self();
+    return holders.apply(version.name()).all(version.version()).stream()
+        .anyMatch(node -> !node.equals(self));
   }
 
   private Retention.Use use(Residency held, Digest id) {

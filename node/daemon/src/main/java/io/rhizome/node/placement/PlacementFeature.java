@@ -84,7 +84,7 @@ public final class PlacementFeature implements Feature {
     node.models().setByHand(new Models.Removals(withdrawal::unload, withdrawal::remove));
     OldVersions old =
         new OldVersions(node.models(), rules, node.policy(), node.membership(), holders);
-    node.models().room().setPolicy(old::expendable, this::recordDeletion);
+    node.models().room().setPolicy(old::expendable, old::isHeldElsewhere, this::recordDeletion);
     rules.watch(
         () -> {
           node.serving().view().setFailover(rules);

@@ -214,7 +214,10 @@ class ModelsTest {
     List<Long> deleted = new CopyOnWriteArrayList<>();
     models
         .room()
-        .setPolicy(byHand -> List.of(digits.id(), second.id()), old -> deleted.add(old.version()));
+        .setPolicy(
+            byHand -> List.of(digits.id(), second.id()),
+            old -> false,
+            old -> deleted.add(old.version()));
     assertThat(models.room().available().slots()).isEqualTo(2);
     push(third, "best");
     assertThat(deleted).containsExactly(1L);
@@ -227,8 +230,46 @@ class ModelsTest {
     assertThat(models.resident()).extracting(Residency::version).containsExactly(3L, 4L);
     assertThat(models.room().problem().orElseThrow().summary())
         .contains("as many versions as it can");
-    models.room().setPolicy(byHand -> List.of(third.id()), old -> {});
+    models.room().setPolicy(byHand -> List.of(third.id()), old -> false, old -> {});
     assertThat(models.room().problem()).isEmpty();
+  }
+
+  /** Fills a store of two slots with versions 1 and 2, of which policy lets the first go. */
+  private void fillTheStore() throws Exception {
+    models.close();
+    Duration limit = Duration.ofSeconds(30);
+    models = open(new ModelsConfig(2, 100, 8, limit, limit, limit, 0, DeviceChoice.AUTO), source);
+    push(digits, "weights", "labels");
+    push(second, "better");
+    models.room().setPolicy(byHand -> List.of(digits.id()), old -> false, old -> {});
+  }
+
+  @Test
+  void onlyAnAcceptedPushDeletesAnOldVersion() throws Exception {
+    fillTheStore();
+    SignedManifest other = signed("other", 1, "broken");
+
+    engine.failure = InferenceException.Code.UNLOADABLE;
+    assertThat(failure(importing(other, "broken")).code()).isEqualTo(Code.INVALID);
+    assertThat(models.ready("digits", 1)).isPresent();
+    assertThat(models.room().takeDeletedFor(other.id())).isEmpty();
+
+    engine.failure = null;
+    push(other, "broken");
+    assertThat(models.ready("digits", 1)).isEmpty();
+    assertThat(models.room().takeDeletedFor(other.id())).containsExactly(digits.manifest());
+  }
+
+  @Test
+  void aVersionThatHasJustAnsweredIsDeletedOnlyByHand() throws Exception {
+    fillTheStore();
+    ModelUse use = models.use(digits.id());
+    assertThat(use.begin(System.nanoTime())).isTrue();
+    use.end();
+
+    assertThat(failure(models.importModel(signed("other", 1, "new"), List.of())))
+        .hasMessageContaining("model gc --old-versions");
+    assertThat(done(models.room().deleteOldVersions(false))).containsExactly(digits.manifest());
   }
 
   @Test
