@@ -118,8 +118,8 @@ install_mediamtx() {
 }
 
 make_base_image() {
-  if docker version >/dev/null 2>&1 && ! docker image inspect rhizome-base >/dev/null 2>&1; then
-    deploy/base-image rhizome-base >/dev/null
+  if docker version >/dev/null 2>&1; then
+    deploy/base-image --if-needed rhizome-base >/dev/null
   fi
 }
 
