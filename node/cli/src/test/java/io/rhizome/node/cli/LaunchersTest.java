@@ -4,6 +4,7 @@ package io.rhizome.node.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,21 +28,43 @@ class LaunchersTest {
 
   @Test
   void sealMayUseTheReflectionThatAVotersLogNeeds(@TempDir Path javaHome) throws IOException {
-    Path java = Files.createDirectory(javaHome.resolve("bin")).resolve("java");
-    Files.writeString(java, "#!/bin/sh\necho \"$@\"\n");
-    Files.setPosixFilePermissions(java, PosixFilePermissions.fromString("rwx------"));
-    Files.writeString(javaHome.resolve("release"), "JAVA_VERSION=\"17\"\n");
-    ProcessBuilder launcher = new ProcessBuilder("sh", "src/main/dist/bin/rhizome", "seal", "DIR");
-    launcher.environment().put("JAVA_HOME", javaHome.toString());
-
-    assertThat(launcher.redirectErrorStream(true).start().getInputStream())
-        .asString(StandardCharsets.UTF_8)
+    assertThat(javaArguments(javaHome, "Linux", "seal"))
         .contains(
             "--add-opens=java.base/java.util=",
             "--add-opens=java.base/java.util.concurrent.atomic=");
     assertThat(Path.of("src/main/dist/bin/rhizome.cmd"))
         .content()
         .contains("\"seal\" call :node_flags");
+  }
+
+  @Test
+  void mapsThreadPrioritiesToNiceValuesOnLinuxOnly(@TempDir Path javaHome) throws IOException {
+    assertThat(javaArguments(javaHome, "Linux", "up"))
+        .contains("-XX:ThreadPriorityPolicy=1", "-XX:JavaPriority9_To_OSPriority=0");
+    assertThat(javaArguments(javaHome, "Darwin", "up"))
+        .contains("Main up")
+        .doesNotContain("Priority");
+  }
+
+  /** Returns what the launcher passes to Java on the system that {@code uname} calls so. */
+  private static String javaArguments(Path javaHome, String system, String command)
+      throws IOException {
+    Path bin = Files.createDirectories(javaHome.resolve("bin"));
+    writeScript(bin.resolve("java"), "echo \"$@\"");
+    writeScript(bin.resolve("uname"), "echo " + system);
+    Files.writeString(javaHome.resolve("release"), "JAVA_VERSION=\"17\"\n");
+    ProcessBuilder launcher = new ProcessBuilder("sh", "src/main/dist/bin/rhizome", command, "DIR");
+    launcher.environment().put("JAVA_HOME", javaHome.toString());
+    launcher.environment().put("PATH", bin + ":" + System.getenv("PATH"));
+    launcher.environment().remove("RHIZOME_JAVA_OPTS");
+    try (InputStream output = launcher.redirectErrorStream(true).start().getInputStream()) {
+      return new String(output.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
+  private static void writeScript(Path file, String line) throws IOException {
+    Files.writeString(file, "#!/bin/sh\n" + line + "\n");
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
   }
 
   private static List<String> flags(String launcher) throws IOException {
