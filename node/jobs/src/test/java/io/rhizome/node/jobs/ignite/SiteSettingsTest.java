@@ -19,6 +19,13 @@ final class SiteSettingsTest {
     return SiteSettings.of(node, directory, false, failure -> {});
   }
 
+  /** The threat model gives this as the reason why CVE-2025-48977 does not apply. */
+  @Test
+  void acceptsNoRestCommands() {
+    assertThat(settings(true).getConnectorConfiguration()).isNull();
+    assertThat(settings(true).getClientConnectorConfiguration()).isNull();
+  }
+
   @Test
   void fsyncsWritesOnlyIfConfigured() {
     assertThat(settings(true).getDataStorageConfiguration().getWalMode()).isEqualTo(WALMode.FSYNC);
