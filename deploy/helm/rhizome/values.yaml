@@ -11,6 +11,10 @@ image:
 
 replicas: 3
 
+# OrderedReady stops a pod for an update only while all others are ready, and starts pods one after another. Parallel
+# starts pods that an earlier one would hold up. The default is what the release has, or else OrderedReady.
+podManagementPolicy: ""
+
 # The nodes' site and region, fixed when a node enrolls. A founding release defaults to the site `main`, and to a
 # region named after its site. A joining release needs a site, and a token that allows both values.
 site: ""
@@ -37,6 +41,9 @@ expose:
   # One DNS name or address for each of those pods.
   hosts: []
   type: LoadBalancer
+  # Whether those Services carry UDP beside TCP, which some load balancers refuse. Without it, gossip uses TCP.
+  # The default is what a Service has, or else false.
+  udp: null
   # {host} in a value stands for the pod's host.
   annotations: {}
 
@@ -52,6 +59,7 @@ tls:
   hosts: []
 
 storage:
+  # Changing the size takes further steps; see docs/kubernetes.md.
   size: 20Gi
   # The default is the cluster's default class.
   className: ""
@@ -89,7 +97,7 @@ serviceMonitor:
 
 clusterDomain: cluster.local
 
-# These apply to the nodes and to the policy Job.
+# These apply to the nodes and to the Jobs.
 env: []
 volumes: []
 volumeMounts: []

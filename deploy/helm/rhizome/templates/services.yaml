@@ -29,11 +29,18 @@ spec:
     - {name: mesh, port: 7700, appProtocol: tcp}
     - {name: gossip, port: 7700, protocol: UDP}
 {{- range $ordinal, $host := .Values.expose.hosts }}
+{{- $service := printf "%s-%d-mesh" $name $ordinal }}
+{{- $udp := $.Values.expose.udp }}
+{{- if kindIs "invalid" $udp }}
+{{- range dig "spec" "ports" list (lookup "v1" "Service" $.Release.Namespace $service) }}
+{{- $udp = or $udp (eq .protocol "UDP") }}
+{{- end }}
+{{- end }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $name }}-{{ $ordinal }}-mesh
+  name: {{ $service }}
   labels: {{- include "rhizome.labels" $ | nindent 4 }}
   annotations: {{ toJson $.Values.expose.annotations | replace "{host}" $host }}
 spec:
@@ -43,5 +50,7 @@ spec:
     statefulset.kubernetes.io/pod-name: {{ $name }}-{{ $ordinal }}
   ports:
     - {name: mesh, port: 7700, appProtocol: tcp}
+    {{- if $udp }}
     - {name: gossip, port: 7700, protocol: UDP}
+    {{- end }}
 {{- end }}

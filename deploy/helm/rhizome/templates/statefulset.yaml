@@ -6,6 +6,7 @@
 {{- if hasKey .Values.settings "storage.sealKey" }}
 {{- fail "settings has storage.sealKey, but pods cannot be sealed; use encrypted volumes, and set storage.encrypted" }}
 {{- end }}
+{{- include "rhizome.checkUpgrade" . }}
 {{- if .Values.gpu.count }}
 {{- $resources = merge $resources (dict "limits" (dict .Values.gpu.resourceName .Values.gpu.count)) }}
 {{- end }}
@@ -17,8 +18,8 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ $name }}-peers
-  # A first pod without its volume waits for the others, so they must not wait for it.
-  podManagementPolicy: Parallel
+  # Only with OrderedReady does an update wait for all other pods. The disruption budget does not cover updates.
+  podManagementPolicy: {{ include "rhizome.podManagementPolicy" . }}
   # Gives a replaced node time to take back its vote and its models before the next one stops.
   minReadySeconds: 15
   selector:

@@ -105,8 +105,8 @@ final class ChartCluster implements AutoCloseable {
     return new ArrayList<>(clients.values());
   }
 
-  /** Starts all pods at once, as the StatefulSet does, and waits for their probes. */
-  void startAll() throws InterruptedException, ExecutionException {
+  /** Starts all pods at once, as kubelets do after a power cut, and waits for their probes. */
+  void startAtOnce() throws InterruptedException, ExecutionException {
     ExecutorService threads = Executors.newCachedThreadPool();
     try {
       CompletionService<Integer> starts = new ExecutorCompletionService<>(threads);
@@ -127,6 +127,13 @@ final class ChartCluster implements AutoCloseable {
     }
   }
 
+  /** Starts each pod once the one before it is ready, as the StatefulSet does. */
+  void startInOrder() throws IOException, GeneralSecurityException {
+    for (int ordinal = 0; ordinal < replicas(); ordinal++) {
+      start(ordinal);
+    }
+  }
+
   /** Ends all pods without warning, as a power cut does. Their volumes stay. */
   void killAll() {
     List.copyOf(pods.keySet()).forEach(this::remove);
@@ -139,7 +146,7 @@ final class ChartCluster implements AutoCloseable {
     ChartPod pod =
         new ChartPod(
             release,
-            "StatefulSet",
+            release.object("StatefulSet"),
             name,
             claims(ordinal),
             List.of(
@@ -157,15 +164,24 @@ final class ChartCluster implements AutoCloseable {
     clients.put(ordinal, connect(pod, ordinal));
   }
 
-  /** Runs the policy Job, and then creates the other hooks' objects, as Helm does. */
+  /** Runs the hooks in their order, as Helm does. A Job that fails ends the run. */
   void runHooks() throws IOException {
+    for (JsonNode hook : release.hooks()) {
+      if (hook.path("kind").asText().equals("Job")) {
+        runJob(hook);
+      } else {
+        release.create(hook);
+      }
+    }
+  }
+
+  private void runJob(JsonNode hook) throws IOException {
     Attachment own =
         new Attachment(serviceNetwork, servicePrefix() + nextHost.getAndIncrement(), List.of());
     try (ChartPod job =
-        new ChartPod(release, "Job", "job", directory.resolve("job"), List.of(own))) {
+        new ChartPod(release, hook, "job", directory.resolve("job"), List.of(own))) {
       job.complete();
     }
-    release.finishHooks();
   }
 
   /** Removes a pod, and kills it if it still runs. */

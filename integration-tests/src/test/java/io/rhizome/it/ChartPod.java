@@ -51,15 +51,15 @@ final class ChartPod implements AutoCloseable {
   /**
    * Creates the pod's network namespace.
    *
-   * @param kind the kind of the object that has the pod's template
+   * @param owner the object that has the pod's template
    * @param claims the directory of the volumes that outlive the pod
    * @param attachments the first one has the pod's IP
    */
   ChartPod(
-      ChartRelease release, String kind, String name, Path claims, List<Attachment> attachments)
+      ChartRelease release, JsonNode owner, String name, Path claims, List<Attachment> attachments)
       throws IOException {
     this.release = release;
-    this.spec = release.object(kind).at("/spec/template/spec");
+    this.spec = owner.at("/spec/template/spec");
     this.name = name;
     this.claims = claims;
     this.volumes = Files.createTempDirectory("rhizome-pod-");

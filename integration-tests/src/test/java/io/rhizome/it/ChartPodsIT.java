@@ -2,6 +2,7 @@
 package io.rhizome.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.v1.ListModelsRequest;
@@ -16,10 +17,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.assertj.core.api.ThrowingConsumer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.junit.jupiter.api.io.TempDir;
+import org.testcontainers.containers.ContainerLaunchException;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.Network;
 import org.testcontainers.containers.wait.strategy.Wait;
@@ -37,6 +40,10 @@ final class ChartPodsIT {
       env: [{name: RHIZOME_JAVA_OPTS, value: "-XX:TieredStopAtLevel=1"}]
       settings: {executor.queue: 128}
       """;
+
+  /** An invalid document, to follow those of {@link #FOUNDING_VALUES}. */
+  private static final String MISTAKE =
+      "  - {kind: Placement, name: mistake, spec: {modle: digits}}\n";
 
   private static final String FOUNDING_VALUES =
       """
@@ -74,9 +81,9 @@ final class ChartPodsIT {
     try (Network internet = ChartCluster.network(ChartCluster.INTERNET)) {
       try {
         ChartCluster main = found(image, internet);
-        restartAll(main);
+        restartAll(main, ChartCluster::startAtOnce);
         main.release.upgrade(COMMON_VALUES.formatted(image) + FOUNDING_VALUES + EXPOSING_VALUES);
-        restartAll(main);
+        restartAll(main, ChartCluster::startInOrder);
 
         ChartCluster edge = install(image, JOINING_VALUES.formatted(token("edge", 2)), internet);
         awaitWholeMesh();
@@ -110,13 +117,15 @@ final class ChartPodsIT {
         new ChartRelease(directory, "rhizome", COMMON_VALUES.formatted(image) + values);
     ChartCluster cluster = new ChartCluster(release, directory, clusters.size() + 1, internet);
     clusters.add(cluster);
-    cluster.startAll();
+    cluster.startInOrder();
     return cluster;
   }
 
   /** Installs the first release, fetches its keys as the chart's notes say, and pushes a model. */
   private ChartCluster found(String image, Network internet) throws Exception {
-    ChartCluster main = install(image, FOUNDING_VALUES, internet);
+    ChartCluster main = install(image, FOUNDING_VALUES + MISTAKE, internet);
+    expectRefusedPolicy(main);
+    main.release.upgrade(COMMON_VALUES.formatted(image) + FOUNDING_VALUES);
     main.runHooks();
     Path key = directory.resolve("operator.key");
     Files.writeString(
@@ -128,13 +137,23 @@ final class ChartPodsIT {
     return main;
   }
 
+  /** A failed policy Job leaves the mesh marked as founded, and closed to clients without keys. */
+  private static void expectRefusedPolicy(ChartCluster main) {
+    assertThatThrownBy(main::runHooks).isInstanceOf(ContainerLaunchException.class);
+    assertThat(main.release.files("ConfigMap", "rhizome-founded")).isPresent();
+    for (PublicPortClient client : main.clients()) {
+      assertThatThrownBy(() -> nodes(client)).hasMessageContaining("UNAUTHENTICATED");
+    }
+  }
+
   /**
    * Kills all pods and starts them at new addresses, so that only DNS tells where the peers are.
    */
-  private void restartAll(ChartCluster cluster) throws Exception {
+  private void restartAll(ChartCluster cluster, ThrowingConsumer<ChartCluster> start)
+      throws Exception {
     Map<String, String> before = members(cluster.client(0));
     cluster.killAll();
-    cluster.startAll();
+    start.accept(cluster);
     awaitWholeMesh();
     assertThat(members(cluster.client(0))).isEqualTo(before);
     assertThat(token("spare", 1)).as("a token, which takes a quorum").isNotEmpty();

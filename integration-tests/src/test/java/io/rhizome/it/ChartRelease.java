@@ -10,9 +10,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -27,7 +30,7 @@ final class ChartRelease {
   private final Path directory;
   private final String name;
   private List<JsonNode> objects;
-  private boolean hooksDone;
+  private final Set<String> createdHooks = new HashSet<>();
 
   /** Renders the chart with these values. */
   ChartRelease(Path directory, String name, String values)
@@ -80,9 +83,23 @@ final class ChartRelease {
         .orElseThrow();
   }
 
-  /** Makes the objects visible that Helm creates after the policy Job. */
-  void finishHooks() {
-    hooksDone = true;
+  /** Returns the hooks in the order in which Helm creates them. */
+  List<JsonNode> hooks() {
+    return objects.stream()
+        .filter(ChartRelease::isHook)
+        .sorted(
+            Comparator.comparingInt(
+                hook -> hook.at("/metadata/annotations").path("helm.sh/hook-weight").asInt()))
+        .toList();
+  }
+
+  private static boolean isHook(JsonNode object) {
+    return object.at("/metadata/annotations").has("helm.sh/hook");
+  }
+
+  /** Lets pods mount a ConfigMap that is a hook. */
+  void create(JsonNode hook) {
+    createdHooks.add(hook.at("/metadata/name").asText());
   }
 
   /** Returns the files of a Secret or ConfigMap; empty if it does not exist yet. */
@@ -90,7 +107,7 @@ final class ChartRelease {
     return objects.stream()
         .filter(object -> object.path("kind").asText().equals(kind))
         .filter(object -> object.at("/metadata/name").asText().equals(objectName))
-        .filter(object -> hooksDone || !object.at("/metadata/annotations").has("helm.sh/hook"))
+        .filter(object -> !isHook(object) || createdHooks.contains(objectName))
         .findFirst()
         .map(object -> decode(object.path("data"), kind.equals("Secret")));
   }

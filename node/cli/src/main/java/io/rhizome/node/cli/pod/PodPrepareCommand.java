@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -35,8 +36,8 @@ import picocli.CommandLine.Spec;
  * volume    release    step
  * enrolled  any        keep the node
  * empty     joining    join with the release's token
- * empty     founding   pod 0 founds, if the release never had a mesh and none answers;
- *                      otherwise wait for the mesh, create a token and join
+ * empty     founding   pod 0 founds, if the release never had a mesh, none answers and no pod runs
+ *                      a node; otherwise wait for the mesh, create a token and join
  * </pre>
  *
  * <p>A mesh lets a key that it has admitted join again, whatever became of the token.
@@ -187,10 +188,19 @@ final class PodPrepareCommand implements Callable<Integer> {
               + " if all volumes are lost, delete the ConfigMap %s-founded and then the pods"
                   .formatted(pod.set()));
     } else if (pod.ordinal() == 0 && operator.whyNoMesh().isPresent()) {
-      directory.writeKey(podKeys().derive(pod.node(site), 0));
-      directory.writeFounding(pod.node(site), labels, operator.identity());
-      say("founding a mesh");
-      return;
+      // The Service leads to ready pods only.
+      Optional<String> running =
+          new ReleasePods(new Endpoint(peers, PodDirectory.MESH_PORT)).findRunningNode();
+      if (running.isEmpty()) {
+        directory.writeKey(podKeys().derive(pod.node(site), 0));
+        directory.writeFounding(pod.node(site), labels, operator.identity());
+        say("founding a mesh");
+        return;
+      }
+      say(
+          "the volume is empty, and a node runs at "
+              + running.get()
+              + ", so the pod rejoins its mesh");
     }
     operator.awaitMesh();
     join(pod, directory, JoinText.parse(operator.createToken(labels)));
