@@ -54,7 +54,8 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <jackson.version>2.21.8</jackson.version>
-    <preact.version>10.28.0</preact.version>
+    <!-- 10.26.5 to 10.28.1 have CVE-2026-22028, and Maven Central has no later one. -->
+    <preact.version>10.26.4</preact.version>
     <!-- BrokerMessage and BrokerConnection use internals of this release. Run PipelinesIT after a change. -->
     <hivemq.version>1.4.2</hivemq.version>
     <jeromq.version>0.6.0</jeromq.version>

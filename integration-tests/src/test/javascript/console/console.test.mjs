@@ -365,6 +365,17 @@ test("names, labels and errors stay text", async () => {
   }
 });
 
+test("an object from JSON is not rendered as an element", async () => {
+  await open();
+  const markup = await page.evaluate(() => {
+    const label = JSON.parse('{"type": "b", "props": {"children": "label"}, "constructor": null, "__v": 1}');
+    const parent = document.createElement("div");
+    globalThis.preact.render(globalThis.preact.h("p", null, label), parent);
+    return parent.innerHTML;
+  });
+  assert.equal(markup, "<p></p>");
+});
+
 test("draws 100 nodes apart, distant sites further away, with traffic, transfers and jobs", async () => {
   Object.assign(responses, sampleResponses(100));
   await open();
