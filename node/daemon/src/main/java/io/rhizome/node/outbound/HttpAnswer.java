@@ -22,9 +22,4 @@ public record HttpAnswer(int status, Duration retryAfter, byte[] body) {
   public boolean accepted() {
     return status / 100 == 2;
   }
-
-  /** Tests whether the status blames the body, so that sending the same body again is futile. */
-  public boolean refusesBody() {
-    return status == 400 || status == 413 || status == 422;
-  }
 }

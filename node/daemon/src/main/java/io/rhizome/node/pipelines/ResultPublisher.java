@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.pipelines;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.executor.steps.MediaFormat;
@@ -10,8 +12,8 @@ import io.rhizome.node.pipelines.sources.SourceInput;
 import io.rhizome.node.pipelines.steps.StepResult;
 import io.rhizome.node.resources.PipelineSpec;
 import io.rhizome.node.serving.reply.ServingError;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 
@@ -19,6 +21,8 @@ import java.util.List;
 final class ResultPublisher {
   /** A label in a video is gone after this long. In messages, it is gone with the next one. */
   private static final long GONE_AFTER_MILLIS = 2_000;
+
+  private static final JsonMapper JSON = JsonMapper.builder().build();
 
   private final String pipeline;
   private final String node;
@@ -124,8 +128,13 @@ final class ResultPublisher {
     return feed.queue().append(bytes, !source.isLive());
   }
 
+  /** Writes the bytes directly, because a text would copy a large snapshot several times more. */
   private static byte[] encode(ObjectNode json) {
-    return json.toString().getBytes(StandardCharsets.UTF_8);
+    try {
+      return JSON.writeValueAsBytes(json);
+    } catch (JsonProcessingException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static boolean isImage(SourceInput input) {
