@@ -114,6 +114,12 @@ public final class WanBed implements AutoCloseable {
     drop("ip saddr " + from.publicAddress() + " ip daddr " + to.publicAddress());
   }
 
+  /** Like {@link #cut}, for TCP alone, as a firewall does that lets datagrams pass. */
+  public void cutTcp(WanHost a, WanHost b) throws IOException, InterruptedException {
+    String both = "{ " + a.publicAddress() + ", " + b.publicAddress() + " }";
+    drop("ip saddr " + both + " ip daddr " + both + " ip protocol tcp");
+  }
+
   /**
    * Drops the data that a TCP port sends to other sites, until {@link #heal}. The port still
    * accepts connections and data.
@@ -126,7 +132,7 @@ public final class WanBed implements AutoCloseable {
     core.configure("nft add rule ip faults forward " + match + " drop");
   }
 
-  /** Undoes {@link #cut}, {@link #cutOneWay} and {@link #silence}. */
+  /** Undoes {@link #cut}, {@link #cutOneWay}, {@link #cutTcp} and {@link #silence}. */
   public void heal() throws IOException, InterruptedException {
     core.configure("nft flush chain ip faults forward");
   }

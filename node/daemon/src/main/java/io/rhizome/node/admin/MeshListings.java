@@ -71,8 +71,7 @@ final class MeshListings {
                 member.rttNanos() < 0 ? -1 : TimeUnit.NANOSECONDS.toMicros(member.rttNanos()))
             .addAllRelays(PeerPaths.relayNames(view, member.id()))
             .setSelf(member.id().equals(view.self()));
-    PeerPaths.relays(view, member).stream()
-        .findFirst()
+    PeerPaths.firstRelay(view, member)
         .filter(relay -> !relay.equals(view.self()))
         .ifPresent(relay -> info.setVia(PeerPaths.nameOf(view, relay)));
     if (known != null) {

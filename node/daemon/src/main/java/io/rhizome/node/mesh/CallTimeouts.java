@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A call makes progress with each of its messages. Beyond a LAN it also does while the
  * connection is transferring, because its message may be that transfer or wait behind it: while
  * large reads or parts of a record arrive, or the peer answers during an upload. Heartbeats of
- * other calls do not count.
+ * other calls do not count. A time-out on a connection that was silent meanwhile is trouble for its
+ * path.
  */
 final class CallTimeouts implements ClientInterceptor {
   /** The time without progress after which a call fails on a LAN. */
@@ -48,11 +49,13 @@ final class CallTimeouts implements ClientInterceptor {
   private static final long LAN_RTT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final Supplier<LinkProfile> link;
+  private final PathWatch watch;
   private final Scheduler scheduler;
   private final LongSupplier nanoTime;
   private final AtomicInteger waitingCalls = new AtomicInteger();
   private final AtomicInteger standingCalls = new AtomicInteger();
   private volatile long transferNanos;
+  private volatile long readNanos;
 
   /** Confined to the channel's event loop, as is {@link #uploadEndNanos}. */
   private TlsRecords records = new TlsRecords();
@@ -65,12 +68,20 @@ final class CallTimeouts implements ClientInterceptor {
     Future<?> schedule(Runnable task, long delayNanos);
   }
 
-  CallTimeouts(Supplier<LinkProfile> link, Scheduler scheduler, LongSupplier nanoTime) {
+  CallTimeouts(
+      Supplier<LinkProfile> link, PathWatch watch, Scheduler scheduler, LongSupplier nanoTime) {
+    this.watch = watch;
     this.link = link;
     this.scheduler = scheduler;
     this.nanoTime = nanoTime;
     this.transferNanos = nanoTime.getAsLong();
     this.uploadEndNanos = transferNanos;
+    this.readNanos = transferNanos;
+  }
+
+  /** The time at which bytes last arrived, or at which the channel was made. */
+  long readNanos() {
+    return readNanos;
   }
 
   Liveness.Use use() {
@@ -87,6 +98,7 @@ final class CallTimeouts implements ClientInterceptor {
 
   void onRead(ByteBuf bytes) {
     long now = nanoTime.getAsLong();
+    readNanos = now;
     records.onBytes(bytes);
     if (records.missingBytes() > 0
         || bytes.readableBytes() > LinkEstimate.TRICKLE_BYTES
@@ -150,6 +162,9 @@ final class CallTimeouts implements ClientInterceptor {
       if (idleNanos < allowed.toNanos()) {
         checkAfter(allowed.toNanos() - idleNanos);
       } else {
+        if (readNanos - messageNanos <= 0) {
+          watch.onTrouble();
+        }
         context.cancel(new TimeoutException("no progress for " + allowed.toMillis() + " ms"));
       }
     }

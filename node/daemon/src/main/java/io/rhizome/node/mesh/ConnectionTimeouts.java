@@ -5,10 +5,12 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.ReflectiveChannelFactory;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.ssl.SslHandler;
@@ -24,31 +26,40 @@ import org.jspecify.annotations.Nullable;
 /**
  * The time-outs of one connection between nodes: to connect, for the TLS handshake, and for a
  * silent peer. Drives {@link Liveness}. It replaces gRPC's keepalive, whose times are fixed, and
- * which does not count the bytes of an incomplete frame as a sign of life.
+ * which does not count the bytes of an incomplete frame as a sign of life. It reports the trouble
+ * of an outbound connection to its {@link PathWatch}.
  */
 public final class ConnectionTimeouts extends ChannelDuplexHandler {
   private static final Duration CONNECT_TIME = Duration.ofSeconds(2);
 
+  /** A packet that TCP had to send again so often in a row was hardly lost by chance. */
+  private static final int TROUBLE_RETRANSMITS = 2;
+
   private final Supplier<LinkProfile> link;
+  private final PathWatch watch;
   private final @Nullable CallTimeouts calls;
   private final Liveness liveness = new Liveness();
   private @Nullable Future<?> ticks;
   private boolean tlsSeen;
 
-  private ConnectionTimeouts(Supplier<LinkProfile> link, @Nullable CallTimeouts calls) {
+  private ConnectionTimeouts(
+      Supplier<LinkProfile> link, PathWatch watch, @Nullable CallTimeouts calls) {
+    this.watch = watch;
     this.link = link;
     this.calls = calls;
   }
 
   /** Lets a gRPC channel use these sockets, with time-outs for them and for its calls. */
-  static void install(
+  static CallTimeouts install(
       NettyChannelBuilder builder,
       ChannelFactory<? extends Channel> sockets,
       EventLoops loops,
-      Supplier<LinkProfile> link) {
+      Supplier<LinkProfile> link,
+      PathWatch watch) {
     CallTimeouts calls =
         new CallTimeouts(
             link,
+            watch,
             (task, nanos) -> loops.current().schedule(task, nanos, TimeUnit.NANOSECONDS),
             System::nanoTime);
     builder
@@ -56,9 +67,10 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
         .channelFactory(
             () -> {
               Channel socket = sockets.newChannel();
-              socket.pipeline().addFirst(new ConnectionTimeouts(link, calls));
+              socket.pipeline().addFirst(new ConnectionTimeouts(link, watch, calls));
               return socket;
             });
+    return calls;
   }
 
   /**
@@ -71,12 +83,17 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
       NettyChannelBuilder builder, EventLoops loops, Duration roundTrip) {
     LinkProfile assumed = new LinkProfile(false, true, roundTrip.toNanos());
     builder.channelType(loops.clientChannel()).eventLoopGroup(loops.current());
-    install(builder, new ReflectiveChannelFactory<>(loops.clientChannel()), loops, () -> assumed);
+    install(
+        builder,
+        new ReflectiveChannelFactory<>(loops.clientChannel()),
+        loops,
+        () -> assumed,
+        PathWatch.NONE);
   }
 
   /** Watches a connection that a server has accepted. */
   static void install(Channel accepted, Supplier<LinkProfile> link) {
-    accepted.pipeline().addFirst(new ConnectionTimeouts(link, null));
+    accepted.pipeline().addFirst(new ConnectionTimeouts(link, PathWatch.NONE, null));
   }
 
   @Override
@@ -91,7 +108,14 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
       ChannelHandlerContext context, SocketAddress to, SocketAddress from, ChannelPromise promise) {
     int millis = (int) link.get().allow(CONNECT_TIME).toMillis();
     context.channel().config().setConnectTimeoutMillis(millis);
-    var unused = context.connect(to, from, promise);
+    context
+        .connect(to, from, promise)
+        .addListener(
+            connected -> {
+              if (!connected.isSuccess()) {
+                watch.onTrouble();
+              }
+            });
   }
 
   @Override
@@ -153,13 +177,32 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
     ChannelHandlerContext http = context.pipeline().context(Http2ConnectionHandler.class);
     Liveness.Use use =
         http == null ? Liveness.Use.CALL : calls == null ? Liveness.Use.SERVER : calls.use();
-    switch (liveness.onTick(use, link.get())) {
+    LinkProfile profile = link.get();
+    // A transfer fills the queue of a thin link, which then drops packets while it works.
+    if (calls != null
+        && liveness.awaitsBytes()
+        && !profile.thin()
+        && losesPackets(context.channel())) {
+      watch.onTrouble();
+    }
+    switch (liveness.onTick(use, profile, watch.trust())) {
       case NONE -> {}
       case PING -> ping(http);
       case CLOSE -> {
+        watch.onTrouble();
         context.fireExceptionCaught(new IOException("the peer stopped answering"));
         var unused = context.close();
       }
+    }
+  }
+
+  /** Asks the kernel, on Linux. Unlike a time-out, this does not depend on the peer's load. */
+  private static boolean losesPackets(Channel channel) {
+    try {
+      return channel instanceof EpollSocketChannel socket
+          && socket.tcpInfo().retransmits() >= TROUBLE_RETRANSMITS;
+    } catch (ChannelException e) {
+      return false; // The socket has closed.
     }
   }
 

@@ -33,7 +33,7 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
     @Nullable Channel next();
 
     /** Reports that the latest path failed. */
-    void onFailed();
+    void onFailed(Status status);
 
     /** Says why there was no path at all. */
     Status whyNone();
@@ -169,7 +169,7 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
     public void onClose(Status status, Metadata trailers) {
       boolean pathFailed = !closedByPeer && BROKEN.contains(status.getCode());
       if (pathFailed) {
-        paths.onFailed();
+        paths.onFailed(status);
       }
       Channel next = pathFailed && !committed ? paths.next() : null;
       if (next == null) {

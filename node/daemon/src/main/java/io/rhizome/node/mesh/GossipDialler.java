@@ -2,6 +2,7 @@
 package io.rhizome.node.mesh;
 
 import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -58,7 +59,13 @@ final class GossipDialler {
             .directExecutor()
             .disableRetry()
             .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW); // Without pings.
-    return new Dialled(builder, loop, at, wanted).start();
+    // The stream outlives the call that needs it, such as a request for a circuit.
+    Context previous = Context.ROOT.attach();
+    try {
+      return new Dialled(builder, loop, at, wanted).start();
+    } finally {
+      Context.ROOT.detach(previous);
+    }
   }
 
   private final class Dialled extends ClientCall.Listener<GossipPacket>
@@ -74,9 +81,9 @@ final class GossipDialler {
       this.wanted = wanted;
       var sockets = new ReflectiveChannelFactory<>(loops.clientChannel());
       if (wanted == null) {
-        ConnectionTimeouts.install(builder, sockets, loops, this::link);
+        ConnectionTimeouts.install(builder, sockets, loops, this::link, PathWatch.NONE);
       } else {
-        links.equip(builder, sockets, loops, wanted, wanted);
+        links.equip(builder, sockets, loops, PeerPath.direct(wanted), PathWatch.NONE);
       }
       this.channel = builder.build();
       this.loop = loop;

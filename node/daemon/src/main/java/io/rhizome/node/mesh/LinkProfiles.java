@@ -40,18 +40,19 @@ public final class LinkProfiles {
   }
 
   /** Lets a gRPC channel to a peer use these sockets, with the meters and time-outs of its link. */
-  void equip(
+  CallTimeouts equip(
       NettyChannelBuilder builder,
       ChannelFactory<? extends Channel> sockets,
       EventLoops loops,
-      NodeId peer,
-      NodeId firstHop) {
-    LinkTraffic.Counters link = traffic.through(firstHop, peer).orElse(null);
-    ConnectionTimeouts.install(
+      PeerPath path,
+      PathWatch watch) {
+    LinkTraffic.Counters link = traffic.through(path.firstHop(), path.peer()).orElse(null);
+    return ConnectionTimeouts.install(
         builder,
         link == null ? sockets : LinkMeter.install(builder, sockets, link),
         loops,
-        () -> to(peer));
+        () -> to(path.peer()),
+        watch);
   }
 
   /** The counters and measurements from which the profiles derive. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.mesh;
 
+import io.rhizome.node.mesh.PathWatch.Trust;
 import java.time.Duration;
 
 /**
@@ -9,6 +10,9 @@ import java.time.Duration;
  * <p>Any byte from the peer is a sign of life. After a quiet time the connection pings, and it is
  * dead if still nothing arrives in the time that the link allows. A ping may wait behind a long
  * upload, so the receiver of an upload pings too, as a receipt.
+ *
+ * <p>If its path is in doubt, a connection that is in use pings early. Once another path has
+ * replaced that path, an unanswered early ping closes the connection, so that its calls move.
  *
  * <p>Time is counted in ticks of a second, so a pause of this process is not held against the peer.
  */
@@ -32,7 +36,13 @@ final class Liveness {
 
   private static final int RECEIPT_TICKS = 2;
 
+  /** The quiet time of a connection whose path is in doubt. */
+  private static final int DOUBTED_QUIET_TICKS = 2;
+
+  private static final Duration REPLACED_ANSWER_TIME = Duration.ofSeconds(1);
+
   private int silentTicks;
+  private int ticksSinceEarlyPing = -1;
   private int ticksSincePing = -1;
   private int ticksSinceWrite;
   private long readSinceWrite;
@@ -60,6 +70,7 @@ final class Liveness {
   void onRead(int bytes) {
     silentTicks = 0;
     ticksSincePing = -1;
+    ticksSinceEarlyPing = -1;
     readSinceWrite += bytes;
     writtenSinceRead = 0;
   }
@@ -70,9 +81,23 @@ final class Liveness {
     writtenSinceRead += bytes;
   }
 
-  Action onTick(Use use, LinkProfile link) {
+  /** True if nothing has arrived since the last write. */
+  boolean awaitsBytes() {
+    return writtenSinceRead > 0;
+  }
+
+  Action onTick(Use use, LinkProfile link, Trust trust) {
     silentTicks++;
     ticksSinceWrite++;
+    if (ticksSinceEarlyPing >= 0) {
+      boolean overdue = ++ticksSinceEarlyPing > link.allow(REPLACED_ANSWER_TIME).toSeconds();
+      if (overdue && trust == Trust.REPLACED) {
+        return Action.CLOSE;
+      }
+    } else if (trust != Trust.TRUSTED && use != Use.IDLE && silentTicks >= DOUBTED_QUIET_TICKS) {
+      ticksSinceEarlyPing = 0;
+      return Action.PING;
+    }
     if (ticksSincePing >= 0) {
       return ++ticksSincePing > link.allow(ANSWER_TIME).toSeconds() ? Action.CLOSE : Action.NONE;
     }

@@ -9,6 +9,7 @@ import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
+import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.handler.ssl.SslContext;
@@ -20,14 +21,15 @@ import io.rhizome.mesh.v1.OpenCircuitRequest;
 import io.rhizome.mesh.v1.RelayServiceGrpc;
 import io.rhizome.node.identity.MeshTls;
 import io.rhizome.node.runtime.EventLoops;
+import java.net.NoRouteToHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -46,7 +48,7 @@ public final class MeshChannels implements AutoCloseable {
   public static final CallOptions.Key<Boolean> FORWARDS_REQUEST =
       CallOptions.Key.createWithDefault("rhizome-forwards-request", false);
 
-  /** Marks a call that may be sent again through another relay until its answer begins. */
+  /** Marks a call that may be sent again over another path until its answer begins. */
   public static final CallOptions.Key<Boolean> REPEATABLE =
       CallOptions.Key.createWithDefault("rhizome-repeatable", false);
 
@@ -54,10 +56,16 @@ public final class MeshChannels implements AutoCloseable {
   public static final CallOptions.Key<RelayRule> RELAY_RULE =
       CallOptions.Key.createWithDefault("rhizome-relay-rule", RelayRule.ANY);
 
+  private static final Status NO_PATH =
+      Status.UNAVAILABLE.withDescription("no path leads to the node");
+
   private static final int FLOW_CONTROL_WINDOW = 1 << 20;
 
-  /** The time for which a path that failed is tried last. */
-  private static final long AVOID_NANOS = TimeUnit.SECONDS.toNanos(15);
+  /** Exceeds the time for which a relay waits for the other end of a circuit. */
+  private static final Duration CHECK_TIME = Duration.ofSeconds(6);
+
+  /** Keeps a link that fails now and then from costing a new circuit each time. */
+  private static final long MIN_DETOUR_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final Duration OPEN_CIRCUIT_TIME = Duration.ofSeconds(3);
 
@@ -68,17 +76,11 @@ public final class MeshChannels implements AutoCloseable {
   private final LinkProfiles links;
   private final ConcurrentMap<Key, PeerConnection> connections = new ConcurrentHashMap<>();
   private final ConcurrentMap<NodeId, SslContext> contexts = new ConcurrentHashMap<>();
-  private final ConcurrentMap<Path, Long> failedNanos = new ConcurrentHashMap<>();
+  private final PathChecks checks;
   private volatile @Nullable OwnRelay ownRelay;
+  private volatile boolean closed;
 
-  /** A way to a peer; see {@link PeerPaths}. */
-  private record Path(NodeId peer, NodeId firstHop) {
-    boolean isDirect() {
-      return peer.equals(firstHop);
-    }
-  }
-
-  private record Key(Path path, Lane lane, EventLoop loop) {}
+  private record Key(PeerPath path, Lane lane, EventLoop loop) {}
 
   private record OwnRelay(
       Endpoint address, Function<NodeId, CompletableFuture<RelayTicket>> openCircuit) {}
@@ -94,6 +96,7 @@ public final class MeshChannels implements AutoCloseable {
     this.membership = membership;
     this.maxMessageBytes = maxMessageBytes;
     this.links = new LinkProfiles(membership, traffic);
+    this.checks = new PathChecks(peer -> links.to(peer).isMetered());
   }
 
   /** What is known of the links that the connections cross. */
@@ -126,9 +129,8 @@ public final class MeshChannels implements AutoCloseable {
     if (member == null || !member.status().usable()) {
       return null;
     }
-    List<NodeId> hops = PeerPaths.firstHops(view, member);
-    return hops.size() == 1 && hops.get(0).equals(peer)
-        ? over(new Path(peer, peer), lane)
+    return view.members().size() <= 2 && !member.relaying().dialsOutOnly()
+        ? over(PeerPath.direct(peer), lane)
         : new MultipathChannel(options -> new CallPaths(peer, lane, options.getOption(RELAY_RULE)));
   }
 
@@ -136,7 +138,7 @@ public final class MeshChannels implements AutoCloseable {
    * Returns the connection over one path; null unless both its nodes are usable. Direct requests
    * and bulk data stay on the calling event loop. Other traffic has one connection for all loops.
    */
-  private @Nullable ManagedChannel over(Path path, Lane lane) {
+  private @Nullable ManagedChannel over(PeerPath path, Lane lane) {
     boolean perLoop = path.isDirect() && lane != Lane.CONTROL;
     Key key = new Key(path, lane, perLoop ? loops.current() : loops.of(path.peer()));
     PeerConnection connection = connections.get(key);
@@ -152,7 +154,8 @@ public final class MeshChannels implements AutoCloseable {
     if (peer == null || hop == null || !peer.status().usable() || !hop.status().usable()) {
       return null;
     }
-    PeerConnection made = connections.computeIfAbsent(key, k -> connect(k, peer, hop));
+    PeerConnection made =
+        connections.computeIfAbsent(key, k -> connect(k, peer, hop, new Watch(path)));
     // The membership listener may have run before the connection was registered.
     if (made.fate(membership.get()) != PeerConnection.Fate.KEEP && connections.remove(key, made)) {
       made.channel().shutdown();
@@ -164,7 +167,6 @@ public final class MeshChannels implements AutoCloseable {
   /** Drops the connections that no longer lead to a usable member. */
   public void onMembershipChange(MembershipView view) {
     contexts.keySet().retainAll(view.members().keySet());
-    failedNanos.keySet().removeIf(path -> !isAvoided(path));
     connections.forEach(
         (key, connection) -> {
           PeerConnection.Fate fate = connection.fate(view);
@@ -178,10 +180,69 @@ public final class MeshChannels implements AutoCloseable {
         });
   }
 
+  /** Starts the checks that are due, and ends needless detours. Call about twice a second. */
+  void reviewPaths() {
+    MembershipView view = membership.get();
+    checks.onTick(System.nanoTime(), view).forEach(this::run);
+    connections.forEach(
+        (key, connection) -> {
+          if (isNeedlessDetour(view, key.path(), connection)) {
+            // A standing stream would keep its detour for ever. Its owner opens it again.
+            Liveness.Use use = connection.calls().use();
+            if (use == Liveness.Use.STREAM && connections.remove(key, connection)) {
+              connection.channel().shutdownNow();
+            } else if (use == Liveness.Use.IDLE && connections.remove(key, connection)) {
+              connection.channel().shutdown();
+            }
+          }
+        });
+  }
+
+  private boolean isNeedlessDetour(MembershipView view, PeerPath path, PeerConnection connection) {
+    Member peer = path.isDirect() ? null : view.members().get(path.peer());
+    return peer != null
+        && System.nanoTime() - connection.madeNanos() > MIN_DETOUR_NANOS
+        && PeerPaths.firstHops(view, peer, checks.findings(peer.id())).equals(List.of(peer.id()));
+  }
+
+  private void run(PathChecks.Check check) {
+    Consumer<Boolean> result =
+        works -> {
+          PathChecks.Check next = checks.onResult(System.nanoTime(), check, works);
+          if (next != null) {
+            run(next);
+          }
+        };
+    MembershipView view = membership.get();
+    Member peer = view.members().get(check.path().peer());
+    Member hop = view.members().get(check.path().firstHop());
+    if (peer == null || hop == null || closed) {
+      result.accept(false);
+      return;
+    }
+    ManagedChannel channel = connectOnce(peer, hop);
+    long limitNanos = links.to(peer.id()).allow(CHECK_TIME).toNanos();
+    try {
+      var unused = loops.current().schedule(channel::shutdownNow, limitNanos, TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException e) {
+      channel.shutdownNow(); // The event loops have shut down.
+    }
+    awaitConnected(channel, result);
+  }
+
+  /** Returns the peers whose direct path was replaced by a relay. */
+  public List<Detour> detours() {
+    return checks.detours(System.nanoTime());
+  }
+
   /** Reports whether a member's key answers at its advertised address, on a new connection. */
   void tryDirect(Member member, Consumer<Boolean> reached) {
-    Key key = new Key(new Path(member.id(), member.id()), Lane.CONTROL, loops.current());
-    awaitConnected(connect(key, member, member).channel(), reached);
+    awaitConnected(connectOnce(member, member), reached);
+  }
+
+  private ManagedChannel connectOnce(Member peer, Member hop) {
+    Key key = new Key(new PeerPath(peer.id(), hop.id()), Lane.CONTROL, loops.current());
+    return connect(key, peer, hop, PathWatch.NONE).channel();
   }
 
   private static void awaitConnected(ManagedChannel channel, Consumer<Boolean> reached) {
@@ -202,7 +263,7 @@ public final class MeshChannels implements AutoCloseable {
     }
   }
 
-  private PeerConnection connect(Key key, Member peer, Member hop) {
+  private PeerConnection connect(Key key, Member peer, Member hop, PathWatch watch) {
     OwnRelay own = hop.id().equals(membership.get().self()) ? ownRelay : null;
     Endpoint address = own != null ? own.address() : hop.state().mesh();
 
@@ -218,21 +279,19 @@ public final class MeshChannels implements AutoCloseable {
     if (key.lane() == Lane.CONTROL) {
       builder.flowControlWindow(FLOW_CONTROL_WINDOW); // Tuning it costs a ping for each message.
     }
-    AtomicLong readNanos = new AtomicLong(System.nanoTime());
     ChannelFactory<Channel> sockets = new ReflectiveChannelFactory<>(loops.clientChannel());
     if (!key.path().isDirect()) {
       sockets =
           TicketWriter.install(
               sockets,
-              () -> own != null ? own.openCircuit().apply(peer.id()) : openCircuit(key.path()),
-              () -> readNanos.set(System.nanoTime()));
+              () -> own != null ? own.openCircuit().apply(peer.id()) : openCircuit(key.path()));
     }
-    links.equip(builder, sockets, loops, peer.id(), hop.id());
-    return new PeerConnection(builder.build(), peer, hop, System.nanoTime(), readNanos);
+    CallTimeouts calls = links.equip(builder, sockets, loops, key.path(), watch);
+    return new PeerConnection(builder.build(), peer, hop, System.nanoTime(), calls);
   }
 
-  private CompletableFuture<RelayTicket> openCircuit(Path path) {
-    return new PeerCalls(relay -> over(new Path(relay, relay), Lane.CONTROL))
+  private CompletableFuture<RelayTicket> openCircuit(PeerPath path) {
+    return new PeerCalls(relay -> over(PeerPath.direct(relay), Lane.CONTROL))
         .call(
             path.firstHop(),
             RelayServiceGrpc.getOpenCircuitMethod(),
@@ -243,9 +302,22 @@ public final class MeshChannels implements AutoCloseable {
         .thenApply(response -> new RelayTicket(response.getTicket()));
   }
 
-  private boolean isAvoided(Path path) {
-    Long failed = failedNanos.get(path);
-    return failed != null && System.nanoTime() - failed < AVOID_NANOS;
+  private final class Watch implements PathWatch {
+    private final PeerPath path;
+
+    Watch(PeerPath path) {
+      this.path = path;
+    }
+
+    @Override
+    public void onTrouble() {
+      checks.onTrouble(System.nanoTime(), path);
+    }
+
+    @Override
+    public Trust trust() {
+      return checks.trust(path);
+    }
   }
 
   /** The paths of one call, from the membership as it is at each attempt. */
@@ -253,8 +325,11 @@ public final class MeshChannels implements AutoCloseable {
     private final NodeId peer;
     private final Lane lane;
     private final RelayRule rule;
-    private final List<Path> tried = new ArrayList<>(2);
-    private Status whyNone = Status.UNAVAILABLE.withDescription("no path leads to the node");
+    private final List<PeerPath> tried = new ArrayList<>(2);
+    private Status whyNone = NO_PATH;
+
+    /** True if the latest path was the direct one, and its host did not answer at all. */
+    private boolean hostIsSilent;
 
     CallPaths(NodeId peer, Lane lane, RelayRule rule) {
       this.peer = peer;
@@ -265,28 +340,37 @@ public final class MeshChannels implements AutoCloseable {
     @Override
     public @Nullable ManagedChannel next() {
       MembershipView view = membership.get();
-      List<Path> left = new ArrayList<>();
       Member member = view.members().get(peer);
-      for (NodeId hop : member == null ? List.<NodeId>of() : PeerPaths.firstHops(view, member)) {
-        Path path = new Path(peer, hop);
-        if (!tried.contains(path) && isAllowed(view, path)) {
-          left.add(path);
-        }
-      }
-      List<Path> avoided = left.stream().filter(MeshChannels.this::isAvoided).toList();
-      left.removeAll(avoided);
-      left.addAll(avoided);
-      for (Path path : left) {
-        tried.add(path);
-        ManagedChannel channel = over(path, lane);
-        if (channel != null) {
-          return channel;
+      for (NodeId hop : member == null ? List.<NodeId>of() : firstHops(view, member)) {
+        PeerPath path = new PeerPath(peer, hop);
+        boolean mayTry = path.isDirect() || tried.size() <= PeerPaths.MAX_RELAYS;
+        if (mayTry && !tried.contains(path) && isAllowed(view, path)) {
+          tried.add(path);
+          ManagedChannel channel = over(path, lane);
+          if (channel != null) {
+            return channel;
+          }
         }
       }
       return null;
     }
 
-    private boolean isAllowed(MembershipView view, Path path) {
+    /**
+     * If the peer's host ignores connections while it answers gossip, the call tries a detour
+     * before any check has ended. On a metered link, gossip's last answer may be too old for that.
+     */
+    private List<NodeId> firstHops(MembershipView view, Member member) {
+      PeerPaths.Findings known = checks.findings(peer);
+      List<NodeId> hops = PeerPaths.firstHops(view, member, known);
+      return hostIsSilent
+              && hops.equals(List.of(peer))
+              && PeerPaths.hasAnswered(member)
+              && !links.to(peer).isMetered()
+          ? PeerPaths.detours(view, member, known)
+          : hops;
+    }
+
+    private boolean isAllowed(MembershipView view, PeerPath path) {
       if (path.isDirect() || path.firstHop().equals(view.self())) {
         return true;
       }
@@ -300,8 +384,14 @@ public final class MeshChannels implements AutoCloseable {
     }
 
     @Override
-    public void onFailed() {
-      failedNanos.put(tried.get(tried.size() - 1), System.nanoTime());
+    public void onFailed(Status status) {
+      PeerPath path = tried.get(tried.size() - 1);
+      Throwable cause = status.getCause();
+      hostIsSilent =
+          path.isDirect()
+              && (cause instanceof ConnectTimeoutException
+                  || cause instanceof NoRouteToHostException);
+      checks.onFailed(System.nanoTime(), path);
     }
 
     @Override
@@ -312,6 +402,7 @@ public final class MeshChannels implements AutoCloseable {
 
   @Override
   public void close() {
+    closed = true;
     connections.values().forEach(connection -> connection.channel().shutdownNow());
     connections.clear();
   }

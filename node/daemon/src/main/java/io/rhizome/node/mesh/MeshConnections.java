@@ -143,7 +143,7 @@ final class MeshConnections {
         .pipeline()
         .addLast(
             new InboundHandshakeTime(SILENCE),
-            new TicketWriter(() -> CompletableFuture.completedFuture(ticket), () -> {}),
+            new TicketWriter(() -> CompletableFuture.completedFuture(ticket)),
             new ChannelInboundHandlerAdapter() {
               @Override
               public void channelRegistered(ChannelHandlerContext context) {

@@ -7,17 +7,16 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Reachability;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An outbound connection, with its nodes as they were when it was made.
  *
  * @param firstHop the relay, or the peer if the connection is direct
- * @param readNanos the time at which bytes last came through the relay
+ * @param calls knows the open calls, and when bytes last arrived
  */
 record PeerConnection(
-    ManagedChannel channel, Member peer, Member firstHop, long madeNanos, AtomicLong readNanos) {
+    ManagedChannel channel, Member peer, Member firstHop, long madeNanos, CallTimeouts calls) {
   /** The minimum age at which a failing connection is replaced. */
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -46,10 +45,14 @@ record PeerConnection(
     }
     Member relay = view.members().get(firstHop.id());
     Fate ofRelay =
-        isSilent(relay) && PeerPaths.firstHops(view, target).size() > 1
-            ? Fate.ABORT
-            : fate(firstHop, relay);
+        isSilent(relay) && hasOtherPath(view, target) ? Fate.ABORT : fate(firstHop, relay);
     return ofRelay.compareTo(ofPeer) > 0 ? ofRelay : ofPeer;
+  }
+
+  /** A peer that accepts connections may have its direct path again, or another detour. */
+  private static boolean hasOtherPath(MembershipView view, Member target) {
+    return !target.relaying().dialsOutOnly()
+        || PeerPaths.firstHops(view, target, PeerPaths.Findings.NONE).size() > 1;
   }
 
   /** Calls need not wait for a relay's death if they have another path. */
@@ -57,7 +60,7 @@ record PeerConnection(
     return relay != null
         && relay.status() == Member.Status.SUSPECT
         && relay.reachability() instanceof Reachability.None
-        && System.nanoTime() - readNanos.get() > RECENT_NANOS;
+        && System.nanoTime() - calls.readNanos() > RECENT_NANOS;
   }
 
   private static Fate fate(Member then, @Nullable Member now) {

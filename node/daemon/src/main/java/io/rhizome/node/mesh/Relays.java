@@ -26,21 +26,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the parts with which nodes that can only dial out are reached. Thread-safe.
+ * Connects the parts with which nodes are reached that can only dial out, or whose link is broken.
+ * Thread-safe.
  *
  * <ul>
- *   <li>As such a node: {@link DialBackCheck} finds out that it is one, and gossip chooses its
- *       relays. When a relay sends a ticket, {@link MeshServer} connects to it and serves that
- *       connection like an accepted one.
+ *   <li>As a node that can only dial out: {@link DialBackCheck} finds out that it is one, and
+ *       gossip chooses its relays. When a relay sends a ticket, {@link MeshServer} connects to it
+ *       and serves that connection like an accepted one.
  *   <li>As a relay: {@link RelayService} reserves {@link Circuits}, {@link TicketReader} recognises
  *       their connections, and {@link CircuitEnd} copies the bytes.
  *   <li>As a caller: {@link MeshChannels} follows {@link PeerPaths}, with a {@link FailoverCall}.
+ *       {@link PathChecks} finds the paths that work.
  * </ul>
  */
 public final class Relays implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Relays.class);
   private static final Duration TICK = Duration.ofMillis(500);
   private static final Duration DIAL_BACK_TIME = Duration.ofSeconds(30);
+
+  /** A peer behind a broken link would fail to dial back, and this node would assume a NAT. */
+  private static final RelayRule NO_RELAY = relay -> "only a peer with a direct path may dial back";
 
   private final NodeId self;
   private final EventLoops loops;
@@ -85,6 +90,7 @@ public final class Relays implements AutoCloseable {
       BiPredicate<Member, Member> mayCarry) {
     serve(server, blocking);
     loops.every(TICK, () -> tick(gossip, mayCarry));
+    loops.every(TICK, channels::reviewPaths);
   }
 
   /** Starts the part that needs no gossip. */
@@ -179,7 +185,8 @@ public final class Relays implements AutoCloseable {
                 peer,
                 RelayServiceGrpc.getDialBackMethod(),
                 DialBackRequest.newBuilder().setAddress(address.toString()).build(),
-                PeerCalls.within(channels.links().to(peer).allow(DIAL_BACK_TIME)))
+                PeerCalls.within(channels.links().to(peer).allow(DIAL_BACK_TIME))
+                    .withOption(MeshChannels.RELAY_RULE, NO_RELAY))
             .whenComplete(
                 (response, error) -> {
                   synchronized (this) {

@@ -16,23 +16,19 @@ import org.jspecify.annotations.Nullable;
 /** Makes a socket an end of a circuit: gets a ticket before it connects, and sends that first. */
 final class TicketWriter extends ChannelDuplexHandler {
   private final Supplier<CompletableFuture<RelayTicket>> tickets;
-  private final Runnable onRead;
   private @Nullable RelayTicket ticket;
 
-  /** Creates the handler of one socket. {@code onRead} runs whenever bytes arrive. */
-  TicketWriter(Supplier<CompletableFuture<RelayTicket>> tickets, Runnable onRead) {
+  /** Creates the handler of one socket. */
+  TicketWriter(Supplier<CompletableFuture<RelayTicket>> tickets) {
     this.tickets = tickets;
-    this.onRead = onRead;
   }
 
   /** Returns a factory of sockets that are ends of circuits. */
   static ChannelFactory<Channel> install(
-      ChannelFactory<Channel> sockets,
-      Supplier<CompletableFuture<RelayTicket>> tickets,
-      Runnable onRead) {
+      ChannelFactory<Channel> sockets, Supplier<CompletableFuture<RelayTicket>> tickets) {
     return () -> {
       Channel socket = sockets.newChannel();
-      socket.pipeline().addFirst(new TicketWriter(tickets, onRead));
+      socket.pipeline().addFirst(new TicketWriter(tickets));
       return socket;
     };
   }
@@ -67,11 +63,5 @@ final class TicketWriter extends ChannelDuplexHandler {
       var unused = context.writeAndFlush(ticket.preamble());
     }
     context.fireChannelActive();
-  }
-
-  @Override
-  public void channelRead(ChannelHandlerContext context, Object message) {
-    onRead.run();
-    context.fireChannelRead(message);
   }
 }

@@ -6,7 +6,7 @@
  * <p>Start reading at {@link io.rhizome.node.mesh.MeshServer} for inbound calls and at {@link
  * io.rhizome.node.mesh.PeerCalls} for outbound calls. Streams use {@link
  * io.rhizome.node.mesh.MeshChannels} directly. {@link io.rhizome.node.mesh.Relays} explains how
- * nodes behind a NAT are reached.
+ * nodes behind a NAT or a broken link are reached.
  */
 @NullMarked
 package io.rhizome.node.mesh;

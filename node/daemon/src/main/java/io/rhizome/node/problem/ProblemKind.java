@@ -26,6 +26,7 @@ public enum ProblemKind {
 
   DISK_FULL(Severity.WARNING),
   LINK_CAP(Severity.WARNING),
+  LINK_BROKEN(Severity.WARNING),
   POWER_UNKNOWN(Severity.INFO),
   POLICY_OLD(Severity.WARNING),
   CLOCK_WRONG(Severity.WARNING),

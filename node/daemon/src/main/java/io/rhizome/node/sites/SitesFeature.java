@@ -2,15 +2,19 @@
 package io.rhizome.node.sites;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.LinkProfiles;
+import io.rhizome.node.mesh.MeshChannels;
 import io.rhizome.node.mesh.PeerService;
 import io.rhizome.node.mesh.RareUpdates;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.runtime.BackgroundTask;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Measures this node's resources, and accounts for the traffic on its site's links. */
 public final class SitesFeature implements Feature {
@@ -19,9 +23,13 @@ public final class SitesFeature implements Feature {
   private final LocalInventory inventory;
   private final LinkUsageExchange exchange;
   private final LinkProbes probes;
+  private final MeshChannels channels;
+  private final Supplier<MembershipView> membership;
 
   public SitesFeature(FeatureContext node) {
     site = node.traffic().site();
+    channels = node.channels();
+    membership = node.membership();
     accounts =
         new SiteAccounts(
             node.id(),
@@ -74,6 +82,7 @@ public final class SitesFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
-    return inventory.problems(site);
+    List<Problem> links = BrokenLinks.problems(membership.get(), channels.detours());
+    return Stream.concat(inventory.problems(site).stream(), links.stream()).toList();
   }
 }

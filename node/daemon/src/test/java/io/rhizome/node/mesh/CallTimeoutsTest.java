@@ -36,7 +36,8 @@ final class CallTimeoutsTest {
       };
   private long nowNanos;
   private LinkProfile link = new LinkProfile(false, false, SECOND);
-  private final CallTimeouts timeouts = new CallTimeouts(() -> link, everySecond, () -> nowNanos);
+  private final CallTimeouts timeouts =
+      new CallTimeouts(() -> link, PathWatch.NONE, everySecond, () -> nowNanos);
   private final String name = InProcessServerBuilder.generateName();
   private final Server server =
       InProcessServerBuilder.forName(name)

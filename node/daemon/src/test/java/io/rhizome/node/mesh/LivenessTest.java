@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.mesh.Liveness.Action;
 import io.rhizome.node.mesh.Liveness.Use;
+import io.rhizome.node.mesh.PathWatch.Trust;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -15,10 +16,11 @@ final class LivenessTest {
       new LinkProfile(false, true, TimeUnit.MILLISECONDS.toNanos(1_000));
 
   private final Liveness liveness = new Liveness();
+  private Trust trust = Trust.TRUSTED;
 
   private int secondsUntil(Action wanted, Use use, LinkProfile link) {
     int seconds = 1;
-    while (liveness.onTick(use, link) != wanted && seconds < 1_000) {
+    while (liveness.onTick(use, link, trust) != wanted && seconds < 1_000) {
       seconds++;
     }
     return seconds;
@@ -28,6 +30,23 @@ final class LivenessTest {
   void closesASilentConnectionSoonWhileACallWaits() {
     assertThat(secondsUntil(Action.PING, Use.CALL, PRICED)).isEqualTo(10);
     assertThat(secondsUntil(Action.CLOSE, Use.CALL, PRICED)).isEqualTo(6);
+  }
+
+  @Test
+  void pingsEarlyOnADoubtedPathButClosesNoSooner() {
+    trust = Trust.DOUBTED;
+    assertThat(secondsUntil(Action.PING, Use.STREAM, LAN)).isEqualTo(2);
+    assertThat(secondsUntil(Action.CLOSE, Use.STREAM, LAN)).isEqualTo(14);
+  }
+
+  @Test
+  void leavesAReplacedPathSoonUnlessThePeerAnswers() {
+    trust = Trust.REPLACED;
+    for (int i = 0; i < 10; i++) {
+      assertThat(secondsUntil(Action.PING, Use.STREAM, PRICED)).isEqualTo(2);
+      liveness.onRead(31);
+    }
+    assertThat(secondsUntil(Action.CLOSE, Use.STREAM, PRICED)).isEqualTo(4);
   }
 
   @Test

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.node.mesh.PeerPaths.Findings;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -21,7 +22,7 @@ class PeerPathsTest {
   private final Member elsewhere = member(4, "d", id(1), id(2));
 
   private List<NodeId> hops(Member self, Member peer) {
-    return PeerPaths.firstHops(view(self, one, two, peer), peer);
+    return PeerPaths.firstHops(view(self, one, two, peer), peer, Findings.NONE);
   }
 
   @Test
@@ -53,24 +54,34 @@ class PeerPathsTest {
   @Test
   void skipsADeadRelayAndTriesASilentOneLast() {
     Member silent = with(one, Member.Status.SUSPECT, Reachability.NONE);
-    assertThat(PeerPaths.firstHops(view(elsewhere, silent, two, hidden), hidden))
+    assertThat(PeerPaths.firstHops(view(elsewhere, silent, two, hidden), hidden, Findings.NONE))
         .containsExactly(id(2), id(1));
     Member dead = with(one, Member.Status.DEAD, Reachability.NONE);
-    assertThat(PeerPaths.firstHops(view(elsewhere, dead, two, hidden), hidden))
+    assertThat(PeerPaths.firstHops(view(elsewhere, dead, two, hidden), hidden, Findings.NONE))
         .containsExactly(id(2));
   }
 
   @Test
   void anOlderReleaseIsNeitherRelayNorTarget() {
     Member old = new Member(id(1), Member.Status.ALIVE, 1, one.state(), 1);
-    assertThat(PeerPaths.firstHops(view(elsewhere, old, two, hidden), hidden))
+    assertThat(PeerPaths.firstHops(view(elsewhere, old, two, hidden), hidden, Findings.NONE))
         .containsExactly(id(2));
     assertThat(hops(elsewhere, via(old, id(2)))).containsExactly(id(1));
   }
 
   @Test
-  void aBrokenLinkToAReachableNodeFallsBackToAHelper() {
+  void aHelperComesBeforeTheDirectPathThatGossipFoundBroken() {
     assertThat(hops(elsewhere, one)).containsExactly(id(1));
-    assertThat(hops(elsewhere, via(one, id(2)))).containsExactly(id(1), id(2));
+    assertThat(hops(elsewhere, via(one, id(2)))).containsExactly(id(2), id(1));
+  }
+
+  @Test
+  void aDetourStaysWithinASiteAndOtherwisePrefersAThirdOne() {
+    Member mate = member(5, "a");
+    Member otherMate = member(6, "a");
+    Member third = member(7, "c");
+    assertThat(PeerPaths.detours(view(one, two, mate, otherMate, hidden), mate))
+        .containsExactly(id(6), id(2));
+    assertThat(PeerPaths.detours(view(one, two, mate, third), two)).containsExactly(id(7), id(5));
   }
 }

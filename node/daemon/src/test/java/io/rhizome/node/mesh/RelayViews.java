@@ -14,13 +14,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Members and views for the tests of relays. */
-final class RelayViews {
+public final class RelayViews {
   /** Long, because time-outs grow with it, and none should pass on a busy machine. */
   private static final long RTT_NANOS = 5_000_000_000L;
 
   private RelayViews() {}
 
-  static NodeId id(int number) {
+  public static NodeId id(int number) {
     return NodeId.ofPublicKey(new byte[] {(byte) number});
   }
 
@@ -39,7 +39,7 @@ final class RelayViews {
         new Relaying(true, List.of(relays)));
   }
 
-  static Member member(int number, String site, NodeId... relays) {
+  public static Member member(int number, String site, NodeId... relays) {
     return member(id(number), site, new Endpoint("host" + number, 7700), relays);
   }
 
@@ -60,7 +60,7 @@ final class RelayViews {
   }
 
   /** The view of the first member. */
-  static MembershipView view(Member... members) {
+  public static MembershipView view(Member... members) {
     SortedMap<NodeId, Member> all = new TreeMap<>();
     for (Member member : members) {
       all.put(member.id(), member);

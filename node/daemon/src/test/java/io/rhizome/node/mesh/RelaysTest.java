@@ -72,6 +72,7 @@ class RelaysTest {
   private final Map<NodeId, String> sites = new ConcurrentHashMap<>();
   private final Set<NodeId> revoked = ConcurrentHashMap.newKeySet();
   private final BlockingQueue<Arrived> arrived = new LinkedBlockingQueue<>();
+  private final Set<NodeId> closedToCaller = ConcurrentHashMap.newKeySet();
   private Side caller;
   private Side first;
   private Side second;
@@ -155,15 +156,20 @@ class RelaysTest {
       SortedMap<NodeId, Member> all = new TreeMap<>(members);
       if (Objects.equals(this, caller)) {
         all.computeIfPresent(target.id, (key, member) -> RelayViews.via(member, first.id));
+        closedToCaller.forEach(node -> all.put(node, RelayViews.member(node, "closed", NOWHERE)));
       }
       return new MembershipView(id, 1, all);
     }
 
     CompletableFuture<FetchChunkResponse> call(Lane lane, CallOptions options) {
+      return call(target.id, lane, options);
+    }
+
+    CompletableFuture<FetchChunkResponse> call(NodeId to, Lane lane, CallOptions options) {
       return channels
           .calls(lane)
           .call(
-              target.id,
+              to,
               ModelServiceGrpc.getFetchChunkMethod(),
               FetchChunkRequest.getDefaultInstance(),
               options);
@@ -299,6 +305,34 @@ class RelaysTest {
     assertThatThrownBy(caller.call(Lane.REQUESTS, nowhere)::get)
         .hasMessageContaining("is behind a relay: wrong zone");
     assertThat(first.relays.circuits()).isZero();
+  }
+
+  @Test
+  void aRelayDialsATargetThatHasNoStreamToIt() throws Exception {
+    // The first relay has no stream to the second. The caller finds the second's port closed.
+    closedToCaller.add(second.id);
+    RelayRule onlyFirst = relay -> relay.id().equals(first.id) ? null : "wrong zone";
+    CallOptions options = ONCE.withOption(MeshChannels.RELAY_RULE, onlyFirst);
+    members.remove(target.id);
+    assertThatThrownBy(caller.call(second.id, Lane.CONTROL, options)::get)
+        .hasMessageContaining("UNAVAILABLE");
+
+    await(
+        () -> {
+          caller.channels.reviewPaths();
+          return first.streams.isOpen(second.id);
+        });
+    await(
+        () -> {
+          var answer = caller.call(second.id, Lane.CONTROL, options);
+          await(() -> answer.isDone() || !arrived.isEmpty());
+          return !arrived.isEmpty();
+        });
+
+    assertThat(arrived.take().from()).isEqualTo(caller.id);
+    CallOptions nowhere = ONCE.withOption(MeshChannels.RELAY_RULE, relay -> "wrong zone");
+    assertThatThrownBy(caller.call(second.id, Lane.BULK, nowhere)::get)
+        .hasMessageContaining("is behind a relay: wrong zone");
   }
 
   @Test
