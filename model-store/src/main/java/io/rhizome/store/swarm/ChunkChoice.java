@@ -70,7 +70,7 @@ final class ChunkChoice {
       long nowNanos) {
     this.self = self;
     this.chunks = index.chunks().size();
-    this.haste = index.bytes() <= SMALL_FILE_BYTES ? SMALL_FILE_HASTE : 1;
+    this.haste = haste(index);
     this.peers = peers;
     this.stallNanos = stallNanos;
     this.random = random;
@@ -78,6 +78,11 @@ final class ChunkChoice {
     this.sawUnexportedAt = nowNanos;
     this.offeredAt = new long[chunks];
     owned.set(0, chunks);
+  }
+
+  /** The factor by which the waits for other nodes are shorter for a file. */
+  static int haste(ChunkIndex index) {
+    return index.bytes() <= SMALL_FILE_BYTES ? SMALL_FILE_HASTE : 1;
   }
 
   /** Returns those of the wanted chunks that may be requested from a peer now. */

@@ -238,7 +238,7 @@ public final class Download {
         sender.refusals = 0;
         sender.timesOverdue = 0;
       }
-      overdue.restartWait(nowNanos);
+      overdue.onChunk(nowNanos, length(chunk));
       begun.remove(chunk);
       present.set(chunk);
       missing.clear(chunk);
@@ -345,8 +345,11 @@ public final class Download {
         serving.add(peer);
       }
     }
-    // A path that has not been measured gets its chance before the fastest.
-    serving.sort(Comparator.comparingLong(peer -> peer.path.window.nanosFor(Chunker.MAX_BYTES)));
+    // A path that has not been measured gets its chance before the fastest. Overdue peers come
+    // last, or they would pass a chunk among themselves.
+    serving.sort(
+        Comparator.comparing((Neighbour peer) -> peer.timesOverdue > 0)
+            .thenComparingLong(peer -> peer.path.window.nanosFor(Chunker.MAX_BYTES)));
     boolean began = true;
     while (began) {
       began = false;
@@ -506,7 +509,8 @@ public final class Download {
 
   private void cancelStalled(long nowNanos) {
     for (Neighbour peer : overdue.mark(nowNanos, missing)) {
-      if (isReplaceable(peer)) {
+      // The site's own link is free, so any other is dearer.
+      if (isReplaceable(peer, peer.inSite ? Double.POSITIVE_INFINITY : peer.peer.price())) {
         penalise(nowNanos, peer);
       }
     }
@@ -527,17 +531,18 @@ public final class Download {
     long silence = nowNanos - peer.heardAt;
     long unusual =
         Math.max(config.stallNanos() / 10, STALL_LATENCIES * peer.path.window.latencyNanos());
-    return silence >= config.stallNanos() || (silence >= unusual && isReplaceable(peer));
+    return silence >= config.stallNanos()
+        || (silence >= unusual && isReplaceable(peer, peer.peer.price()));
   }
 
-  /** True if a peer on another path, which is no dearer, has a chunk that this one owes. */
-  private boolean isReplaceable(Neighbour peer) {
+  /** True if a peer on another path, up to a price, has a chunk that this one owes. */
+  private boolean isReplaceable(Neighbour peer, double maxPrice) {
     BitSet owed = new BitSet();
     asks.values().stream()
         .filter(a -> a.peer().equals(peer))
         .forEach(a -> owed.set(a.ask().chunk()));
     return peers.all().stream()
-        .filter(other -> !other.path.equals(peer.path) && other.peer.price() <= peer.peer.price())
+        .filter(other -> !other.path.equals(peer.path) && other.peer.price() <= maxPrice)
         .anyMatch(other -> other.isReliable() && other.have.intersects(owed));
   }
 

@@ -215,6 +215,23 @@ class DownloadTest {
     assertThat(open).singleElement().returns(one.id(), Ask::peer);
   }
 
+  @Test
+  void waitsOnlyBrieflyForTheClaimOfANodeOfItsSiteIfTheFileIsSmall() {
+    site = "here";
+    SwarmPeer mate = new SwarmPeer(two.id(), site, 0, false);
+    unanswering.add(mate.id());
+    BitSet claimed = new BitSet();
+    claimed.set(0);
+    start(1, BLOCK, one, mate);
+
+    while (open.isEmpty()) {
+      act(download.onHoldings(now, mate, new Holdings(new BitSet(), claimed, now)));
+      pass(100 * MILLISECOND);
+    }
+
+    assertThat(now).isBetween(1_000 * MILLISECOND, 3_000 * MILLISECOND);
+  }
+
   private long mostInFlight(boolean requestsWait) {
     long most = 0;
     while (!open.isEmpty()) {

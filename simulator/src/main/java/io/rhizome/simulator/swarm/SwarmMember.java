@@ -66,6 +66,14 @@ public final class SwarmMember {
     SILENT,
     /** Claims to fetch all chunks and to make progress. */
     CLAIMS_TO_FETCH,
+    /** Like {@link #CLAIMS_TO_FETCH}, but gives up its claim to one more chunk every 25 s. */
+    RENEWS_CLAIMS,
+    /** Answers nothing, while gossip still lists it. */
+    FROZEN,
+    /** Fetches, but loses whatever arrives, and begins again. */
+    DISK_FULL,
+    /** Gets no answer from other sites. */
+    CUT_OFF,
     /** Sends a few bytes of each answer every second, and never the last. */
     TRICKLES,
     RELEASE_0_2
@@ -165,7 +173,9 @@ public final class SwarmMember {
   }
 
   private void send(SwarmMember to, int payloadBytes, Runnable arrive) {
-    swarm.send(this, to, payloadBytes, () -> to.process(arrive));
+    if (conduct != Conduct.FROZEN && (conduct != Conduct.CUT_OFF || to.site.equals(site))) {
+      swarm.send(this, to, payloadBytes, () -> to.process(arrive));
+    }
   }
 
   /** Lets a killed member answer its peers again. */
@@ -258,9 +268,10 @@ public final class SwarmMember {
     Download own = download;
     if (conduct == Conduct.RELEASE_0_2) {
       return Offer.of(Offer.Kind.WHOLE_CHUNKS);
-    } else if (conduct == Conduct.CLAIMS_TO_FETCH) {
+    } else if (conduct == Conduct.CLAIMS_TO_FETCH || conduct == Conduct.RENEWS_CLAIMS) {
       BitSet all = new BitSet();
       all.set(0, index.chunks().size());
+      all.clear(0, conduct == Conduct.RENEWS_CLAIMS ? (int) (time.nowNanos() / (25 * SECOND)) : 0);
       return audience.answerFetching(
           time.nowNanos(), asker, new Holdings(have, all, time.nowNanos()));
     } else if (complete) {
@@ -303,7 +314,9 @@ public final class SwarmMember {
 
   private void receive(SwarmMember sender, Download of, Ask ask, long answeredAt) {
     receivedBytes += ask.length();
-    if (of.equals(download) && open.remove(ask.number())) {
+    if (of.equals(download) && conduct == Conduct.DISK_FULL) {
+      fetch();
+    } else if (of.equals(download) && open.remove(ask.number())) {
       if (sender.conduct == Conduct.SENDS_WRONG_BYTES) {
         wrong.set(ask.chunk());
       }

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Small swarms in virtual time. Unless stated, 33 MB cross uplinks of 20 Mbit/s. */
@@ -158,6 +159,82 @@ class DownloadSimulationTest {
     assertThat(swarm.finish()).isLessThan(80);
     assertThat(fetchers).allMatch(node -> node.complete);
     assertThat(swarm.copies(b.in)).isLessThan(1.15);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @EnumSource(names = {"FROZEN", "DISK_FULL", "CUT_OFF", "SILENT", "TRICKLES"})
+  void aNodeOfTheSiteThatStopsDeliveringHoldsTheOthersUpOnlyBriefly(Conduct conduct) {
+    for (long seed = 1; seed <= 3; seed++) {
+      Site site = new Site("priced", WIDE, 40);
+      site.price = 8;
+      SimulatedSwarm swarm = new SimulatedSwarm(seed, CHUNKS);
+      swarm.holder(new Site("source", WIDE, 10));
+      SwarmMember failing = swarm.node(site).fetch();
+      swarm.runUntil(() -> failing.have.cardinality() >= 2);
+      failing.conduct = conduct;
+      List<SwarmMember> fetchers = fetch(swarm, site, site);
+
+      swarm.runUntil(() -> fetchers.stream().noneMatch(SwarmMember::isFetching));
+
+      assertThat(fetchers).as("seed %d", seed).allMatch(node -> node.complete);
+      assertThat(swarm.time.nowNanos() / SECOND).as("seed %d", seed).isLessThan(150);
+      assertThat(site.in.payloadBytes - failing.receivedBytes)
+          .as("seed %d", seed)
+          .isLessThan((long) (1.2 * swarm.index.bytes()));
+    }
+  }
+
+  @Test
+  void aNodeThatGivesUpItsClaimsOneByOneDoesNotSetThePace() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, CHUNKS);
+    swarm.holder(a);
+    swarm.node(b).conduct = Conduct.RENEWS_CLAIMS;
+    List<SwarmMember> fetchers = fetch(swarm, b, b);
+
+    assertThat(swarm.finish()).isLessThan(120);
+    assertThat(fetchers).allMatch(node -> node.complete);
+    assertThat(swarm.copies(b.in)).isLessThan(1.15);
+  }
+
+  @ParameterizedTest(name = "price {0}")
+  @CsvSource({"0", "8"})
+  void tricklingHoldersOfTheSiteCannotPassAChunkAmongThemselves(double price) {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, 2);
+    a.price = price;
+    swarm.holder(a);
+    for (int i = 0; i < 5; i++) {
+      swarm.holder(b).conduct = Conduct.TRICKLES;
+    }
+    SwarmMember node = swarm.node(b).fetch();
+
+    assertThat(swarm.finish()).isLessThan(120);
+    assertThat(node.complete).isTrue();
+  }
+
+  @Test
+  void aThinLinkCarriesOneCopyBesideANodeThatRenewsItsClaims() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, 20);
+    Site thin = new Site("thin", 512_000, 100);
+    swarm.holder(a);
+    swarm.node(thin).conduct = Conduct.RENEWS_CLAIMS;
+    List<SwarmMember> fetchers = fetch(swarm, thin, thin, thin);
+
+    assertThat(swarm.finish()).isLessThan(lineSeconds(swarm, thin) + 240);
+    assertThat(fetchers).allMatch(node -> node.complete);
+    assertThat(swarm.copies(thin.in)).isLessThan(1.1);
+  }
+
+  @Test
+  void aLargeSiteKeepsWaitingForItsHonestNodesOnAThinLink() {
+    SimulatedSwarm swarm = new SimulatedSwarm(1, 16);
+    Site thin = new Site("thin", 256_000, 300);
+    swarm.holder(a);
+    List<SwarmMember> fetchers = fetch(swarm, thin, thin, thin, thin, thin, thin, thin, thin);
+
+    swarm.finish();
+
+    assertThat(fetchers).allMatch(node -> node.complete);
+    assertThat(swarm.copies(thin.in)).isLessThan(1.1);
   }
 
   @Test
