@@ -103,7 +103,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
 
   private void copyFrom(NodeId peer) {
     var unused =
-        node.peers()
+        node.peersForSamples()
             .call(
                 peer,
                 DriftPeerServiceGrpc.getCopyDetectorsMethod(),

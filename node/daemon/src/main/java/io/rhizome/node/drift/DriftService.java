@@ -72,7 +72,7 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
   private CompletableFuture<DriftAnswer> list(NodeId owner, DriftQuery query) {
     return owner.equals(node.id())
         ? CompletableFuture.completedFuture(keeper.list(query, owner))
-        : node.peers()
+        : node.peersForSamples()
             .call(
                 owner,
                 DriftPeerServiceGrpc.getListSiteDriftMethod(),
@@ -125,24 +125,33 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
   private CompletableFuture<DriftAnswer> change(
       NodeId owner, DatedReferenceChange command, List<String> routedNames) {
     Optional<Member> member = node.membership().get().member(owner);
-    for (String name : routedNames) {
-      String objection =
-          member.isEmpty()
-              ? "its owner has left"
-              : node.routing().objectionToRelay(name, member.get());
-      if (objection != null) {
-        return CompletableFuture.failedFuture(
-            Status.PERMISSION_DENIED.withDescription(objection).asRuntimeException());
-      }
+    String objection =
+        member.isPresent()
+            ? objection(routedNames, member.get())
+            : routedNames.isEmpty() ? null : "its owner has left";
+    if (objection != null) {
+      return CompletableFuture.failedFuture(
+          Status.PERMISSION_DENIED.withDescription(objection).asRuntimeException());
     }
     return owner.equals(node.id())
         ? keeper.change(command)
         : node.peers()
+            .restrictRelays(peer -> relay -> objection(routedNames, relay))
             .call(
                 owner,
                 DriftPeerServiceGrpc.getSetSiteReferenceMethod(),
                 command,
                 PeerCalls.within(DriftKeeper.CALL_TIMEOUT));
+  }
+
+  private @Nullable String objection(List<String> routedNames, Member member) {
+    for (String name : routedNames) {
+      String objection = node.routing().objectionToRelay(name, member);
+      if (objection != null) {
+        return objection;
+      }
+    }
+    return null;
   }
 
   private static CompletableFuture<DriftAnswer> firstAnswer(

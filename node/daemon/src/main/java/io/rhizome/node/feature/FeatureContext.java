@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.feature;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.access.Access;
 import io.rhizome.node.api.ServedModels;
@@ -32,6 +33,7 @@ import io.rhizome.v1.StatusResponse;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The shared parts of a node that features build on. A feature that needs another feature takes it
@@ -81,6 +83,23 @@ public record FeatureContext(
   /** What is known of the links to peers. */
   public LinkProfiles links() {
     return channels.links();
+  }
+
+  /**
+   * Like {@link #peers}, for calls that carry samples of requests between the nodes of a site. If
+   * their link is broken, the detour stays within the peer's residency zone and security level.
+   */
+  public PeerCalls peersForSamples() {
+    return peers.restrictRelays(peer -> relay -> objectionToSamples(peer, relay));
+  }
+
+  private @Nullable String objectionToSamples(NodeId peer, Member relay) {
+    Member member = membership.get().members().get(peer);
+    boolean inSite =
+        member != null && member.state().labels().getOrDefault("site", "").equals(traffic.site());
+    return member != null && inSite && !routing.mayCarry(member, relay)
+        ? "a site's samples stay within its residencyZone and securityLevel"
+        : null;
   }
 
   /** Resolves the model names that clients use. */

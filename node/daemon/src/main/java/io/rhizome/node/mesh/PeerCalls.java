@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerCalls {
   private final Function<NodeId, ? extends @Nullable Channel> channels;
+  private final Function<NodeId, ? extends @Nullable RelayRule> relayRules;
 
   /** Converts a response, or throws if it is malformed. */
   @FunctionalInterface
@@ -35,7 +36,19 @@ public final class PeerCalls {
 
   /** Calls over {@code channels}, which returns null for a node that is not a usable member. */
   public PeerCalls(Function<NodeId, ? extends @Nullable Channel> channels) {
+    this(channels, peer -> null);
+  }
+
+  private PeerCalls(
+      Function<NodeId, ? extends @Nullable Channel> channels,
+      Function<NodeId, ? extends @Nullable RelayRule> relayRules) {
     this.channels = channels;
+    this.relayRules = relayRules;
+  }
+
+  /** Returns a caller whose calls to a peer pass only the relays that its rule allows. */
+  public PeerCalls restrictRelays(Function<NodeId, RelayRule> rules) {
+    return new PeerCalls(channels, rules);
   }
 
   /**
@@ -72,10 +85,13 @@ public final class PeerCalls {
       return CompletableFuture.failedFuture(
           new IOException("node " + peer.shortName() + " is not a usable member"));
     }
+    RelayRule rule = relayRules.apply(peer);
+    CallOptions restricted =
+        rule == null ? options : options.withOption(MeshChannels.RELAY_RULE, rule);
     CompletableFuture<R> response = new CompletableFuture<>();
     Context.ROOT.run(
         () -> {
-          ClientCall<Q, R> call = channel.newCall(method, options);
+          ClientCall<Q, R> call = channel.newCall(method, restricted);
           ClientCalls.asyncUnaryCall(call, request, new Completing<>(response));
           var unused =
               response.whenComplete(

@@ -51,7 +51,8 @@ public final class OverviewFeature implements Feature {
     OwnerView view = new OwnerView(node);
     self = view.self();
     own = new OwnMinutes(node, view);
-    driver = node.shutdown().add(new RollupDriver(directory, view, own, events, node.peers()));
+    driver =
+        node.shutdown().add(new RollupDriver(directory, view, own, events, node.peersForSamples()));
     LiveCalls calls =
         new LiveCalls(node.peers(), node.loops().current(), node.id(), this::ownLiveReport);
     LiveReports live = new LiveReports(self.site(), view, calls, System::nanoTime);

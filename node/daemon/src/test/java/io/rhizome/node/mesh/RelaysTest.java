@@ -308,6 +308,22 @@ class RelaysTest {
   }
 
   @Test
+  void aRestrictedCallerPassesNoForbiddenRelay() {
+    var answer =
+        caller
+            .channels
+            .calls(Lane.CONTROL)
+            .restrictRelays(peer -> relay -> "wrong zone")
+            .call(
+                target.id,
+                ModelServiceGrpc.getFetchChunkMethod(),
+                FetchChunkRequest.getDefaultInstance(),
+                ONCE);
+
+    assertThatThrownBy(answer::get).hasMessageContaining("is behind a relay: wrong zone");
+  }
+
+  @Test
   void aRelayDialsATargetThatHasNoStreamToIt() throws Exception {
     // The first relay has no stream to the second. The caller finds the second's port closed.
     closedToCaller.add(second.id);
