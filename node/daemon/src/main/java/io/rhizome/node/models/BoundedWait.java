@@ -19,24 +19,31 @@ final class BoundedWait {
   /** Returns the stage's result. A failure becomes the cause of an {@link ExecutionException}. */
   static <T> T forResult(CompletionStage<T> stage, Duration limit, String what)
       throws ExecutionException, ModelException {
-    return whileMoving(stage, limit, () -> 0, what);
+    return whileMoving(stage, limit, 1, () -> 0, what);
   }
 
-  /** Like {@link #forResult}, but times out only if {@code progress} stops changing. */
+  /**
+   * Like {@link #forResult}, but keeps waiting while {@code progress} changes.
+   *
+   * @param maxStalls the limit of the whole wait, in multiples of {@code stall}
+   */
   static <T> T whileMoving(
-      CompletionStage<T> stage, Duration stall, LongSupplier progress, String what)
+      CompletionStage<T> stage, Duration stall, long maxStalls, LongSupplier progress, String what)
       throws ExecutionException, ModelException {
     CompletableFuture<T> future = stage.toCompletableFuture();
     long seen = progress.getAsLong();
-    while (true) {
+    for (long stalls = 1; ; stalls++) {
       try {
         return future.get(stall.toNanos(), TimeUnit.NANOSECONDS);
       } catch (TimeoutException e) {
         long now = progress.getAsLong();
-        if (now == seen) {
+        if (now == seen || stalls >= maxStalls) {
           future.cancel(true);
-          throw new ModelException(
-              Code.UNAVAILABLE, what + ": no progress for " + stall.toMillis() + " ms", e);
+          String why =
+              now == seen
+                  ? "no progress for " + stall.toMillis()
+                  : "not complete after " + stalls * stall.toMillis();
+          throw new ModelException(Code.UNAVAILABLE, what + ": " + why + " ms", e);
         }
         seen = now;
       } catch (CancellationException e) {

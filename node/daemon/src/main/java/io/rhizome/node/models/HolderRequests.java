@@ -4,6 +4,7 @@ package io.rhizome.node.models;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.models.ModelException.Code;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,13 +20,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks one peer after the other for a manifest or an index. A call times out only if its answer
- * stops arriving. Peers that were not reached are asked again, for as long as a stall may last.
- * Blocks; not thread-safe.
+ * Asks one peer after the other for a manifest or an index. A call times out if its answer stops
+ * arriving, or if it trickles while another peer is left to ask. Peers that were not reached are
+ * asked again, for as long as a stall may last. Blocks; not thread-safe.
  */
 final class HolderRequests<T> {
   private static final Logger LOG = LoggerFactory.getLogger(HolderRequests.class);
   private static final Duration PAUSE = Duration.ofSeconds(1);
+
+  /** The time for a whole answer if another peer is left, in multiples of the stall time. */
+  private static final int TRICKLE_STALLS = 2;
 
   private final String what;
   private final Supplier<List<NodeId>> holders;
@@ -59,8 +63,9 @@ final class HolderRequests<T> {
   Optional<Answer<T>> next() throws ModelException {
     long began = System.nanoTime();
     while (true) {
-      for (NodeId peer : unanswered()) {
-        Optional<T> value = ask(peer);
+      for (Iterator<NodeId> peers = unanswered().iterator(); peers.hasNext(); ) {
+        NodeId peer = peers.next();
+        Optional<T> value = ask(peer, peers.hasNext() ? TRICKLE_STALLS : Long.MAX_VALUE);
         if (value.isPresent()) {
           return Optional.of(new Answer<>(peer, value.get()));
         }
@@ -96,12 +101,16 @@ final class HolderRequests<T> {
     return holders.get().stream().filter(peer -> !answered.contains(peer)).toList();
   }
 
-  private Optional<T> ask(NodeId peer) throws ModelException {
+  private Optional<T> ask(NodeId peer, long maxStalls) throws ModelException {
     AtomicLong parts = new AtomicLong();
     try {
       T value =
           BoundedWait.whileMoving(
-              call.apply(peer, parts::incrementAndGet), stall, parts::get, "asking for " + what);
+              call.apply(peer, parts::incrementAndGet),
+              stall,
+              maxStalls,
+              parts::get,
+              "asking for " + what);
       answered.add(peer);
       return Optional.of(value);
     } catch (ExecutionException e) {
