@@ -74,6 +74,16 @@ public record RouteRules(
     this(zones, tiers, minSecurityLevel, Collections.emptySortedMap(), false, false, false, "");
   }
 
+  /** Tests whether these rules keep a request from every place that the others keep it from. */
+  public boolean confinesLike(RouteRules others) {
+    RouteRules both = and(others);
+    return both.zones.equals(zones)
+        && both.tiers.equals(tiers)
+        && both.minSecurityLevel == minSecurityLevel
+        && both.encrypted == encrypted
+        && both.closed.equals(closed);
+  }
+
   /** Returns a copy that does or does not require encrypted devices. */
   public RouteRules requiringEncryption(boolean required) {
     return new RouteRules(

@@ -114,14 +114,13 @@ final class EnteringRequest {
 
   /** Returns the sender of the steps of the pipeline that this request calls. */
   Sender.Step steps() {
-    return new Sender.Step(caller, hints, target.names().get(0), trace());
+    String readBy = sender instanceof Sender.Step step ? step.readBy() : "";
+    return new Sender.Step(caller, hints, target.names().get(0), readBy, trace());
   }
 
-  /**
-   * Returns the target as policy sees it: the name of a called pipeline is an alias of its steps.
-   */
+  /** Returns the target as policy sees it: the name of a pipeline is an alias of its steps. */
   private Target governedTarget() {
-    return target.orAlias(calledAs());
+    return sender instanceof Sender.Step step ? target.orAlias(step.pipeline()) : target;
   }
 
   private void resolve(IngressBody.Name asked) throws RefusedException, AccessException {

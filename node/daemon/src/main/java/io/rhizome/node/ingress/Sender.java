@@ -32,9 +32,21 @@ public sealed interface Sender {
    * @param calledAs the pipeline's name if a request to it has passed the tenant's limits already.
    *     Policy's rules for that name also hold for the step, which can reach no further pipeline.
    *     Empty if the input comes from a source; the step then counts toward the limits.
+   * @param readBy the pipeline whose source gave the input; empty for a client's input. Policy's
+   *     rules for that name hold for the step too.
    */
-  record Step(Caller caller, RequestHints hints, String calledAs, @Nullable TraceContext trace)
-      implements Sender {}
+  record Step(
+      Caller caller,
+      RequestHints hints,
+      String calledAs,
+      String readBy,
+      @Nullable TraceContext trace)
+      implements Sender {
+    /** Returns the name of the step's own pipeline, which policy sees as an alias of its model. */
+    public String pipeline() {
+      return calledAs.isEmpty() ? readBy : calledAs;
+    }
+  }
 
   /**
    * An item of a job, whose key was checked at submission. Items have the class {@code batch}. They

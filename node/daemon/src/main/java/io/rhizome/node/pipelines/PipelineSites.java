@@ -62,27 +62,30 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
   }
 
   /**
-   * Returns a refusal if a step would escape the routes of a called pipeline. A request carries one
-   * alias only, so a step that names an alias cannot carry the pipeline's name too.
+   * Returns a refusal if a step would escape the routes of its pipeline, or of the pipeline that
+   * read the input. A request carries one alias only, so a step that names an alias cannot carry
+   * the pipeline's name too.
    */
-  Optional<String> objectionToCall(PipelineSpec spec, Sender.Step steps) {
+  Optional<String> objectionToRun(PipelineSpec spec, Sender.Step steps) {
+    Optional<String> own = findLaxStep(spec, steps, new Target(spec.name(), 0, steps.pipeline()));
+    return steps.calledAs().isEmpty() || steps.readBy().isEmpty()
+        ? own
+        : own.or(() -> findLaxStep(spec, steps, new Target(steps.readBy(), 0)));
+  }
+
+  private Optional<String> findLaxStep(PipelineSpec spec, Sender.Step steps, Target pipeline) {
     String tenant = steps.caller().tenant();
-    RouteRules wanted = rules(new Target(spec.name(), 0, steps.calledAs()), tenant);
-    for (String model : spec.models()) {
-      Target step = names.current(model, 0);
-      RouteRules own = rules(step.orAlias(steps.calledAs()), tenant);
-      RouteRules both = own.and(wanted);
-      if (!both.zones().equals(own.zones())
-          || !both.tiers().equals(own.tiers())
-          || both.minSecurityLevel() != own.minSecurityLevel()
-          || both.encrypted() != own.encrypted()
-          || !both.closed().equals(own.closed())) {
-        return Optional.of(
-            "a Route restricts pipeline '%s' more than its step '%s'; add the same Route for that name"
-                .formatted(spec.name(), model));
-      }
-    }
-    return Optional.empty();
+    RouteRules wanted = rules(pipeline, tenant);
+    return spec.models().stream()
+        .filter(
+            model ->
+                !rules(names.current(model, 0).orAlias(steps.pipeline()), tenant)
+                    .confinesLike(wanted))
+        .findFirst()
+        .map(
+            model ->
+                "a Route restricts pipeline '%s' more than its step '%s'; add the same Route for that name"
+                    .formatted(pipeline.model(), model));
   }
 
   private RouteRules rules(Target target, String tenant) {

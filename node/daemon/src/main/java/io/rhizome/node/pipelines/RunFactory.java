@@ -3,6 +3,7 @@ package io.rhizome.node.pipelines;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.access.Caller;
+import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.ingress.RequestHints;
 import io.rhizome.node.ingress.Sender;
@@ -17,6 +18,7 @@ import io.rhizome.node.pipelines.steps.StepInput;
 import io.rhizome.node.pipelines.steps.StepResult;
 import io.rhizome.node.pipelines.steps.StepRun;
 import io.rhizome.node.resources.PipelineSpec;
+import io.rhizome.node.serving.reply.ErrorCode;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -26,10 +28,12 @@ import java.util.concurrent.CompletableFuture;
 /** Connects the parts of a pipeline to this node. */
 final class RunFactory {
   private final FeatureContext node;
+  private final PipelineSites sites;
   private final IngressCalls.Dependencies calls;
 
   RunFactory(FeatureContext node) {
     this.node = node;
+    sites = new PipelineSites(node.membership(), node.routing(), node.names());
     calls =
         new IngressCalls.Dependencies(
             node.ingress(),
@@ -69,12 +73,17 @@ final class RunFactory {
   /** Starts the steps of an input, as requests of the pipeline's tenant from this node's region. */
   CompletableFuture<StepResult> startSteps(PipelineSpec spec, SourceInput input) {
     String region = node.enrolled().current().labels(node.id()).getOrDefault("region", "");
-    Sender sender =
+    Sender.Step sender =
         new Sender.Step(
             new Caller(spec.tenant(), region, null),
             new RequestHints(spec.priority(), ""),
             "",
+            spec.name(),
             null);
+    String refusal = sites.objectionToRun(spec, sender).orElse(null);
+    if (refusal != null) {
+      return CompletableFuture.failedFuture(new RefusedException(ErrorCode.FORBIDDEN, refusal));
+    }
     long deadlineNanos = System.nanoTime() + node.config().request().defaultTimeout().toNanos();
     IngressCalls ingress = new IngressCalls(calls, sender, deadlineNanos);
     List<String> fields =
@@ -95,7 +104,7 @@ final class RunFactory {
     return new CalledPipeline(
         spec,
         calls,
-        steps -> sites.objectionToCall(spec, steps),
+        steps -> sites.objectionToRun(spec, steps),
         result -> stats.onResult(result, System.nanoTime()));
   }
 

@@ -4,10 +4,15 @@ package io.rhizome.node.resources.fleet;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.resources.Kind;
 import io.rhizome.node.resources.PipelineSpec;
+import io.rhizome.scheduler.RouteRules;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
-/** Finds the sites, tenants and models of a {@code Pipeline} that the mesh lacks. */
+/**
+ * Finds the sites, tenants and models of a {@code Pipeline} that the mesh lacks, and the steps that
+ * would escape its routes.
+ */
 final class PipelineWarnings {
   private PipelineWarnings() {}
 
@@ -18,6 +23,17 @@ final class PipelineWarnings {
       if (spec.source() == null || pipeline == null || pipeline.has("source")) {
         fleet.unknownOwnModel("spec.steps", model).forEach(warnings::add);
       }
+    }
+    RouteRules wanted = fleet.rulesFor(List.of(spec.name()));
+    for (String step : spec.models()) {
+      aliasedNames(step, fleet)
+          .filter(names -> !fleet.rulesFor(names).confinesLike(wanted))
+          .findFirst()
+          .ifPresent(
+              names ->
+                  warnings.add(
+                      "a Route restricts it more than its step '%s', so its inputs are refused; add the same Route for '%s'"
+                          .formatted(step, names.get(0))));
     }
     if (spec.source() == null) {
       if (fleet.models.names().contains(spec.name())) {
@@ -42,5 +58,19 @@ final class PipelineWarnings {
       warnings.add("spec.nodes selects no node of the site, so none will run it");
     }
     return warnings;
+  }
+
+  /** Lists the names of each request of a step that carries another alias than the pipeline. */
+  private static Stream<List<String>> aliasedNames(String step, Fleet fleet) {
+    String model = fleet.modelOf(step);
+    JsonNode called = fleet.specs(Kind.PIPELINE).get(model);
+    Stream<List<String>> inner =
+        called == null || called.has("source")
+            ? Stream.empty()
+            : PipelineSpec.read(model, called).models().stream()
+                .map(
+                    one ->
+                        List.of(fleet.modelOf(one).equals(one) ? step : one, fleet.modelOf(one)));
+    return model.equals(step) ? inner : Stream.concat(Stream.of(List.of(step, model)), inner);
   }
 }

@@ -44,6 +44,8 @@ final class ApplyWarningsTest {
       Route r models: m, tiers: [edge] & Site paris tier: edge, region: eu & Route s models: m, residencyZones: [eu] | no node may run 'm'
       Tenant t models: [mm]                        | no node has a model 'mm'; did you mean 'm'?
       Pipeline p steps: [{model: mm}]              | no node has a model 'mm'
+      Pipeline p steps: [{model: a}], source: {file: a} & Model a model: m, versions: [1] & Route r models: p, residencyZones: [eu] | add the same Route for 'a'
+      Pipeline p steps: [{model: q}], source: {file: a} & Pipeline q steps: [{model: m}] & Route r models: p, residencyZones: [eu] | add the same Route for 'q'
       Pipeline m steps: [{model: m}]               | hides the model
       Pipeline p steps: [{model: m}], source: {file: a} | set spec.site
       Pipeline p steps: [{model: m}], source: {file: a}, site: pariss | did you mean 'paris'?
