@@ -41,6 +41,10 @@ final class InputWindow<T> {
     return offer;
   }
 
+  Optional<T> waiting() {
+    return Optional.ofNullable(waiting);
+  }
+
   /** Moves the waiting input to the running ones, if there is one and there is room. */
   Optional<T> start() {
     T next = waiting;

@@ -33,6 +33,7 @@ final class LocalPipeline implements AutoCloseable {
 
   final PipelineSpec spec;
   final PipelineStats stats;
+  final MessageIdKeeper messageIds;
 
   private final Ownership ownership;
   private final RunFactory factory;
@@ -60,6 +61,7 @@ final class LocalPipeline implements AutoCloseable {
             ? previous.ownership
             : new Ownership(factory.self(), spec.name(), nowNanos);
     stats = previous == null ? new PipelineStats(nowNanos) : previous.stats;
+    messageIds = previous == null ? factory.messageIds(spec, nowNanos) : previous.messageIds;
     sinks = factory.sinks(spec);
     try {
       sinks.recover();
@@ -132,7 +134,10 @@ final class LocalPipeline implements AutoCloseable {
       PipelineRun run =
           new PipelineRun(spec, input -> factory.startSteps(spec, input), publisher, stats);
       running =
-          new Running(new SourceReader(spec.name(), factory.source(spec), run, stats), run, recent);
+          new Running(
+              new SourceReader(spec.name(), factory.source(spec, messageIds.ids), run, stats),
+              run,
+              recent);
       return true;
     } catch (IOException e) {
       setSourceFault(describeQueueFailure(e));

@@ -4,6 +4,7 @@ package io.rhizome.node.pipelines;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.MessageSerials;
 import io.rhizome.mesh.v1.PipelineClaims;
 import io.rhizome.mesh.v1.PipelineClaims.Claim;
 import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
@@ -24,11 +25,13 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -127,7 +130,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     for (LocalPipeline pipeline : pipelines.values()) {
       PipelineSpec spec = pipeline.spec;
       if (spec.source() == null) {
-        called.put(spec.name(), factory.called(spec, sites, pipeline.stats));
+        called.put(spec.name(), factory.called(spec, pipeline.stats));
         firstSteps.put(spec.name(), spec.steps().get(0).model());
       }
     }
@@ -161,13 +164,15 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
               && candidates.isEmpty()
               && sites.isAtSite(pipeline.spec, node.id()));
       long now = System.nanoTime();
+      Optional<MessageSerials> serials = pipeline.messageIds.onRound(now);
       Claim claim =
           (stopping ? pipeline.release(now) : pipeline.onRound(now, candidates)).orElse(null);
       for (NodeId peer : candidates) {
         if (claim != null && !peer.equals(node.id())) {
-          claims
-              .computeIfAbsent(peer, first -> PipelineClaims.newBuilder())
-              .putByPipeline(pipeline.spec.name(), claim);
+          PipelineClaims.Builder toPeer =
+              claims.computeIfAbsent(peer, first -> PipelineClaims.newBuilder());
+          toPeer.putByPipeline(pipeline.spec.name(), claim);
+          serials.ifPresent(notes -> toPeer.putSerials(pipeline.spec.name(), notes));
         }
       }
     }
@@ -189,17 +194,27 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     var unused =
         rounds.submit(
             () -> {
-              claims.getByPipelineMap().forEach((name, claim) -> onClaim(from, name, claim));
+              claims
+                  .getByPipelineMap()
+                  .forEach(
+                      (name, claim) ->
+                          onClaim(from, name, claim, claims.getSerialsMap().get(name)));
               return true;
             });
   }
 
-  private void onClaim(NodeId from, String name, Claim claim) {
+  private void onClaim(NodeId from, String name, Claim claim, @Nullable MessageSerials serials) {
     LocalPipeline pipeline = pipelines.get(name);
     if (pipeline != null
         && !stopping
         && (claim == Claim.RELEASED || sites.candidates(pipeline.spec).contains(from))) {
-      pipeline.onClaim(System.nanoTime(), from, claim);
+      long now = System.nanoTime();
+      // An owner of release 0.3 sends no notes, and outdates ours all the same.
+      if (serials != null || claim == Claim.FLOWING) {
+        pipeline.messageIds.onNotes(
+            now, Objects.requireNonNullElse(serials, MessageSerials.getDefaultInstance()));
+      }
+      pipeline.onClaim(now, from, claim);
     }
   }
 

@@ -2,6 +2,7 @@
 package io.rhizome.node.pipelines;
 
 import io.rhizome.node.api.ApiErrors;
+import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.pipelines.PipelineStats.Outcome;
 import io.rhizome.node.pipelines.sources.SourceInput;
 import io.rhizome.node.pipelines.sources.StillFrames;
@@ -10,6 +11,7 @@ import io.rhizome.node.resources.PipelineSpec;
 import io.rhizome.node.runtime.WorkerThread;
 import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.node.serving.reply.ServingError;
+import java.lang.ref.SoftReference;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -56,8 +58,10 @@ final class PipelineRun implements AutoCloseable {
 
   private @Nullable StepResult lastResult;
 
-  /** The latest input that passed all steps. */
-  private @Nullable SourceInput lastKept;
+  /**
+   * The latest input that passed all steps. No budget covers it, so it yields if memory is short.
+   */
+  private SoftReference<@Nullable SourceInput> lastKept = new SoftReference<>(null);
 
   /** An input, and its steps; null before they start, and for a frame that is skipped. */
   private static final class Task {
@@ -100,12 +104,14 @@ final class PipelineRun implements AutoCloseable {
   /** Takes an input. Blocks while the window is full, unless the source is live. */
   synchronized void offer(SourceInput input) throws InterruptedException {
     Task task = new Task(input);
+    Optional<Task> before = window.waiting();
     InputWindow.Offer offer;
     while ((offer = window.offer(task)) == InputWindow.Offer.REFUSED) {
       wait();
     }
     if (offer == InputWindow.Offer.REPLACED) {
       stats.count(Outcome.DROPPED);
+      before.orElseThrow().input.acknowledge().run();
     }
     notifyAll();
   }
@@ -149,7 +155,11 @@ final class PipelineRun implements AutoCloseable {
   }
 
   private CompletableFuture<StepResult> start(Task task) {
-    CompletableFuture<StepResult> result = steps.apply(task.input);
+    String oversize = task.input.oversize();
+    CompletableFuture<StepResult> result =
+        oversize.isEmpty()
+            ? steps.apply(task.input)
+            : CompletableFuture.failedFuture(new RefusedException(ErrorCode.TOO_LARGE, oversize));
     task.result = result;
     return result;
   }
@@ -181,7 +191,7 @@ final class PipelineRun implements AutoCloseable {
         StepResult result = attempt.get();
         stats.onResult(result, System.nanoTime());
         lastResult = result;
-        lastKept = result.kept() ? task.input : lastKept;
+        lastKept = result.kept() ? new SoftReference<>(task.input) : lastKept;
         publisher.publish(task.input, result, false);
         return;
       } catch (ExecutionException e) {
@@ -189,7 +199,9 @@ final class PipelineRun implements AutoCloseable {
         boolean blamesInput = FINAL.contains(error.code());
         // The error may quote the input, which only operators may see.
         stats.onFailure(
-            blamesInput ? "the models refuse the inputs or fail on them" : error.message());
+            blamesInput && task.input.oversize().isEmpty()
+                ? "the models refuse the inputs or fail on them"
+                : error.message());
         boolean failedAlone = !live && AMBIGUOUS.contains(error.code()) && runsAnother(task);
         loneFailures = failedAlone ? loneFailures + 1 : 0;
         if (live || blamesInput || loneFailures == MAX_LONE_FAILURES) {
@@ -204,7 +216,8 @@ final class PipelineRun implements AutoCloseable {
 
   /** Tests the steps with another input than the one that failed, and discards the result. */
   private boolean runsAnother(Task failed) throws InterruptedException {
-    SourceInput other = lastKept != null ? lastKept : inputAfter(failed).orElse(null);
+    SourceInput other =
+        Optional.ofNullable(lastKept.get()).or(() -> inputAfter(failed)).orElse(null);
     if (other == null) {
       return false;
     }
@@ -221,7 +234,7 @@ final class PipelineRun implements AutoCloseable {
 
   private synchronized Optional<SourceInput> inputAfter(Task oldest) {
     return window.running().stream()
-        .filter(task -> !task.equals(oldest))
+        .filter(task -> !task.equals(oldest) && task.input.oversize().isEmpty())
         .map(task -> task.input)
         .findFirst();
   }

@@ -7,7 +7,9 @@ import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.ingress.RequestHints;
 import io.rhizome.node.ingress.Sender;
+import io.rhizome.node.pipelines.mqtt.MessageIds;
 import io.rhizome.node.pipelines.sinks.SinkQueues;
+import io.rhizome.node.pipelines.sources.InputMemory;
 import io.rhizome.node.pipelines.sources.InputSource;
 import io.rhizome.node.pipelines.sources.MqttSource;
 import io.rhizome.node.pipelines.sources.SourceInput;
@@ -27,12 +29,19 @@ import java.util.concurrent.CompletableFuture;
 
 /** Connects the parts of a pipeline to this node. */
 final class RunFactory {
+  /** The inputs of all sources get one part in this many of the heap. */
+  private static final int HEAP_PARTS = 8;
+
   private final FeatureContext node;
+  private final InputMemory memory;
   private final PipelineSites sites;
   private final IngressCalls.Dependencies calls;
 
   RunFactory(FeatureContext node) {
     this.node = node;
+    memory =
+        new InputMemory(
+            Runtime.getRuntime().maxMemory() / HEAP_PARTS, node.config().request().maxBytes());
     sites = new PipelineSites(node.membership(), node.routing(), node.names());
     calls =
         new IngressCalls.Dependencies(
@@ -59,15 +68,21 @@ final class RunFactory {
     return new SinkQueues(spec, queueDirectory().resolve(spec.name()), node.secrets());
   }
 
-  InputSource source(PipelineSpec spec) {
+  MessageIdKeeper messageIds(PipelineSpec spec, long nowNanos) {
+    Path file = node.config().data().resolve("message-ids").resolve(spec.name());
+    return new MessageIdKeeper(file, node.blocking(), nowNanos);
+  }
+
+  InputSource source(PipelineSpec spec, MessageIds ids) {
     String identity = node.enrolled().current().mesh().orElse("") + "/" + spec.name();
     return spec.source() instanceof PipelineSpec.Subscription topic
-        ? new MqttSource(identity, topic, node.secrets())
+        ? new MqttSource(identity, topic, node.secrets(), ids, memory)
         : new VideoSource(
             identity,
             (PipelineSpec.Video) Objects.requireNonNull(spec.source()),
             node.config().data().resolve("videos").toAbsolutePath(),
-            node.secrets());
+            node.secrets(),
+            memory);
   }
 
   /** Starts the steps of an input, as requests of the pipeline's tenant from this node's region. */
@@ -100,7 +115,7 @@ final class RunFactory {
     return result;
   }
 
-  CalledPipeline called(PipelineSpec spec, PipelineSites sites, PipelineStats stats) {
+  CalledPipeline called(PipelineSpec spec, PipelineStats stats) {
     return new CalledPipeline(
         spec,
         calls,

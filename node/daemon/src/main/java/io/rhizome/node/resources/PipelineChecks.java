@@ -2,8 +2,6 @@
 package io.rhizome.node.resources;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.hivemq.client.mqtt.datatypes.MqttTopic;
-import com.hivemq.client.mqtt.datatypes.MqttTopicFilter;
 import io.rhizome.node.resources.Schemas.Fault;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -90,7 +88,11 @@ final class PipelineChecks {
     if (source.has("mqtt")) {
       checkBroker("/spec/source", source);
       String topic = source.path("topic").asText();
-      requireParsed("/spec/source/topic", () -> MqttTopicFilter.of(topic));
+      require(
+          MqttTopics.isFilter(topic),
+          "/spec/source/topic",
+          "'%s' is no topic filter; + and # must each be a whole level, and # the last"
+              .formatted(topic));
       require(
           !topic.startsWith("$share/"),
           "/spec/source/topic",
@@ -113,10 +115,13 @@ final class PipelineChecks {
       if (sink.has("mqtt")) {
         checkBroker(at, sink);
         String topic = sink.path("topic").asText();
-        requireParsed(at + "/topic", () -> MqttTopic.of(topic));
+        require(
+            MqttTopics.isTopic(topic),
+            at + "/topic",
+            "'%s' is no topic to publish to; name one without + and #".formatted(topic));
         if (faults.isEmpty() && sink.path("mqtt").equals(spec.at("/source/mqtt"))) {
           require(
-              !MqttTopicFilter.of(spec.at("/source/topic").asText()).matches(MqttTopic.of(topic)),
+              !MqttTopics.matches(spec.at("/source/topic").asText(), topic),
               at + "/topic",
               "the source would read the results in '%s' again; choose another".formatted(topic));
         }

@@ -116,7 +116,9 @@ class PipelineRunTest {
       first.complete(RESULT);
       nextCall().complete(RESULT);
 
-      await().atMost(1, TimeUnit.MINUTES).until(() -> acknowledged.equals(List.of("1", "4")));
+      await()
+          .atMost(1, TimeUnit.MINUTES)
+          .until(() -> acknowledged.equals(List.of("2", "3", "1", "4")));
       assertThat(stats.info().getInputsMap())
           .containsEntry("dropped", 2L)
           .containsEntry("kept", 2L);

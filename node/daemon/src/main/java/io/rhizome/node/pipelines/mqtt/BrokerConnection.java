@@ -1,164 +1,131 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.pipelines.mqtt;
 
-import com.hivemq.client.internal.mqtt.MqttClientConnectionConfig;
-import com.hivemq.client.mqtt.MqttClient;
-import com.hivemq.client.mqtt.MqttClientBuilder;
-import com.hivemq.client.mqtt.MqttClientSslConfig;
-import com.hivemq.client.mqtt.exceptions.MqttEncodeException;
-import com.hivemq.client.mqtt.lifecycle.MqttClientConnectedContext;
 import io.netty.channel.Channel;
-import io.reactivex.disposables.Disposable;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.rhizome.node.outbound.Authorities;
+import io.rhizome.node.pipelines.mqtt.PublishWindow.Outgoing;
 import io.rhizome.node.resources.PipelineSpec.Broker;
 import io.rhizome.node.secret.NodeSecrets;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One connection to a broker, which is never reopened. One thread calls its methods, which block.
- * No error holds the password.
+ * {@link BrokerSession} bounds every wait. No error holds the password.
  */
 public final class BrokerConnection implements AutoCloseable {
-  private static final long CONNECT_SECONDS = 5;
+  private static final int CONNECT_MILLIS = 5_000;
+  private static final int PORT = 1883;
+  private static final int TLS_PORT = 8883;
 
-  /** Bounds every wait. A dead broker is noticed earlier, by its missing pings. */
-  private static final long ANSWER_SECONDS = 60;
+  /** One thread serves all connections. It starts with the first. */
+  private static final EventLoopGroup LOOP =
+      new MultiThreadIoEventLoopGroup(
+          1, new DefaultThreadFactory("rhizome-mqtt", true), NioIoHandler.newFactory());
 
   private final Broker broker;
-  private final MqttDialect dialect;
-  private final CompletableFuture<Object> lost = new CompletableFuture<>();
-  private CompletableFuture<?> connected = CompletableFuture.completedFuture(null);
-  private @Nullable Disposable receiving;
-  private volatile @Nullable Channel channel;
+  private final String clientId;
+  private final String password;
+  private @Nullable SessionDriver driver;
 
   /** Prepares a connection, and reads its password. */
   public BrokerConnection(Broker broker, String clientId, NodeSecrets secrets) throws IOException {
     this.broker = broker;
-    boolean tls = broker.url().getScheme().equals("mqtts");
-    int port = broker.url().getPort();
-    MqttClientBuilder client =
-        MqttClient.builder()
-            .identifier(clientId)
-            .addConnectedListener(this::onConnected)
-            .addDisconnectedListener(context -> lost.completeExceptionally(context.getCause()))
-            .executorConfig()
-            .nettyThreads(1)
-            .applyExecutorConfig()
-            .transportConfig()
-            .serverHost(broker.url().getHost())
-            .serverPort(
-                port > 0
-                    ? port
-                    : tls ? MqttClient.DEFAULT_SERVER_PORT_SSL : MqttClient.DEFAULT_SERVER_PORT)
-            .sslConfig(tls ? tlsConfig(broker.ca()) : null)
-            .socketConnectTimeout(CONNECT_SECONDS, TimeUnit.SECONDS)
-            .mqttConnectTimeout(CONNECT_SECONDS, TimeUnit.SECONDS)
-            .applyTransportConfig();
-    String user = broker.login().username();
+    this.clientId = clientId;
     String secret = broker.login().passwordSecret();
-    byte[] password =
-        (secret.isEmpty() ? "" : secrets.read(secret)).getBytes(StandardCharsets.UTF_8);
-    dialect =
-        broker.version5()
-            ? new MqttDialect.Version5(client, user, password)
-            : new MqttDialect.Version3(client, user, password);
-  }
-
-  /** The client verifies the broker's host name with either kind of trust. */
-  private static MqttClientSslConfig tlsConfig(String ca) throws IOException {
-    return MqttClientSslConfig.builder()
-        .trustManagerFactory(Authorities.shared().trustManagers(ca))
-        .build();
-  }
-
-  private void onConnected(MqttClientConnectedContext context) {
-    context
-        .getClientConfig()
-        .getConnectionConfig()
-        .ifPresent(config -> channel = ((MqttClientConnectionConfig) config).getChannel());
-  }
-
-  /**
-   * Stops or resumes reading from the socket, while acknowledgements still go out. The library has
-   * no such control. A pause of more than a few seconds ends the connection, because it hides the
-   * answers to pings. Thread-safe; does not block.
-   */
-  public void setReading(boolean reading) {
-    Channel open = channel;
-    if (open != null && open.isActive()) {
-      open.config().setAutoRead(reading);
-    }
+    password = secret.isEmpty() ? "" : secrets.read(secret);
   }
 
   /** Connects without a session, to publish. */
   public void connect() throws IOException, InterruptedException {
-    connected = dialect.connect(false);
-    await(connected);
+    open(null);
   }
 
-  /**
-   * Resumes or begins the client's persistent session, and subscribes at QoS 1.
-   *
-   * @param receiver gets the messages in order, one at a time; must not block
-   */
-  public void subscribe(String filter, Consumer<BrokerMessage> receiver)
+  /** Resumes or begins the client's persistent session, and subscribes at QoS 1. */
+  public void subscribe(String filter, Subscriber subscriber, MessageIds ids)
       throws IOException, InterruptedException {
-    // The session's messages follow the CONNACK at once, so the receiver must be there before.
-    receiving = dialect.messages().subscribe(receiver::accept, lost::completeExceptionally);
-    connected = dialect.connect(true);
-    await(connected);
-    await(dialect.subscribe(filter));
+    open(new BrokerSession.Reading(filter, subscriber, ids));
+  }
+
+  private void open(BrokerSession.@Nullable Reading reading)
+      throws IOException, InterruptedException {
+    SslContext tls = broker.url().getScheme().equals("mqtts") ? createTls() : null;
+    String host = broker.url().getHost().replaceAll("^\\[|]$", "");
+    int port = broker.url().getPort() > 0 ? broker.url().getPort() : tls == null ? PORT : TLS_PORT;
+    InetSocketAddress address = new InetSocketAddress(host, port);
+    if (address.isUnresolved()) {
+      throw new IOException("broker %s: its host name is unknown".formatted(broker.url()));
+    }
+    Channel channel = new NioSocketChannel();
+    channel.config().setConnectTimeoutMillis(CONNECT_MILLIS);
+    if (tls != null) {
+      channel.pipeline().addLast(tls.newHandler(channel.alloc(), host, port));
+    }
+    Packets packets = new Packets(broker.version5());
+    SessionDriver opening = new SessionDriver(channel, packets, reading);
+    channel.pipeline().addLast(opening);
+    Future<?> registered = LOOP.register(channel);
+    driver = opening;
+    await(registered);
+    await(channel.connect(address));
+    opening.start(packets.connect(clientId, reading != null, broker.login().username(), password));
+    await(opening.session.ready);
+  }
+
+  private SslContext createTls() throws IOException {
+    return SslContextBuilder.forClient()
+        .sslProvider(SslProvider.JDK)
+        .trustManager(Authorities.shared().trustManagers(broker.ca()))
+        .endpointIdentificationAlgorithm("HTTPS")
+        .build();
   }
 
   /** Publishes at QoS 1, and returns when the broker has acknowledged all messages. */
   public void publish(String topic, List<byte[]> payloads)
       throws IOException, InterruptedException {
+    SessionDriver open = Objects.requireNonNull(driver);
+    List<Outgoing> messages =
+        payloads.stream().map(one -> new Outgoing(topic, one, new CompletableFuture<>())).toList();
+    open.execute(() -> messages.forEach(open.session::publish));
     await(
         CompletableFuture.allOf(
-            payloads.stream()
-                .map(one -> dialect.publish(topic, one))
-                .toArray(CompletableFuture<?>[]::new)));
+            messages.stream().map(Outgoing::done).toArray(CompletableFuture<?>[]::new)));
   }
 
-  /** Tests whether publishing failed on the Maximum Packet Size that the broker announced. */
-  public static boolean isTooLarge(IOException failure) {
-    return rootCause(failure) instanceof MqttEncodeException;
-  }
-
+  /** True unless the connection is open. */
   public boolean isLost() {
-    return lost.isDone();
+    return driver == null || !driver.session.ready.isDone() || driver.session.lost.isDone();
   }
 
   /** Throws if the connection has ended. */
   public void requireOpen() throws IOException, InterruptedException {
-    if (isLost()) {
-      await(lost);
+    if (driver != null && driver.session.lost.isDone()) {
+      await(driver.session.lost);
     }
   }
 
-  private void await(CompletableFuture<?> answer) throws IOException, InterruptedException {
+  private void await(Future<?> answer) throws IOException, InterruptedException {
     try {
-      answer.get(ANSWER_SECONDS, TimeUnit.SECONDS);
-    } catch (TimeoutException e) {
-      throw new IOException(
-          "broker %s did not answer within %d s".formatted(broker.url(), ANSWER_SECONDS), e);
+      answer.get();
     } catch (ExecutionException e) {
-      throw new IOException("broker " + broker.url() + ": " + describe(e), e);
+      Throwable root = rootCause(e);
+      String cause = Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
+      throw new IOException("broker " + broker.url() + ": " + cause, e);
     }
-  }
-
-  private static String describe(Throwable failure) {
-    Throwable root = rootCause(failure);
-    return Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
   }
 
   private static Throwable rootCause(Throwable failure) {
@@ -172,16 +139,8 @@ public final class BrokerConnection implements AutoCloseable {
   /** Disconnects without waiting. The broker keeps all messages that are not acknowledged. */
   @Override
   public void close() {
-    Disposable receiver = receiving;
-    // The client acknowledges messages that have no receiver, so the receiver goes last.
-    var unused =
-        connected
-            .thenCompose(done -> dialect.disconnect())
-            .whenComplete(
-                (done, wasLostAlready) -> {
-                  if (receiver != null) {
-                    receiver.dispose();
-                  }
-                });
+    if (driver != null) {
+      driver.close();
+    }
   }
 }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Connections to MQTT brokers, through HiveMQ's client. Depends on {@code resources} and {@code
- * secret}. Start reading at {@link io.rhizome.node.pipelines.mqtt.BrokerConnection}.
+ * A client for the part of MQTT 3.1.1 and 5 that pipelines use. Client libraries hold each message
+ * in memory before they pass it on, and count only whole packets as a sign of life; this client
+ * does neither. Depends on {@code outbound}, {@code resources} and {@code secret}. Start reading at
+ * {@link io.rhizome.node.pipelines.mqtt.BrokerConnection}.
  */
 @NullMarked
 package io.rhizome.node.pipelines.mqtt;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.pipelines.sources;
 
-import com.google.protobuf.ByteString;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -25,7 +24,7 @@ final class FfmpegProcess implements AutoCloseable {
   private final Thread errorReader;
   private final Deque<String> lastErrors = new ConcurrentLinkedDeque<>();
 
-  FfmpegProcess(FfmpegCommand command, Path videos) throws IOException {
+  FfmpegProcess(FfmpegCommand command, Path videos, int maxFrameBytes) throws IOException {
     ProcessBuilder builder = new ProcessBuilder(command.arguments(videos));
     // FFREPORT would write the camera's address to a file.
     builder
@@ -37,7 +36,7 @@ final class FfmpegProcess implements AutoCloseable {
     } catch (IOException e) {
       throw new IOException("ffmpeg is not on this node's PATH; install release 5.1 or newer", e);
     }
-    images = new JpegStream(process.getInputStream());
+    images = new JpegStream(process.getInputStream(), maxFrameBytes);
     errorReader = new Thread(() -> feedAndReadErrors(command), "rhizome-ffmpeg-errors");
     errorReader.setDaemon(true);
     errorReader.start();
@@ -66,14 +65,14 @@ final class FfmpegProcess implements AutoCloseable {
    * Returns the next image, or null if the process has ended without an error. The process itself
    * waits half a minute for a frozen camera, and then reports success.
    */
-  @Nullable ByteString next(Duration limit) throws IOException, InterruptedException {
+  JpegStream.@Nullable Frame next(Duration limit) throws IOException, InterruptedException {
     CompletableFuture<Boolean> arrived =
         new CompletableFuture<Boolean>().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS);
     var unused =
         arrived.exceptionally(
             // Unlike the process itself, its handle leaves the output open for the reader.
             late -> process.toHandle().destroyForcibly());
-    ByteString image;
+    JpegStream.Frame image;
     try {
       image = images.next();
     } finally {

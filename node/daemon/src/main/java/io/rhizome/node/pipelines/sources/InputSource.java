@@ -24,7 +24,10 @@ public interface InputSource extends AutoCloseable {
    */
   void read(Receiver receiver) throws IOException, InterruptedException;
 
-  /** Ends a read that an interrupt does not end. Thread-safe; does not block. */
+  /**
+   * Releases the memory of all inputs, and ends a read that an interrupt does not end. Thread-safe;
+   * does not block.
+   */
   @Override
-  default void close() {}
+  void close();
 }

@@ -12,30 +12,47 @@ import org.jspecify.annotations.Nullable;
 final class JpegStream {
   private static final String LENGTH = "content-length:";
   private static final int MAX_LINE_BYTES = 256;
-  private static final int MAX_IMAGE_BYTES = 16 << 20;
+  private static final int DISCARD_BYTES = 8_192;
 
   private final InputStream in;
+  private final int maxBytes;
 
-  JpegStream(InputStream in) {
+  /** An image and its size. One that is too large is skipped, and has no content. */
+  record Frame(ByteString content, long bytes) {}
+
+  JpegStream(InputStream in, int maxBytes) {
     this.in = in;
+    this.maxBytes = maxBytes;
   }
 
   /** Returns the next image, or null if the stream ends before it is complete. */
-  @Nullable ByteString next() throws IOException {
+  @Nullable Frame next() throws IOException {
     long length = -1;
     for (String line = readLine(); line != null; line = readLine()) {
       if (line.matches(LENGTH + " *\\d{1,10}")) {
         length = Long.parseLong(line.substring(LENGTH.length()).strip());
-      } else if (line.isEmpty() && length > MAX_IMAGE_BYTES) {
-        throw new IOException("a frame has %d bytes; lower source.width".formatted(length));
+      } else if (line.isEmpty() && length > maxBytes) {
+        return discard(length) ? new Frame(ByteString.EMPTY, length) : null;
       } else if (line.isEmpty() && length >= 0) {
         byte[] image = new byte[(int) length];
         return in.readNBytes(image, 0, image.length) < length
             ? null
-            : UnsafeByteOperations.unsafeWrap(image);
+            : new Frame(UnsafeByteOperations.unsafeWrap(image), length);
       }
     }
     return null;
+  }
+
+  /** Returns false if the stream ends first. A pipe cannot seek, so this reads. */
+  private boolean discard(long bytes) throws IOException {
+    byte[] buffer = new byte[DISCARD_BYTES];
+    for (long left = bytes; left > 0; left -= buffer.length) {
+      int count = (int) Math.min(left, buffer.length);
+      if (in.readNBytes(buffer, 0, count) < count) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private @Nullable String readLine() throws IOException {

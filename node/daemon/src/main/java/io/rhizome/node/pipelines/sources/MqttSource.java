@@ -4,10 +4,14 @@ package io.rhizome.node.pipelines.sources;
 import com.google.protobuf.ByteString;
 import io.rhizome.node.pipelines.mqtt.BrokerConnection;
 import io.rhizome.node.pipelines.mqtt.BrokerMessage;
+import io.rhizome.node.pipelines.mqtt.BrokerMessage.Head;
+import io.rhizome.node.pipelines.mqtt.MessageIds;
+import io.rhizome.node.pipelines.mqtt.Subscriber;
 import io.rhizome.node.resources.PipelineSpec.Subscription;
 import io.rhizome.node.secret.NodeSecrets;
 import java.io.IOException;
-import java.util.UUID;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -17,25 +21,23 @@ import java.util.concurrent.TimeUnit;
  * its unacknowledged messages move with the pipeline's owner.
  */
 public final class MqttSource implements InputSource {
-  /**
-   * Beyond this bound, messages of QoS 0 are dropped, and others pause the connection. Mosquitto
-   * 2.0.11 sends a whole backlog ahead of its acknowledgements, and again after a reconnection.
-   */
-  private static final long MAX_WAITING_BYTES = 16 << 20;
-
-  /** The memory that a waiting message takes besides its payload. */
-  private static final int OVERHEAD_BYTES = 1_024;
-
   private static final long POLL_MILLIS = 250;
 
   private final Subscription spec;
   private final NodeSecrets secrets;
+  private final MessageIds ids;
+  private final InputMemory.Share memory;
   private final String clientId;
 
+  private record Arrival(BrokerMessage message, long timeMillis, long nanos) {}
+
   /** Creates the source of a pipeline, whose {@code identity} is unique among all meshes. */
-  public MqttSource(String identity, Subscription spec, NodeSecrets secrets) {
+  public MqttSource(
+      String identity, Subscription spec, NodeSecrets secrets, MessageIds ids, InputMemory memory) {
     this.spec = spec;
     this.secrets = secrets;
+    this.ids = ids;
+    this.memory = memory.newShare();
     // A new topic needs a new session. Every broker accepts 23 letters and digits.
     clientId =
         "rhizome"
@@ -44,9 +46,9 @@ public final class MqttSource implements InputSource {
 
   @Override
   public void read(Receiver receiver) throws IOException, InterruptedException {
-    try (BrokerConnection connection = new BrokerConnection(spec.broker(), clientId, secrets)) {
-      Inbox inbox = new Inbox(connection, receiver);
-      connection.subscribe(spec.topic(), inbox::add);
+    try (Inbox inbox = new Inbox(receiver);
+        BrokerConnection connection = new BrokerConnection(spec.broker(), clientId, secrets)) {
+      connection.subscribe(spec.topic(), inbox, ids);
       receiver.onFlowing();
       while (true) {
         connection.requireOpen();
@@ -55,55 +57,98 @@ public final class MqttSource implements InputSource {
     }
   }
 
-  /** The messages of one connection that wait for the pipeline. Thread-safe. */
-  private final class Inbox {
-    private final BrokerConnection connection;
-    private final Receiver receiver;
-    private final BlockingQueue<SourceInput> waiting = new LinkedBlockingQueue<>();
-    private long bytes;
+  private boolean isTooLarge(Head head) {
+    return head.payloadBytes() > memory.maxInputBytes();
+  }
 
-    Inbox(BrokerConnection connection, Receiver receiver) {
-      this.connection = connection;
+  private int heldBytes(Head head) {
+    return Character.BYTES * head.topic().length() + (isTooLarge(head) ? 0 : head.payloadBytes());
+  }
+
+  private SourceInput toInput(Arrival arrival) {
+    BrokerMessage message = arrival.message();
+    Head head = message.head();
+    Runnable acknowledge = message.acknowledge();
+    return new SourceInput(
+        SourceInput.idOf(clientId + " " + message.serial() + " " + head.topic(), message.payload()),
+        head.topic(),
+        message.payload(),
+        arrival.timeMillis(),
+        arrival.nanos(),
+        () -> {
+          memory.release(heldBytes(head));
+          acknowledge.run();
+        },
+        isTooLarge(head)
+            ? "the message has %d bytes, more than the %d of request.maxBytes; send less, or raise that setting"
+                .formatted(head.payloadBytes(), memory.maxInputBytes())
+            : "");
+  }
+
+  @Override
+  public void close() {
+    memory.close();
+  }
+
+  /**
+   * The messages of one connection that wait for the pipeline. Only memory bounds them: Mosquitto
+   * 2.0.11 sends a whole backlog ahead of its acknowledgements. Thread-safe.
+   */
+  private final class Inbox implements Subscriber, AutoCloseable {
+    private final Receiver receiver;
+    private final BlockingQueue<Arrival> waiting = new LinkedBlockingQueue<>();
+
+    /** The messages that wait, and the one that is arriving. */
+    private final Deque<Head> held = new ArrayDeque<>();
+
+    private boolean closed;
+
+    Inbox(Receiver receiver) {
       this.receiver = receiver;
     }
 
-    synchronized void add(BrokerMessage message) {
-      boolean once = message.packetId() == 0;
-      if (once && bytes >= MAX_WAITING_BYTES) {
-        message.acknowledge().run();
-        receiver.onDropped();
-        return;
+    @Override
+    public synchronized Intake admit(Head head) {
+      if (closed) {
+        return Intake.WAIT;
       }
-      Object number = once ? UUID.randomUUID() : message.packetId();
-      String id =
-          SourceInput.idOf(clientId + " " + number + " " + message.topic(), message.payload());
-      waiting.add(
-          new SourceInput(
-              id,
-              message.topic(),
-              message.payload(),
-              System.currentTimeMillis(),
-              System.nanoTime(),
-              message.acknowledge()));
-      bytes += OVERHEAD_BYTES + message.payload().size();
-      if (!once && bytes >= MAX_WAITING_BYTES) {
-        connection.setReading(false);
+      if (memory.tryHold(heldBytes(head))) {
+        held.add(head);
+        return isTooLarge(head) ? Intake.SKIP : Intake.READ;
       }
+      if (!head.isAtMostOnce()) {
+        return Intake.WAIT;
+      }
+      receiver.onDropped();
+      return Intake.DROP;
+    }
+
+    @Override
+    public void onMessage(BrokerMessage message) {
+      waiting.add(new Arrival(message, System.currentTimeMillis(), System.nanoTime()));
     }
 
     /** Passes the oldest message to the pipeline, if one comes soon. Blocks. */
     void passOne() throws InterruptedException {
-      SourceInput input = waiting.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
-      if (input != null) {
-        release(input);
-        receiver.receive(input);
+      Arrival next = waiting.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
+      if (next != null) {
+        synchronized (this) {
+          held.remove();
+        }
+        receiver.receive(toInput(next));
       }
     }
 
-    private synchronized void release(SourceInput input) {
-      bytes -= OVERHEAD_BYTES + input.content().size();
-      if (bytes < MAX_WAITING_BYTES) {
-        connection.setReading(true);
+    /** Releases the waiting messages. The broker sends those of QoS 1 again. */
+    @Override
+    public synchronized void close() {
+      closed = true;
+      waiting.clear();
+      for (Head head : held) {
+        memory.release(heldBytes(head));
+        if (head.isAtMostOnce()) {
+          receiver.onDropped();
+        }
       }
     }
   }

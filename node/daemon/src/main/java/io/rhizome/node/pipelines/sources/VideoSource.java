@@ -25,6 +25,7 @@ public final class VideoSource implements InputSource {
   private final Video video;
   private final Path videos;
   private final NodeSecrets secrets;
+  private final InputMemory.Share memory;
   private volatile @Nullable FfmpegProcess running;
 
   /** The frames that earlier reads of a file have delivered. */
@@ -35,11 +36,13 @@ public final class VideoSource implements InputSource {
    *
    * @param videos the only directory whose files a pipeline may read
    */
-  public VideoSource(String identity, Video video, Path videos, NodeSecrets secrets) {
+  public VideoSource(
+      String identity, Video video, Path videos, NodeSecrets secrets, InputMemory memory) {
     this.identity = identity;
     this.video = video;
     this.videos = videos;
     this.secrets = secrets;
+    this.memory = memory.newShare();
   }
 
   @Override
@@ -47,10 +50,10 @@ public final class VideoSource implements InputSource {
     String secret = video.login().passwordSecret();
     FfmpegCommand command = new FfmpegCommand(video, secret.isEmpty() ? "" : secrets.read(secret));
     String stream = describeStream();
-    try (FfmpegProcess process = new FfmpegProcess(command, videos)) {
+    try (FfmpegProcess process = new FfmpegProcess(command, videos, memory.maxInputBytes())) {
       running = process;
       for (long index = 0; !Thread.interrupted(); index++) {
-        ByteString frame = process.next(limitOfFrame(index));
+        JpegStream.Frame frame = process.next(limitOfFrame(index));
         if (frame == null) {
           if (video.isLive() || index == 0) {
             throw new IOException(index == 0 ? "the video has no frames" : "the stream ended");
@@ -60,7 +63,12 @@ public final class VideoSource implements InputSource {
         if (index == 0) {
           receiver.onFlowing();
         }
-        if (video.isLive() || index >= delivered) {
+        if (video.isLive() && memory.tryHold(frame.content().size())) {
+          receiver.receive(input(stream, index, frame));
+        } else if (video.isLive()) {
+          receiver.onDropped();
+        } else if (index >= delivered) {
+          memory.hold(frame.content().size());
           receiver.receive(input(stream, index, frame));
           delivered = index + 1;
         }
@@ -90,15 +98,29 @@ public final class VideoSource implements InputSource {
         : Duration.ofMillis(Math.max(SILENCE_LIMIT.toMillis(), periodsMillis));
   }
 
-  private SourceInput input(String stream, long index, ByteString frame) {
+  private SourceInput input(String stream, long index, JpegStream.Frame frame) {
     long timeMillis =
         video.isLive() ? System.currentTimeMillis() : Math.round(index * 1_000 / video.fps());
     String id = SourceInput.idOf(stream + " " + index, ByteString.EMPTY);
-    return new SourceInput(id, "", frame, timeMillis, System.nanoTime(), () -> {});
+    int heldBytes = frame.content().size();
+    String oversize =
+        frame.bytes() == heldBytes
+            ? ""
+            : "the frame has %d bytes, more than the %d of request.maxBytes; lower source.width"
+                .formatted(frame.bytes(), memory.maxInputBytes());
+    return new SourceInput(
+        id,
+        "",
+        frame.content(),
+        timeMillis,
+        System.nanoTime(),
+        () -> memory.release(heldBytes),
+        oversize);
   }
 
   @Override
   public void close() {
+    memory.close();
     FfmpegProcess process = running;
     if (process != null) {
       process.close();
