@@ -91,6 +91,16 @@ final class Fleet {
         .filter(Glob.compile(pattern).asMatchPredicate());
   }
 
+  /** The models in the steps of the pipelines that match a pattern. */
+  Stream<String> stepsOfPipelinesLike(String pattern) {
+    Pattern names = Glob.compile(pattern);
+    return specs(Kind.PIPELINE).entrySet().stream()
+        .filter(pipeline -> names.matcher(pipeline.getKey()).matches())
+        .flatMap(pipeline -> pipeline.getValue().path("steps").valueStream())
+        .map(step -> step.path("model").asText())
+        .distinct();
+  }
+
   /** Warns of a name or pattern that matches neither a model nor a pipeline. */
   Stream<String> unknownModel(String field, String pattern) {
     return specs(Kind.PIPELINE).keySet().stream().anyMatch(Glob.compile(pattern).asMatchPredicate())

@@ -47,6 +47,10 @@ final class RouteWarnings {
           .distinct()
           .flatMap(name -> forbiddenCopies(name, own, !spec.has("tenants"), fleet).stream())
           .forEach(warnings::add);
+      fleet
+          .stepsOfPipelinesLike(pattern)
+          .flatMap(step -> forbiddenCopies(step, own, false, fleet).stream())
+          .forEach(warning -> warnings.add("as the route of a pipeline's steps, " + warning));
     }
     return warnings;
   }
