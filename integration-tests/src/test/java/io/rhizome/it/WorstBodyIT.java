@@ -566,7 +566,10 @@ final class WorstBodyIT {
                 Needs.OPERATOR,
                 SMALL,
                 "",
-                "TailPipeline"),
+                "TailPipeline",
+                "ListBacklogs",
+                "HandOver",
+                "DiscardBacklogs"),
             rows(
                 ProblemServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "ListProblems"),
             rows(DriftServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "ListDrift"),

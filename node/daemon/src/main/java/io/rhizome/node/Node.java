@@ -37,6 +37,7 @@ import io.rhizome.node.pipelines.PipelinesFeature;
 import io.rhizome.node.placement.PlacementFeature;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.resources.KnownRules;
+import io.rhizome.node.quorum.PolicyFeature;
 import io.rhizome.node.rollout.RolloutFeature;
 import io.rhizome.node.runtime.PrivateDirectory;
 import io.rhizome.node.runtime.ShutdownSequence;
@@ -156,7 +157,7 @@ public final class Node implements AutoCloseable {
    * Creates the features in the order of their start. Policy and models come before their users.
    */
   private void addFeatures(FeatureContext node) throws IOException {
-    add(policy.feature());
+    PolicyFeature quorum = add(policy.feature());
     add(new MembersFeature(node, cluster.sightingsFile));
     SitesFeature sites = add(new SitesFeature(node));
     add(new ModelsFeature(node, sites));
@@ -165,7 +166,7 @@ public final class Node implements AutoCloseable {
     add(new JobsFeature(node, cluster.peerHost()));
     PlacementFeature placement = add(new PlacementFeature(node, sites));
     add(new RolloutFeature(node, placement));
-    add(new PipelinesFeature(node));
+    quorum.refuseLosses(add(new PipelinesFeature(node))::lossesOf);
     add(new FrigateFeature(node));
     OverviewFeature overview = add(new OverviewFeature(node, sites, events));
     add(new DriftFeature(node, overview.reports()));

@@ -7,7 +7,6 @@ import io.rhizome.node.cluster.EnrollmentsWriter;
 import io.rhizome.node.cluster.MeshKeys;
 import io.rhizome.node.cluster.RevocationNotice;
 import io.rhizome.node.cluster.join.MeshKeySeeker;
-import io.rhizome.node.feature.Feature;
 import io.rhizome.node.identity.enrollment.FirstPolicy;
 import io.rhizome.node.identity.enrollment.Founding;
 import io.rhizome.node.identity.enrollment.MeshRules;
@@ -151,7 +150,7 @@ final class PolicyWiring {
     quorum.repeat(RECONCILE_MILLIS, () -> keys.seek(quorum.store().status(), seeker::ask));
   }
 
-  Feature feature() {
+  PolicyFeature feature() {
     Founding founding = cluster.enrollments.founding();
     BootstrapProposer founder =
         founding == null

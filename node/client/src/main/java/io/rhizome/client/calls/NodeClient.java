@@ -360,6 +360,13 @@ public final class NodeClient implements AutoCloseable {
         .tailPipeline(TailPipelineRequest.newBuilder().setName(name).setCursor(cursor).build());
   }
 
+  /** Returns a stub for one call about pipelines with an operator proof. */
+  public PipelineServiceGrpc.PipelineServiceBlockingStub pipelinesWithProof(Identity by) {
+    return PipelineServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS)
+        .withInterceptors(proof(by));
+  }
+
   private PipelineServiceGrpc.PipelineServiceBlockingStub pipelineStub() {
     return asOperator(
         PipelineServiceGrpc.newBlockingStub(channel)

@@ -4,6 +4,7 @@ package io.rhizome.node.pipelines;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.PipelineClaims.Claim;
 import io.rhizome.node.pipelines.Ownership.Health;
+import io.rhizome.node.pipelines.sinks.SinkQueue;
 import io.rhizome.node.pipelines.sinks.SinkQueues;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.node.problem.ProblemKind;
@@ -164,6 +165,16 @@ final class LocalPipeline implements AutoCloseable {
       now.reader().close();
       stats.onStopped();
     }
+  }
+
+  /** The open queues. */
+  List<SinkQueue> queues() {
+    return sinks.list();
+  }
+
+  /** Returns a sink's queue, and opens it if this node has never run the pipeline. */
+  Optional<SinkQueue> openQueue(String sink) throws IOException {
+    return sinks.openAll().stream().filter(queue -> queue.spec().name().equals(sink)).findFirst();
   }
 
   /** The latest results; empty unless this node is the owner. */

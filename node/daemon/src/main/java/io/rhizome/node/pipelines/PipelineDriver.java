@@ -10,7 +10,7 @@ import io.rhizome.mesh.v1.PipelineClaims.Claim;
 import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.PeerCalls;
-import io.rhizome.node.pipelines.sinks.SinkQueues;
+import io.rhizome.node.pipelines.sinks.SetAsideQueues;
 import io.rhizome.node.pipelines.steps.CalledPipeline;
 import io.rhizome.node.policy.ParsedResources;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -48,6 +48,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   private final FeatureContext node;
   private final PipelineSites sites;
   private final RunFactory factory;
+  private final SetAsideQueues setAside;
   private final RoundDriver rounds = new RoundDriver("pipelines", this);
   private final ParsedResources<Optional<PipelineSpec>> parsed =
       new ParsedResources<>(KIND, PipelineDriver::parse);
@@ -56,10 +57,14 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   private volatile boolean everUsed;
   private volatile boolean stopping;
 
+  /** The end of the time in which this node runs no source, because it hands over its queues. */
+  private @Nullable Long heldUntilNanos;
+
   PipelineDriver(FeatureContext node, PipelineSites sites) {
     this.node = node;
     this.sites = sites;
     this.factory = new RunFactory(node);
+    this.setAside = new SetAsideQueues(factory.queueDirectory());
   }
 
   /** Begins to follow policy. A node that has never had a pipeline starts no thread. */
@@ -113,12 +118,12 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
                         new LocalPipeline(spec, pipelines.get(name), factory, System.nanoTime())));
     pipelines = next;
     offerAsModels();
-    // A node that has no policy yet must keep its queues.
-    if (policy.version() > 0 && Files.exists(factory.queueDirectory())) {
+    // Version 0 means that the node has no complete policy yet.
+    if (policy.version() > 0) {
       try {
-        SinkQueues.deleteOthers(factory.queueDirectory(), specs.keySet());
+        setAside.scan(next.values().stream().map(pipeline -> pipeline.spec).toList());
       } catch (IOException e) {
-        log.warn("cannot delete the queues of removed pipelines: {}", e.toString());
+        log.warn("cannot read the queues of removed sinks: {}", e.toString());
       }
     }
     rounds.wake();
@@ -141,6 +146,26 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   /** All pipelines that this release can read, by name. */
   SortedMap<String, LocalPipeline> pipelines() {
     return pipelines;
+  }
+
+  SetAsideQueues setAside() {
+    return setAside;
+  }
+
+  /** The thread on which pipelines and their queues change. */
+  RoundDriver thread() {
+    return rounds;
+  }
+
+  /** Gives up all pipelines, and takes none for this long. Call it on {@link #thread}. */
+  void holdSources(Duration time) {
+    heldUntilNanos = System.nanoTime() + time.toNanos();
+    runRound();
+  }
+
+  /** Call it on {@link #thread}. */
+  boolean holdsSources() {
+    return stopping || (heldUntilNanos != null && System.nanoTime() - heldUntilNanos < 0);
   }
 
   @Override
@@ -166,7 +191,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
       long now = System.nanoTime();
       Optional<MessageSerials> serials = pipeline.messageIds.onRound(now);
       Claim claim =
-          (stopping ? pipeline.release(now) : pipeline.onRound(now, candidates)).orElse(null);
+          (holdsSources() ? pipeline.release(now) : pipeline.onRound(now, candidates)).orElse(null);
       for (NodeId peer : candidates) {
         if (claim != null && !peer.equals(node.id())) {
           PipelineClaims.Builder toPeer =

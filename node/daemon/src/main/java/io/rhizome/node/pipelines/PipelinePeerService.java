@@ -9,7 +9,11 @@ import io.rhizome.mesh.v1.PipelineClaims;
 import io.rhizome.mesh.v1.PipelineClaimsReceived;
 import io.rhizome.mesh.v1.PipelineFrame;
 import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
+import io.rhizome.mesh.v1.QueuedResults;
+import io.rhizome.mesh.v1.QueuedResultsTaken;
 import io.rhizome.node.mesh.CallingPeer;
+import io.rhizome.v1.Backlogs;
+import io.rhizome.v1.ListBacklogsRequest;
 import io.rhizome.v1.ListPipelinesRequest;
 import io.rhizome.v1.ListPipelinesResponse;
 import io.rhizome.v1.TailPipelineRequest;
@@ -19,10 +23,15 @@ import io.rhizome.v1.TailPipelineResponse;
 final class PipelinePeerService extends PipelinePeerServiceGrpc.PipelinePeerServiceImplBase {
   private final PipelineDriver driver;
   private final PipelineViews views;
+  private final BacklogSurvey survey;
+  private final QueueHandover handover;
 
-  PipelinePeerService(PipelineDriver driver, PipelineViews views) {
+  PipelinePeerService(
+      PipelineDriver driver, PipelineViews views, BacklogSurvey survey, QueueHandover handover) {
     this.driver = driver;
     this.views = views;
+    this.survey = survey;
+    this.handover = handover;
   }
 
   @Override
@@ -47,5 +56,15 @@ final class PipelinePeerService extends PipelinePeerServiceGrpc.PipelinePeerServ
   public void getFrame(GetPipelineFrameRequest request, StreamObserver<PipelineFrame> observer) {
     PipelineService.respond(
         () -> completedFuture(views.frameOwn(request.getName(), CallingPeer.KEY.get())), observer);
+  }
+
+  @Override
+  public void listBacklogs(ListBacklogsRequest request, StreamObserver<Backlogs> observer) {
+    PipelineService.respond(() -> completedFuture(survey.own()), observer);
+  }
+
+  @Override
+  public void takeResults(QueuedResults request, StreamObserver<QueuedResultsTaken> observer) {
+    PipelineService.respond(() -> handover.take(request), observer);
   }
 }

@@ -5,6 +5,10 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.access.Permission;
 import io.rhizome.node.api.grpc.MethodPermissions;
+import io.rhizome.v1.Backlogs;
+import io.rhizome.v1.DiscardBacklogsRequest;
+import io.rhizome.v1.HandOverRequest;
+import io.rhizome.v1.ListBacklogsRequest;
 import io.rhizome.v1.ListPipelinesRequest;
 import io.rhizome.v1.ListPipelinesResponse;
 import io.rhizome.v1.PipelineServiceGrpc;
@@ -20,9 +24,13 @@ final class PipelineService extends PipelineServiceGrpc.PipelineServiceImplBase 
           .allow(Permission.OBSERVE, PipelineServiceGrpc.getListPipelinesMethod());
 
   private final PipelineViews views;
+  private final BacklogSurvey survey;
+  private final QueueHandover handover;
 
-  PipelineService(PipelineViews views) {
+  PipelineService(PipelineViews views, BacklogSurvey survey, QueueHandover handover) {
     this.views = views;
+    this.survey = survey;
+    this.handover = handover;
   }
 
   @Override
@@ -35,6 +43,21 @@ final class PipelineService extends PipelineServiceGrpc.PipelineServiceImplBase 
   public void tailPipeline(
       TailPipelineRequest request, StreamObserver<TailPipelineResponse> observer) {
     respond(() -> views.tail(request), observer);
+  }
+
+  @Override
+  public void listBacklogs(ListBacklogsRequest request, StreamObserver<Backlogs> observer) {
+    respond(() -> survey.list(request), observer);
+  }
+
+  @Override
+  public void handOver(HandOverRequest request, StreamObserver<Backlogs> observer) {
+    respond(() -> handover.handOver(request), observer);
+  }
+
+  @Override
+  public void discardBacklogs(DiscardBacklogsRequest request, StreamObserver<Backlogs> observer) {
+    respond(() -> survey.discard(request), observer);
   }
 
   /** Ends a call with an answer, or with the status that the work throws or fails with. */

@@ -171,7 +171,8 @@ final class PipelineViews {
     return recent;
   }
 
-  private void requireAllowedAt(PipelineSpec spec, NodeId node) {
+  /** Throws unless policy allows a pipeline's data at a node. */
+  void requireAllowedAt(PipelineSpec spec, NodeId node) {
     Set<String> used = new TreeSet<>(spec.models());
     used.add(spec.name());
     spec.models().stream()
@@ -246,7 +247,7 @@ final class PipelineViews {
         : peers.call(node, method, request, PeerCalls.within(LIMIT));
   }
 
-  private LocalPipeline find(String name) {
+  LocalPipeline find(String name) {
     LocalPipeline pipeline = pipelines.get().get(name);
     if (pipeline == null) {
       throw Status.NOT_FOUND

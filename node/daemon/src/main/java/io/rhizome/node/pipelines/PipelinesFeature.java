@@ -7,9 +7,12 @@ import io.rhizome.node.api.rest.RestRoutes;
 import io.rhizome.node.feature.Feature;
 import io.rhizome.node.feature.FeatureContext;
 import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.problem.Problem;
 import io.rhizome.v1.ListPipelinesRequest;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** Processes cameras and sensors where they are, as the Pipeline documents of policy ask. */
 public final class PipelinesFeature implements Feature {
@@ -17,21 +20,32 @@ public final class PipelinesFeature implements Feature {
 
   private final PipelineDriver driver;
   private final PipelineViews views;
+  private final BacklogSurvey survey;
+  private final QueueHandover handover;
 
   public PipelinesFeature(FeatureContext node) {
     PipelineSites sites = new PipelineSites(node.membership(), node.routing(), node.names());
     driver = node.shutdown().add(new PipelineDriver(node, sites));
     views = new PipelineViews(node.id(), node.peers(), sites, driver::pipelines);
+    survey = new BacklogSurvey(node, driver);
+    handover = new QueueHandover(node, driver, sites, views, survey);
+  }
+
+  /** Names the queued results that a proposal would leave without their sinks. Does not block. */
+  public CompletableFuture<List<String>> lossesOf(Proposal proposal) {
+    return survey.lossesOf(proposal);
   }
 
   @Override
   public List<PeerService> peerServices() {
-    return List.of(PeerService.of(new PipelinePeerService(driver, views)));
+    return List.of(PeerService.of(new PipelinePeerService(driver, views, survey, handover)));
   }
 
   @Override
   public List<PublicService> publicServices() {
-    return List.of(PublicService.of(new PipelineService(views), PipelineService.PERMISSIONS));
+    return List.of(
+        PublicService.of(
+            new PipelineService(views, survey, handover), PipelineService.PERMISSIONS));
   }
 
   @Override
@@ -48,9 +62,9 @@ public final class PipelinesFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
-    return driver.pipelines().values().stream()
-        .flatMap(pipeline -> pipeline.problems().stream())
-        .toList();
+    List<Problem> problems = new ArrayList<>(survey.problems());
+    driver.pipelines().values().forEach(pipeline -> problems.addAll(pipeline.problems()));
+    return problems;
   }
 
   @Override

@@ -67,6 +67,11 @@ public final class PolicyEndpoints {
 
   private CompletableFuture<JsonNode> propose(JsonNode body) {
     ByteString proposal = ByteString.copyFrom(PolicyCodec.encode(PolicyJson.proposal(body)));
-    return routes.call(policy::propose, ProposeRequest.newBuilder().setProposal(proposal).build());
+    return routes.call(
+        policy::propose,
+        ProposeRequest.newBuilder()
+            .setProposal(proposal)
+            .setForce(body.path("force").booleanValue())
+            .build());
   }
 }

@@ -28,7 +28,7 @@ public final class PolicyFeature implements Feature {
   private final Epochs epochs;
   private final GrpcVoterTransport voters;
   private final PolicyFeedService feed;
-  private final Predicate<NodeId> metered;
+  private final PolicyService service;
   private final @Nullable BootstrapProposer founder;
   private final KnownMembers members;
 
@@ -53,7 +53,12 @@ public final class PolicyFeature implements Feature {
             new VotingEpoch(epochs, quorum::voterEpoch),
             pace,
             quorum.thread());
-    this.metered = metered;
+    this.service =
+        new PolicyService(
+            mesh,
+            metered,
+            quorum.store(),
+            new PolicyRecoveryPort(epochs::current, quorum::recover));
     this.founder = founder;
     this.members = members;
   }
@@ -68,14 +73,12 @@ public final class PolicyFeature implements Feature {
 
   @Override
   public List<PublicService> publicServices() {
-    return List.of(
-        PublicService.of(
-            new PolicyService(
-                mesh,
-                metered,
-                quorum.store(),
-                new PolicyRecoveryPort(epochs::current, quorum::recover)),
-            PolicyService.PERMISSIONS));
+    return List.of(PublicService.of(service, PolicyService.PERMISSIONS));
+  }
+
+  /** See {@link PolicyService#refuseLosses}. */
+  public void refuseLosses(PolicyService.Losses losses) {
+    service.refuseLosses(losses);
   }
 
   @Override

@@ -34,8 +34,10 @@ import io.rhizome.v1.ProposeRequest;
 import io.rhizome.v1.ProposeResponse;
 import io.rhizome.v1.RecoverRequest;
 import io.rhizome.v1.RecoverResponse;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
@@ -59,11 +61,22 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
   private static final int PART_BYTES = 256 << 10;
 
+  /** A status travels in the call's trailers, which are small. */
+  private static final int MAX_NAMED_LOSSES = 8;
+
   private final String mesh;
   private final Predicate<NodeId> metered;
   private final PolicyStore store;
   private final PolicyRecoveryPort recovery;
   private final ResourceRules rules = new ResourceRules();
+  private volatile Losses losses = proposal -> CompletableFuture.completedFuture(List.of());
+
+  /** Names the data that a proposal would strand. */
+  @FunctionalInterface
+  public interface Losses {
+    /** Does not block, and does not fail. */
+    CompletableFuture<List<String>> of(Proposal proposal);
+  }
 
   /**
    * Creates the service.
@@ -81,7 +94,45 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
   @Override
   public void propose(ProposeRequest request, StreamObserver<ProposeResponse> observer) {
-    ProposalResponder.answer(store, this::check, request, observer);
+    var unused =
+        lossesOf(request)
+            .whenComplete(
+                (lost, failure) -> {
+                  if (failure != null) {
+                    observer.onError(PolicyErrors.toStatus(failure));
+                  } else if (lost.isEmpty()) {
+                    ProposalResponder.answer(store, this::check, request, observer);
+                  } else {
+                    observer.onError(
+                        Status.FAILED_PRECONDITION
+                            .withDescription(describe(lost))
+                            .asRuntimeException());
+                  }
+                });
+  }
+
+  /** Refuses proposals with such losses, unless they are forced. */
+  public void refuseLosses(Losses found) {
+    losses = found;
+  }
+
+  private CompletableFuture<List<String>> lossesOf(ProposeRequest request) {
+    try {
+      if (!request.getForce()) {
+        Proposal proposal = PolicyCodec.proposal(request.getProposal().toByteArray());
+        return losses.of(proposal);
+      }
+    } catch (IllegalArgumentException malformed) {
+      // The responder refuses it, and says why.
+    }
+    return CompletableFuture.completedFuture(List.of());
+  }
+
+  private static String describe(List<String> lost) {
+    int shown = Math.min(lost.size(), MAX_NAMED_LOSSES);
+    return String.join(". ", lost.subList(0, shown))
+        + (shown < lost.size() ? ". There are %d more".formatted(lost.size() - shown) : "")
+        + ". Wait until they are delivered, or set `force` in the request, as --force does";
   }
 
   private void check(Proposal proposal) throws PolicyException {

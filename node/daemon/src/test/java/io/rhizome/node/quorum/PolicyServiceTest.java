@@ -43,6 +43,7 @@ class PolicyServiceTest {
       new InMemoryPolicyStore(SELF, (policy, proposal) -> {}, () -> 0);
   private Server server;
   private ManagedChannel channel;
+  private volatile List<String> losses = List.of();
 
   private static CompletionStage<Long> recovered(EpochStatement order) {
     return order.node().equals(SELF)
@@ -54,16 +55,14 @@ class PolicyServiceTest {
   @BeforeEach
   void start() throws Exception {
     String name = InProcessServerBuilder.generateName();
-    server =
-        InProcessServerBuilder.forName(name)
-            .addService(
-                new PolicyService(
-                    "mesh",
-                    voter -> false,
-                    store,
-                    new PolicyRecoveryPort(Optional::empty, PolicyServiceTest::recovered)))
-            .build()
-            .start();
+    PolicyService policy =
+        new PolicyService(
+            "mesh",
+            voter -> false,
+            store,
+            new PolicyRecoveryPort(Optional::empty, PolicyServiceTest::recovered));
+    policy.refuseLosses(proposal -> CompletableFuture.completedFuture(losses));
+    server = InProcessServerBuilder.forName(name).addService(policy).build().start();
     channel = InProcessChannelBuilder.forName(name).build();
   }
 
@@ -116,6 +115,18 @@ class PolicyServiceTest {
     assertThatThrownBy(() -> propose(1, Change.put(mesh, "{\"voters\":5}", Change.ABSENT)))
         .hasMessageContaining("ABORTED")
         .hasMessageContaining("expected version 0, found 1");
+  }
+
+  @Test
+  void aProposalWithLossesNeedsForce() {
+    losses = List.of("n has 20 queued results");
+    Change change = Change.put(new ResourceKey("Mesh", "m"), "{\"voters\":3}", Change.ABSENT);
+
+    assertThatThrownBy(() -> propose(0, change))
+        .hasMessageContainingAll("FAILED_PRECONDITION", "20 queued results", "`force`");
+    ByteString encoded = ByteString.copyFrom(PolicyCodec.encode(proposal(0, change)));
+    ProposeRequest forced = ProposeRequest.newBuilder().setProposal(encoded).setForce(true).build();
+    assertThat(service().propose(forced).getVersion()).isEqualTo(1);
   }
 
   private static ByteString junk() {

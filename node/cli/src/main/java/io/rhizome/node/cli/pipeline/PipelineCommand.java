@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
     subcommands = {
       PipelineListCommand.class,
       PipelineStatusCommand.class,
-      PipelineTailCommand.class
+      PipelineTailCommand.class,
+      PipelineDiscardCommand.class
     })
 public final class PipelineCommand extends CommandGroup {}

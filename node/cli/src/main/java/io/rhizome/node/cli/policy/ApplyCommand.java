@@ -23,6 +23,7 @@ public final class ApplyCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PluginOption plugins = new PluginOption();
   @Mixin PolicyOption policy = new PolicyOption();
+  @Mixin BacklogOption backlogs = new BacklogOption();
 
   @Option(
       names = {"-f", "--file"},
@@ -39,7 +40,8 @@ public final class ApplyCommand implements Callable<Integer> {
     plugins.load();
     List<ResourceDocument> documents = ResourceFiles.read(file);
     try (PolicyView view = policy.open()) {
-      new DocumentCommit(spec.commandLine(), policy.json, dryRun).run(documents, view);
+      new DocumentCommit(spec.commandLine(), policy.json, dryRun, backlogs.force)
+          .run(documents, view);
       return 0;
     }
   }

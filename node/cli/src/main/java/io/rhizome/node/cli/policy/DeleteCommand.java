@@ -18,13 +18,19 @@ import picocli.CommandLine.Spec;
 public final class DeleteCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
+  @Mixin BacklogOption backlogs = new BacklogOption();
 
   @Parameters(paramLabel = "KIND/NAME", description = "The resource, such as Model/digits.")
   String resource = "";
 
   @Override
   public Integer call() throws IOException {
-    delete(policy, resource, resource + " does not exist; list resources with: rhizome get", spec);
+    delete(
+        policy,
+        resource,
+        resource + " does not exist; list resources with: rhizome get",
+        spec,
+        backlogs);
     return 0;
   }
 
@@ -35,12 +41,20 @@ public final class DeleteCommand implements Callable<Integer> {
    */
   public static void delete(PolicyOption policy, String resource, String absent, CommandSpec spec)
       throws IOException {
+    delete(policy, resource, absent, spec, new BacklogOption());
+  }
+
+  private static void delete(
+      PolicyOption policy, String resource, String absent, CommandSpec spec, BacklogOption backlogs)
+      throws IOException {
     try (PolicyView view = policy.open()) {
       ResourceKey key = new PolicyNames(view).find(resource);
       if (view.find(key).isEmpty()) {
         throw new ConfigException(absent);
       }
-      long version = view.propose(List.of(Change.delete(key, view.version(key))));
+      long version =
+          backlogs.commit(
+              view, List.of(Change.delete(key, view.version(key))), spec.commandLine().getErr());
       CommittedLine.print(key, "deleted", version, policy.json, spec.commandLine().getOut());
     }
   }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.rhizome.node.cli.options.PluginOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.policy.Change;
 import io.rhizome.node.resources.PlannedChange;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.node.resources.ResourceYaml;
@@ -49,6 +50,8 @@ public final class DiffCommand implements Callable<Integer> {
               .filter(change -> change.effect() != PlannedChange.Effect.UNCHANGED)
               .toList();
       print(differing);
+      List<Change> changes = differing.stream().map(PlannedChange::change).toList();
+      BacklogOption.warn(BacklogOption.preview(view, changes), spec.commandLine().getErr());
       return differing.isEmpty() ? 0 : ExitStatus.FAILED;
     }
   }

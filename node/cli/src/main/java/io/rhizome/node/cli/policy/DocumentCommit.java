@@ -7,8 +7,8 @@ import io.rhizome.node.policy.Change;
 import io.rhizome.node.resources.PlannedChange;
 import io.rhizome.node.resources.ResourceDocument;
 import io.rhizome.node.resources.fleet.ApplyWarnings;
-import io.rhizome.text.Printable;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
 
@@ -16,8 +16,9 @@ import picocli.CommandLine;
  * Commits documents atomically, and prints their effects and warnings.
  *
  * @param dryRun true to commit nothing
+ * @param force true to commit although a sink with queued results is removed
  */
-public record DocumentCommit(CommandLine command, boolean json, boolean dryRun) {
+public record DocumentCommit(CommandLine command, boolean json, boolean dryRun, boolean force) {
   /** Commits those documents that differ from the view's policy. */
   public void run(List<ResourceDocument> documents, PolicyView view) {
     List<PlannedChange> planned =
@@ -27,13 +28,15 @@ public record DocumentCommit(CommandLine command, boolean json, boolean dryRun) 
             .filter(change -> change.effect() != PlannedChange.Effect.UNCHANGED)
             .map(PlannedChange::change)
             .toList();
-    List<String> warnings = ApplyWarnings.of(documents, view.snapshot(), view.fleet());
+    List<String> warnings =
+        new ArrayList<>(ApplyWarnings.of(documents, view.snapshot(), view.fleet()));
+    warnings.addAll(BacklogOption.check(view, changes, force || dryRun));
     long version = view.snapshot().version();
     if (!dryRun && !changes.isEmpty()) {
-      version = view.propose(changes);
+      version = view.propose(changes, force);
     }
     print(planned, version, warnings);
-    warnings.forEach(warning -> command.getErr().println("warning: " + Printable.escape(warning)));
+    BacklogOption.warn(warnings, command.getErr());
   }
 
   private void print(List<PlannedChange> planned, long version, List<String> warnings) {

@@ -31,6 +31,7 @@ final class PolicyRestoreCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PluginOption plugins = new PluginOption();
   @Mixin PolicyOption policy = new PolicyOption();
+  @Mixin BacklogOption backlogs = new BacklogOption();
 
   @Parameters(paramLabel = "FILE", description = "A file that `rhizome policy backup` wrote.")
   Path file = Path.of("");
@@ -71,12 +72,15 @@ final class PolicyRestoreCommand implements Callable<Integer> {
                 .formatted(plan.replaced()));
       }
       List<List<Change>> commits = plan.commits();
+      List<Change> changes = commits.stream().flatMap(List::stream).toList();
+      List<String> stranded = BacklogOption.check(view, changes, backlogs.force || dryRun);
       long version = view.snapshot().version();
       if (!dryRun) {
         version = commit(view, commits);
       }
       print(plan, commits.size(), version);
       warnings(plan).forEach(text -> spec.commandLine().getErr().println("warning: " + text));
+      BacklogOption.warn(stranded, spec.commandLine().getErr());
       return 0;
     }
   }
@@ -87,7 +91,7 @@ final class PolicyRestoreCommand implements Callable<Integer> {
     long done = 0;
     long version = view.snapshot().version();
     for (List<Change> commit : commits) {
-      version = view.propose(commit);
+      version = view.propose(commit, backlogs.force);
       done += RestorePlan.bytes(commit);
       progress.show(done, total, "restored");
     }

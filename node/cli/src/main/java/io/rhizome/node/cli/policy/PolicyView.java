@@ -21,19 +21,27 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.resources.BacklogLosses;
 import io.rhizome.node.resources.fleet.FleetNode;
 import io.rhizome.text.ConfigException;
+import io.rhizome.v1.Backlogs;
 import io.rhizome.v1.GetPolicyRequest;
+import io.rhizome.v1.ListBacklogsRequest;
 import io.rhizome.v1.ListNodesRequest;
+import io.rhizome.v1.ListPipelinesRequest;
 import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.PipelineServiceGrpc;
 import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.PolicyStatusResponse;
 import io.rhizome.v1.ProposeRequest;
 import io.rhizome.v1.RolloutInfo;
 import java.io.ByteArrayOutputStream;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** A snapshot of policy read from one node. Proposes operator-signed changes based on it. */
 public final class PolicyView implements AutoCloseable {
@@ -126,6 +134,37 @@ public final class PolicyView implements AutoCloseable {
     return client.rollouts().getRolloutsList();
   }
 
+  /**
+   * Returns the results that wait in the queues of one node, or of all if the id is empty. An entry
+   * node of release 0.3 reports those of all nodes that may run a pipeline.
+   */
+  public Backlogs backlogs(String nodeId, Duration limit) {
+    Supplier<PipelineServiceGrpc.PipelineServiceBlockingStub> stub =
+        () ->
+            client
+                .pipelinesWithProof(operator)
+                .withDeadlineAfter(limit.toMillis(), TimeUnit.MILLISECONDS);
+    ListBacklogsRequest request = ListBacklogsRequest.newBuilder().setNodeId(nodeId).build();
+    return ifImplemented(() -> stub.get().listBacklogs(request))
+        .or(
+            () ->
+                ifImplemented(
+                        () -> stub.get().listPipelines(ListPipelinesRequest.getDefaultInstance()))
+                    .map(BacklogLosses::ofEarlierRelease))
+        .orElse(Backlogs.getDefaultInstance());
+  }
+
+  private static <T> Optional<T> ifImplemented(Supplier<T> call) {
+    try {
+      return Optional.of(call.get());
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+  }
+
   /** Returns the known nodes and their models. Throws if the call fails. */
   public List<NodeInfo> requireNodes() {
     return client.nodes();
@@ -142,6 +181,11 @@ public final class PolicyView implements AutoCloseable {
    * @return the resulting policy version
    */
   public long propose(List<Change> changes) {
+    return propose(changes, false);
+  }
+
+  /** Commits the changes. With {@code force}, the node does not ask for queued results. */
+  long propose(List<Change> changes, boolean force) {
     if (changes.size() > PolicyLimits.MAX_CHANGES) {
       throw new ConfigException(
           "%d resources would change; at most %d are committed at once: apply them in parts"
@@ -155,12 +199,13 @@ public final class PolicyView implements AutoCloseable {
             mesh(),
             snapshot().version(),
             changes);
-    return propose(proposal);
+    return send(proposal, force);
   }
 
-  private long propose(Proposal proposal) {
+  private long send(Proposal proposal, boolean force) {
     ByteString encoded = ByteString.copyFrom(PolicyCodec.encode(proposal));
-    ProposeRequest request = ProposeRequest.newBuilder().setProposal(encoded).build();
+    ProposeRequest request =
+        ProposeRequest.newBuilder().setProposal(encoded).setForce(force).build();
     while (true) {
       try {
         return client.proposals().propose(request).getVersion();

@@ -19,6 +19,7 @@ import picocli.CommandLine.Spec;
 public final class RollbackCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
+  @Mixin BacklogOption backlogs = new BacklogOption();
 
   @Parameters(paramLabel = "KIND/NAME", description = "The resource, such as Model/digits.")
   String resource = "";
@@ -34,6 +35,10 @@ public final class RollbackCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     try (PolicyView view = policy.open()) {
       ResourceKey key = new PolicyNames(view).find(resource);
+      if (RestorePlan.isCredential(key)) {
+        throw new ConfigException(
+            key + " is a credential, whose earlier versions must stay invalid; create a new one");
+      }
       Change then =
           view.image().records().stream()
               .filter(record -> record.version() == to)
@@ -50,7 +55,9 @@ public final class RollbackCommand implements Callable<Integer> {
         throw new ConfigException(
             key + " was deleted at version " + to + "; use: rhizome delete " + key);
       }
-      long version = view.propose(List.of(Change.put(key, body, view.version(key))));
+      long version =
+          backlogs.commit(
+              view, List.of(Change.put(key, body, view.version(key))), spec.commandLine().getErr());
       CommittedLine.print(
           key, "rolled back to " + to, version, policy.json, spec.commandLine().getOut());
       return 0;

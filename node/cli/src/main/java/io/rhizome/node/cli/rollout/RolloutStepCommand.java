@@ -41,7 +41,8 @@ abstract class RolloutStepCommand implements Callable<Integer> {
             .getOut()
             .print(ResourceYaml.print(document.key(), OptionalLong.empty(), document.body()));
       }
-      new DocumentCommit(spec.commandLine(), policy.json, dryRun).run(List.of(document), view);
+      new DocumentCommit(spec.commandLine(), policy.json, dryRun, false)
+          .run(List.of(document), view);
       return 0;
     }
   }

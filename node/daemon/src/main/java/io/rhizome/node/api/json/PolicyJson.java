@@ -157,7 +157,15 @@ public final class PolicyJson {
   public static Proposal proposal(JsonNode request) {
     RequestFields fields =
         new RequestFields(
-            request, "id", "mesh", "basis", "changes", "operator", "signature", "warnings");
+            request,
+            "id",
+            "mesh",
+            "basis",
+            "changes",
+            "operator",
+            "signature",
+            "warnings",
+            "force");
     ByteBuffer id = ByteBuffer.wrap(fields.hex("id", 2 * Long.BYTES));
     return new Proposal(
         new ProposalId(id.getLong(), id.getLong()),
