@@ -10,7 +10,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The models of one node that no other node which is up can replace. */
+/**
+ * The models of one node that no other node can replace. A node that is away or drained replaces
+ * nothing, because another command may be retiring it.
+ */
 record LastCopies(NodeInfo node, List<NodeInfo> all) {
   /** The versions of which no other node has the files, and the models of no other engine. */
   List<ModelHeld> held() {
@@ -32,12 +35,23 @@ record LastCopies(NodeInfo node, List<NodeInfo> all) {
   List<NodeInfo> heirs(ModelHeld held) {
     String site = node.getLabelsOrDefault("site", "");
     return others()
-        .filter(other -> !other.containsLabels("drained") && !other.containsLabels("paused"))
+        .filter(other -> !other.containsLabels("paused"))
         .sorted(
             Comparator.comparing((NodeInfo other) -> !has(other, held))
                 .thenComparing(other -> !other.getLabelsOrDefault("site", "").equals(site))
                 .thenComparing(NodeInfo::getModelsCount))
         .toList();
+  }
+
+  /** The other nodes whose copies count for one of this node's. */
+  List<NodeInfo> otherHolders() {
+    return others()
+        .filter(other -> node.getModelsList().stream().anyMatch(held -> has(other, held)))
+        .toList();
+  }
+
+  static boolean isDrained(NodeInfo node) {
+    return node.containsLabels("drained");
   }
 
   static boolean isOfEngine(ModelHeld held) {
@@ -54,7 +68,11 @@ record LastCopies(NodeInfo node, List<NodeInfo> all) {
 
   private Stream<NodeInfo> others() {
     return all.stream()
-        .filter(other -> NodeChoice.isUp(other) && !other.getNodeId().equals(node.getNodeId()));
+        .filter(
+            other ->
+                NodeChoice.isUp(other)
+                    && !isDrained(other)
+                    && !other.getNodeId().equals(node.getNodeId()));
   }
 
   private static boolean has(NodeInfo other, ModelHeld held) {

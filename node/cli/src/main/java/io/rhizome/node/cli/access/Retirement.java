@@ -8,6 +8,9 @@ import io.rhizome.node.cli.options.NodeAnswer;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.placement.NodeDrain;
+import io.rhizome.node.cli.policy.PolicyOption;
+import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.FetchModelRequest;
 import io.rhizome.v1.LoadModelRequest;
@@ -21,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -38,6 +42,9 @@ final class Retirement {
 
   /** The wait for a vote to move. It covers the replacement of another voter that is away. */
   private static final Duration VOTE_LIMIT = Duration.ofSeconds(90);
+
+  /** The rounds of moves after the last check, each of which another command can undo. */
+  private static final int MAX_CONFIRMATIONS = 3;
 
   private final NodeOption entry;
   private final Identity operator;
@@ -73,30 +80,81 @@ final class Retirement {
         losses.addAll(new NodeDrain(client, operator, print).run(true, limit).unmoved());
       }
       drained = node;
-      lastCopies()
-          .ifPresent(copies -> copies.served().forEach(held -> handOver(held, true, losses)));
-      lastCopies().stream()
-          .flatMap(copies -> copies.held().stream().filter(held -> !copies.served().contains(held)))
-          .forEach(held -> handOver(held, false, losses));
+      lastCopies().ifPresent(copies -> handOverAll(copies, losses));
     } else {
       losses.addAll(RevocationEffects.ofNode(id, before.get().all()));
     }
     return losses;
   }
 
+  /**
+   * Checks the last copies again, just before the revocation, and moves those that it finds. Gossip
+   * may be late, so the holders are asked themselves. Each command drains its node before it asks;
+   * so of two that run at once, at least one sees that the other's node is leaving.
+   */
+  List<String> confirmModels(PolicyOption policy) throws IOException {
+    List<String> losses = new ArrayList<>();
+    for (int round = 0; losses.isEmpty(); round++) {
+      LastCopies copies = confirmedCopies(policy).orElse(null);
+      if (copies == null
+          || (copies.held().isEmpty() && (!hasDrained() || copies.served().isEmpty()))) {
+        break;
+      }
+      if (!hasDrained()) {
+        losses.addAll(RevocationEffects.ofNode(id, copies.all()));
+      } else if (round == MAX_CONFIRMATIONS) {
+        losses.add("the other holders of its models keep changing");
+      } else {
+        handOverAll(copies, losses);
+      }
+    }
+    return losses;
+  }
+
+  /** The node's copies as their holders report them, without silent and revoked holders. */
+  private Optional<LastCopies> confirmedCopies(PolicyOption policy) throws IOException {
+    LastCopies heard = lastCopies().orElse(null);
+    if (heard == null) {
+      return Optional.empty();
+    }
+    List<NodeInfo> asked = new ArrayList<>(heard.otherHolders());
+    if (hasDrained()) {
+      asked.add(heard.node());
+    }
+    List<NodeInfo> all = new ArrayList<>(heard.all());
+    all.removeAll(asked);
+    for (NodeAnswer<List<NodeInfo>> answer :
+        NodeAnswer.askEach(entry, asked, (client, node) -> client.nodes())) {
+      Objects.requireNonNullElse(answer.value(), List.<NodeInfo>of()).stream()
+          .filter(NodeInfo::getSelf)
+          .forEach(own -> all.add(own.toBuilder().setSelf(answer.node().getSelf()).build()));
+    }
+    try (PolicyView view = policy.open()) {
+      all.removeIf(node -> view.find(EnrollmentKind.REVOKED.key(node.getNodeId())).isPresent());
+    }
+    NodeInfo self = find(all).orElse(heard.node());
+    all.removeIf(node -> node.getNodeId().equals(id));
+    all.add(self);
+    return Optional.of(new LastCopies(self, all));
+  }
+
+  private void handOverAll(LastCopies copies, List<String> losses) {
+    List<ModelHeld> served = copies.served();
+    served.forEach(held -> handOver(held, copies.heirs(held), true, losses));
+    copies.held().stream()
+        .filter(held -> !served.contains(held))
+        .forEach(held -> handOver(held, copies.heirs(held), false, losses));
+  }
+
   /** Has another node fetch a version, and load it if it is served. */
-  private void handOver(ModelHeld held, boolean load, List<String> losses) {
+  private void handOver(ModelHeld held, List<NodeInfo> heirs, boolean load, List<String> losses) {
     String what = LastCopies.describe(held);
     if (LastCopies.isOfEngine(held)) {
       losses.add(what + " cannot move: attach an engine that has it to another node");
       return;
     }
     List<String> refusals = new ArrayList<>();
-    for (NodeInfo heir :
-        lastCopies().stream()
-            .flatMap(copies -> copies.heirs(held).stream())
-            .limit(MAX_HEIRS)
-            .toList()) {
+    for (NodeInfo heir : heirs.subList(0, Math.min(heirs.size(), MAX_HEIRS))) {
       print.accept(
           "%s %s on %s".formatted(load ? "loading" : "storing", what, NodeChoice.name(heir)));
       NodeAnswer<String> answer =
@@ -173,6 +231,11 @@ final class Retirement {
                     NodeChoice.isUp(node)
                         && !node.getNodeId().equals(id)
                         && voters.contains(node.getNodeId()))
+            // If this node keeps its vote to the end, another that retires may do so too.
+            .filter(
+                node ->
+                    !voters.contains(id)
+                        || !node.getLabelsOrDefault("drained", "").equals("retiring"))
             .count();
     return others > voters.size() / 2;
   }
@@ -195,6 +258,25 @@ final class Retirement {
     }
   }
 
+  /** Lets requests reach the node again. */
+  void resume() throws StatusException {
+    NodeInfo node = drained;
+    if (node != null) {
+      try (NodeClient client = entry.connectTo(node)) {
+        client.adminWithProof(operator).pauseNode(PauseNodeRequest.getDefaultInstance());
+      }
+    }
+  }
+
+  /** The node as the entry node knows it now; empty if it was never seen. */
+  Optional<NodeInfo> node() {
+    return find(nodes());
+  }
+
+  private Optional<NodeInfo> find(List<NodeInfo> nodes) {
+    return nodes.stream().filter(node -> node.getNodeId().equals(id)).findFirst();
+  }
+
   private List<String> voters() {
     try (NodeClient client = entry.connect()) {
       return client
@@ -213,10 +295,7 @@ final class Retirement {
   /** The node's copies as the entry node knows them now; empty if the node was never seen. */
   private Optional<LastCopies> lastCopies() {
     List<NodeInfo> all = nodes();
-    return all.stream()
-        .filter(node -> node.getNodeId().equals(id))
-        .findFirst()
-        .map(node -> new LastCopies(node, all));
+    return find(all).map(node -> new LastCopies(node, all));
   }
 
   /** Waits until a condition holds or the time is up. */

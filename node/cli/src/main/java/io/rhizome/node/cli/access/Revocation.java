@@ -6,6 +6,9 @@ import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ErrorText;
+import io.rhizome.node.cli.policy.CommittedLine;
+import io.rhizome.node.cli.policy.PolicyNames;
+import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.identity.NodeCertificate;
 import io.rhizome.node.identity.enrollment.EnrollmentKind;
@@ -16,8 +19,12 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
+import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Commits the revocation of a node or an operator, and a new mesh key. */
@@ -44,17 +51,70 @@ final class Revocation {
     return changes;
   }
 
-  /** Revokes a node, and returns the policy version. */
-  static long ofNode(PolicyView view, List<Change> changes) {
+  /**
+   * Revokes a node, and returns the policy version. The rotation comes after the revocation, or the
+   * revoked node would receive the new key.
+   */
+  static long ofNode(PolicyOption policy, PolicyView view, String id, List<Change> changes)
+      throws IOException {
+    // Another command may revoke the entry node too, so the others are listed beforehand.
+    List<NodeInfo> spares = otherEntries(view.nodes(), id);
     view.propose(changes);
-    // Rotate after the revocation commits, or the revoked node would receive the new key.
-    return view.propose(List.of(RotateKeyCommand.rotation(view)));
+    RuntimeException failure;
+    try {
+      return view.propose(List.of(RotateKeyCommand.rotation()));
+    } catch (StatusRuntimeException e) {
+      failure = e;
+    }
+    for (NodeInfo spare : spares) {
+      try {
+        useEntry(policy.node, spare);
+        try (PolicyView again = policy.open()) {
+          return again.propose(List.of(RotateKeyCommand.rotation()));
+        }
+      } catch (StatusRuntimeException | ConfigException e) {
+        failure = e;
+      }
+    }
+    throw new ConfigException(
+        "the node is revoked, but the mesh key is not rotated (%s); run the command again"
+            .formatted(ErrorText.of(failure)),
+        failure);
+  }
+
+  /**
+   * Rotates the mesh key if a node of this name was revoked after the last rotation, as an
+   * interrupted command leaves it. Returns whether it did.
+   */
+  static boolean finish(PolicyOption policy, PolicyView view, String name, PrintWriter out) {
+    PolicyNames names = new PolicyNames(view);
+    boolean admitted = names.find(EnrollmentKind.NODE.text(), name).flatMap(view::find).isPresent();
+    Optional<Resource> unfinished =
+        admitted
+            ? Optional.empty()
+            : names
+                .find(EnrollmentKind.REVOKED.text(), name)
+                .flatMap(view::find)
+                .filter(
+                    revoked -> revoked.version() > view.version(EnrollmentKind.MESH_KEY.only()));
+    unfinished.ifPresent(
+        revoked ->
+            CommittedLine.print(
+                EnrollmentKind.NODE.key(revoked.key().name()),
+                "Node/"
+                    + names.name(revoked.key())
+                    + " was removed before, and the mesh key is now",
+                "rotated",
+                view.propose(List.of(RotateKeyCommand.rotation())),
+                policy.json,
+                out));
+    return unfinished.isPresent();
   }
 
   /** Revokes an operator in one commit, because its own key may be the one that signs. */
   static long ofOperator(PolicyView view, List<Change> changes) {
     return view.propose(
-        Stream.concat(changes.stream(), Stream.of(RotateKeyCommand.rotation(view))).toList());
+        Stream.concat(changes.stream(), Stream.of(RotateKeyCommand.rotation())).toList());
   }
 
   /**
@@ -68,11 +128,9 @@ final class Revocation {
       return;
     }
     String failure = "";
-    for (NodeInfo peer :
-        up.stream().filter(node -> !node.getSelf()).limit(MAX_OTHER_ENTRIES).toList()) {
-      try (NodeClient entry = option.connect();
-          NodeClient other = entry.connectDirectly(peer)) {
-        option.address = other.address(peer).toString();
+    for (NodeInfo peer : otherEntries(nodes, nodeId)) {
+      try {
+        useEntry(option, peer);
         return;
       } catch (StatusRuntimeException | ConfigException e) {
         failure = ErrorText.of(e);
@@ -81,5 +139,21 @@ final class Revocation {
     throw new ConfigException(
         "a node cannot remove itself, and no other answered (%s); pass another node as --node"
             .formatted(failure));
+  }
+
+  /** Lists nodes that are up, with the drained ones last, because they may be leaving too. */
+  private static List<NodeInfo> otherEntries(List<NodeInfo> nodes, String nodeId) {
+    return nodes.stream()
+        .filter(node -> NodeChoice.isUp(node) && !node.getNodeId().equals(nodeId))
+        .sorted(Comparator.comparing(LastCopies::isDrained).thenComparing(NodeInfo::getSelf))
+        .limit(MAX_OTHER_ENTRIES)
+        .toList();
+  }
+
+  private static void useEntry(NodeOption option, NodeInfo peer) {
+    try (NodeClient entry = option.connect();
+        NodeClient other = entry.connectDirectly(peer)) {
+      option.address = other.address(peer).toString();
+    }
   }
 }

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
+import io.grpc.StatusRuntimeException;
 import io.rhizome.node.access.ApiKey;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.policy.PolicyLines;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.resources.BacklogLosses;
+import io.rhizome.v1.Backlogs;
 import io.rhizome.v1.NodeInfo;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -21,13 +25,15 @@ final class RevocationEffects {
           EnrollmentKind.TOKEN.text(),
           ApiKey.KIND);
 
+  private static final Duration QUEUE_SURVEY_LIMIT = Duration.ofSeconds(3);
+
   private RevocationEffects() {}
 
   static List<String> ofNode(String id, List<NodeInfo> nodes) {
     return nodes.stream()
         .filter(node -> node.getNodeId().equals(id))
         .flatMap(node -> new LastCopies(node, nodes).held().stream())
-        .map(held -> LastCopies.describe(held) + " has no other holder that is up")
+        .map(held -> LastCopies.describe(held) + " has no other holder that is up and not drained")
         .toList();
   }
 
@@ -68,5 +74,22 @@ final class RevocationEffects {
           "if this key signed the last `policy recover`, nodes that join cannot verify that: repeat it with another key");
     }
     return effects;
+  }
+
+  /** Names the results that stay on a node. A leaked key must not wait long for the answer. */
+  static List<String> ofQueues(PolicyView view, NodeInfo node) {
+    Backlogs found;
+    try {
+      found = view.backlogs(node.getNodeId(), QUEUE_SURVEY_LIMIT);
+    } catch (StatusRuntimeException e) {
+      return QueueRetirement.unknownQueues(view, node);
+    }
+    return found.getSilentNodesCount() > 0 || !NodeChoice.isUp(node)
+        ? QueueRetirement.unknownQueues(view, node)
+        : QueueRetirement.onNode(found, node).stream()
+            .map(
+                backlog ->
+                    BacklogLosses.describe(backlog) + ", which a revoked node does not deliver")
+            .toList();
   }
 }

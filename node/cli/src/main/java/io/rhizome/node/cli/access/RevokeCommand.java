@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.access;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.grpc.StatusRuntimeException;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.CommittedLine;
 import io.rhizome.node.cli.policy.PolicyNames;
@@ -18,6 +19,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -30,7 +32,7 @@ import picocli.CommandLine.Spec;
     name = "revoke",
     description = {
       "Permanently revoke a node or an operator, and rotate the mesh key.",
-      "Names the models and keys that this affects. `retire` moves a node's models first."
+      "Names the models, queued results and keys that this affects. `retire` moves them first."
     })
 public final class RevokeCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
@@ -60,6 +62,11 @@ public final class RevokeCommand implements Callable<Integer> {
     EnrollmentKind kind = operator ? EnrollmentKind.OPERATOR : EnrollmentKind.NODE;
     Identity own = policy.node.operator.load();
     try (PolicyView view = policy.open()) {
+      if (!operator
+          && !dryRun
+          && Revocation.finish(policy, view, name, spec.commandLine().getOut())) {
+        return 0;
+      }
       PolicyNames names = new PolicyNames(view);
       Resource entry = names.enrolled(kind, name);
       String id = entry.key().name();
@@ -70,13 +77,36 @@ public final class RevokeCommand implements Callable<Integer> {
               operator
                   ? RevocationEffects.ofOperator(
                       id, view, names, MeshSignatures.ask(policy.node, own, nodes))
-                  : RevocationEffects.ofNode(id, nodes);
+                  : RevocationEffects.ofNode(id, dryRun ? nodes : stillAdmitted(nodes, id));
       // A leaked key must not wait for slow nodes, but a revoked key cannot ask them.
       boolean asksFirst = dryRun || id.equals(own.nodeId().toString());
       List<String> effects = asksFirst ? survey.get() : List.of();
+      List<String> queues =
+          nodes.stream()
+              .filter(node -> !operator && node.getNodeId().equals(id))
+              .flatMap(node -> RevocationEffects.ofQueues(view, node).stream())
+              .toList();
       long version = dryRun ? view.snapshot().version() : commit(view, nodes, id, changes);
-      print(entry.key(), names.text(entry.key()), version, asksFirst ? effects : survey.get());
+      print(
+          entry.key(),
+          names.text(entry.key()),
+          version,
+          Stream.concat((asksFirst ? effects : survey.get()).stream(), queues.stream()).toList());
       return 0;
+    }
+  }
+
+  /** Leaves out the nodes that other commands have revoked meanwhile, if policy can be read. */
+  private List<NodeInfo> stillAdmitted(List<NodeInfo> nodes, String revoked) {
+    try (PolicyView now = policy.open()) {
+      return nodes.stream()
+          .filter(
+              node ->
+                  node.getNodeId().equals(revoked)
+                      || now.find(EnrollmentKind.REVOKED.key(node.getNodeId())).isEmpty())
+          .toList();
+    } catch (IOException | StatusRuntimeException e) {
+      return nodes;
     }
   }
 
@@ -87,7 +117,7 @@ public final class RevokeCommand implements Callable<Integer> {
     }
     Revocation.avoid(policy.node, nodes, id);
     try (PolicyView elsewhere = policy.open()) {
-      return Revocation.ofNode(elsewhere, changes);
+      return Revocation.ofNode(policy, elsewhere, id, changes);
     }
   }
 

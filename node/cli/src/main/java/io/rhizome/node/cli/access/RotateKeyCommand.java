@@ -7,7 +7,6 @@ import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.identity.enrollment.MeshKeyBody;
 import io.rhizome.node.policy.Change;
-import io.rhizome.node.policy.ResourceKey;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -25,7 +24,7 @@ public final class RotateKeyCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     try (PolicyView view = policy.open()) {
-      long version = view.propose(List.of(rotation(view)));
+      long version = view.propose(List.of(rotation()));
       CommittedLine.print(
           EnrollmentKind.MESH_KEY.only(),
           "rotated",
@@ -36,9 +35,8 @@ public final class RotateKeyCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns the change to a new random mesh key. */
-  static Change rotation(PolicyView view) {
-    ResourceKey key = EnrollmentKind.MESH_KEY.only();
-    return Change.put(key, MeshKeyBody.random(), view.version(key));
+  /** Returns the change to a new random mesh key. It does not conflict with another rotation. */
+  static Change rotation() {
+    return Change.put(EnrollmentKind.MESH_KEY.only(), MeshKeyBody.random(), Change.ANY);
   }
 }

@@ -4,12 +4,14 @@ package io.rhizome.node.cli.policy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.client.calls.BackOff;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.cli.FakeNode;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.identity.enrollment.EntryBody;
+import io.rhizome.node.identity.enrollment.RevokedBody;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
@@ -174,14 +176,46 @@ class PolicyCommandsTest {
   /** Admits the key in the given file of the test directory. */
   private void admit(String name, String keyFile, EnrollmentKind kind) throws IOException {
     Identity key = Identity.loadOrCreate(dir.resolve(keyFile));
+    String body = EntryBody.of(Roster.Entry.of(name, key, new TreeMap<>()));
+    commit(Change.put(kind.key(key.nodeId()), body, Change.ABSENT));
+  }
+
+  private void commit(Change... changes) throws IOException {
     NodeOption asked = new NodeOption();
     asked.address = node.address;
     BackOff never = new BackOff(millis -> {}, line -> {});
     try (PolicyView view =
         PolicyView.read(asked, Identity.load(dir.resolve("operator.key")), never)) {
-      String body = EntryBody.of(Roster.Entry.of(name, key, new TreeMap<>()));
-      view.propose(List.of(Change.put(kind.key(key.nodeId()), body, Change.ABSENT)));
+      view.propose(List.of(changes));
     }
+  }
+
+  @Test
+  void aSecondRunRotatesTheKeyThatAnInterruptedRevocationLeft() throws Exception {
+    admit("box-7", "node.key", EnrollmentKind.NODE);
+    for (String command : List.of("revoke", "retire")) {
+      admit(command + "d", command + ".key", EnrollmentKind.NODE);
+      NodeId id = Identity.load(dir.resolve(command + ".key")).nodeId();
+      commit(
+          Change.delete(EnrollmentKind.NODE.key(id), Change.ANY),
+          Change.put(
+              EnrollmentKind.REVOKED.key(id),
+              new RevokedBody(command + "d", "").text(),
+              Change.ABSENT));
+
+      assertThat(proven(command, command + "d").out()).contains("the mesh key is now rotated");
+      assertThat(proven(command, command + "d").err()).contains("is admitted");
+    }
+  }
+
+  @Test
+  void aRollbackBringsBackNoCredential() throws Exception {
+    admit("box-7", "node.key", EnrollmentKind.NODE);
+    assertThat(proven("key", "create", "leaked").status()).isZero();
+    assertThat(proven("delete", "ApiKey/leaked").status()).isZero();
+
+    assertThat(proven("rollback", "ApiKey/leaked", "--to", "2").err())
+        .contains("is a credential", "create a new one");
   }
 
   @Test

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.access;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.options.NodeAnswer;
+import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.policy.PolicyOption;
+import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.resources.BacklogLosses;
+import io.rhizome.node.resources.Kind;
+import io.rhizome.node.resources.PipelineSpec;
+import io.rhizome.text.ConfigException;
+import io.rhizome.v1.Backlog;
+import io.rhizome.v1.Backlogs;
+import io.rhizome.v1.HandOverRequest;
+import io.rhizome.v1.NodeInfo;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** Empties the sink queues of a node that retires. Each step can be repeated. */
+final class QueueRetirement {
+  private static final long POLL_MILLIS = 500;
+  private static final Duration SURVEY_LIMIT = Duration.ofSeconds(30);
+
+  /** Results that cannot move get this many polls without progress to reach their sinks. */
+  private static final int IDLE_POLLS = 16;
+
+  private final PolicyOption policy;
+  private final NodeInfo node;
+  private final Duration limit;
+  private final Consumer<String> print;
+  private final Set<String> printed = new HashSet<>();
+
+  QueueRetirement(PolicyOption policy, NodeInfo node, Duration limit, Consumer<String> print) {
+    this.policy = policy;
+    this.node = node;
+    this.limit = limit;
+    this.print = print;
+  }
+
+  /** Stops the node's sources, and waits while its queues shrink. Returns what would be lost. */
+  List<String> moveResults() throws IOException, InterruptedException {
+    if (!NodeChoice.isUp(node)) {
+      try (PolicyView view = policy.open()) {
+        return unknownQueues(view, node);
+      }
+    }
+    long began = System.nanoTime();
+    long fewest = Long.MAX_VALUE;
+    int idlePolls = 0;
+    try (NodeClient client = policy.node.connectTo(node)) {
+      while (true) {
+        List<Backlog> left = handOver(client);
+        long results = left.stream().mapToLong(Backlog::getResults).sum();
+        boolean blocked = left.stream().noneMatch(backlog -> backlog.getObstacle().isEmpty());
+        idlePolls = blocked && results >= fewest ? idlePolls + 1 : 0;
+        fewest = Math.min(fewest, results);
+        if (left.isEmpty()
+            || idlePolls >= IDLE_POLLS
+            || Duration.ofNanos(System.nanoTime() - began).compareTo(limit) >= 0) {
+          return left.stream().map(QueueRetirement::describeLoss).toList();
+        }
+        for (Backlog backlog : left) {
+          printOnce(
+              "delivering or moving the results for sink %s of pipeline %s"
+                  .formatted(backlog.getSink(), backlog.getPipeline()));
+        }
+        Thread.sleep(POLL_MILLIS);
+      }
+    }
+  }
+
+  private static String describeLoss(Backlog backlog) {
+    return BacklogLosses.describe(backlog)
+        + (backlog.getObstacle().isEmpty()
+            ? ", which have not moved yet"
+            : ", which cannot move: " + backlog.getObstacle());
+  }
+
+  private List<Backlog> handOver(NodeClient client) throws IOException {
+    try {
+      Backlogs left =
+          client
+              .pipelinesWithProof(policy.node.operator.load())
+              .handOver(HandOverRequest.getDefaultInstance());
+      for (String pipeline : left.getStrandedPipelinesList()) {
+        printOnce("warning: no other node that is up may run pipeline " + pipeline);
+      }
+      return left.getBacklogsList();
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+        throw e;
+      }
+      return askEarlierRelease();
+    }
+  }
+
+  /** A node of release 0.3 can only deliver its results, and keeps reading its sources. */
+  private List<Backlog> askEarlierRelease() throws IOException {
+    try (PolicyView view = policy.open()) {
+      for (String pipeline : pipelinesWithSinks(view, node)) {
+        printOnce(
+            "warning: %s runs an earlier release, and may read the source of pipeline %s until you stop it"
+                .formatted(NodeChoice.name(node), pipeline));
+      }
+      Backlogs found = view.backlogs(node.getNodeId(), SURVEY_LIMIT);
+      if (found.getSilentNodesCount() > 0) {
+        throw new ConfigException(
+            NodeChoice.name(node) + " does not answer about its sink queues; try again");
+      }
+      return onNode(found, node).stream()
+          .map(
+              backlog ->
+                  backlog.toBuilder().setObstacle("it runs an earlier release; upgrade it").build())
+          .toList();
+    }
+  }
+
+  /** Lets the node run pipelines again. If the call fails, it does so after a minute. */
+  void cancel() throws IOException {
+    if (NodeChoice.isUp(node)) {
+      Identity operator = policy.node.operator.load();
+      HandOverRequest cancel = HandOverRequest.newBuilder().setCancel(true).build();
+      var unused =
+          NodeAnswer.ask(
+              policy.node,
+              node,
+              (client, asked) -> client.pipelinesWithProof(operator).handOver(cancel));
+    }
+  }
+
+  static List<Backlog> onNode(Backlogs found, NodeInfo node) {
+    return found.getBacklogsList().stream()
+        .filter(backlog -> backlog.getNode().equals(NodeChoice.name(node)))
+        .toList();
+  }
+
+  /** Names the pipelines of which a node that cannot be asked may have results. */
+  static List<String> unknownQueues(PolicyView view, NodeInfo node) {
+    return pipelinesWithSinks(view, node).stream()
+        .map(
+            pipeline ->
+                "%s does not answer, and may have queued results of pipeline %s"
+                    .formatted(NodeChoice.name(node), pipeline))
+        .toList();
+  }
+
+  private static List<String> pipelinesWithSinks(PolicyView view, NodeInfo node) {
+    return view.snapshot().list(Kind.PIPELINE.text()).values().stream()
+        .flatMap(pipeline -> BacklogLosses.parse(pipeline.key().name(), pipeline.body()).stream())
+        .filter(spec -> !spec.sinks().isEmpty())
+        .filter(spec -> spec.site().equals(node.getLabelsOrDefault("site", "")))
+        .map(PipelineSpec::name)
+        .toList();
+  }
+
+  private void printOnce(String line) {
+    if (printed.add(line)) {
+      print.accept(line);
+    }
+  }
+}
