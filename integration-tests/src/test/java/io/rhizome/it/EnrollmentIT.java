@@ -284,7 +284,8 @@ final class EnrollmentIT {
 
     mesh.node(i).kill();
     mesh.restart(i);
-    assertThat(infer(i).exit()).isNotZero();
+    assertThat(infer(i).err()).contains("revoked: stolen");
+    assertThat(json(i, "status").get("warnings").toString()).contains("revoked: stolen");
     assertThat(names(2)).doesNotContain(mesh.node(i).name());
     assertThat(json(2, "audit", "--operator-key", mesh.operatorKey().toString()).toString())
         .contains("Revoked/");

@@ -375,6 +375,81 @@ final class PipelinesIT {
         .until(() -> mesh.tryToOperate(1, "status").out().contains("pipeline orphan has no node"));
   }
 
+  @Test
+  @Order(20)
+  void keepsQueuedResultsThroughARenameADeletionAndARetirement() throws Exception {
+    mesh.node(CLOUD).kill();
+    mesh.restart(CLOUD);
+    try (WebhookReceiver ledger = new WebhookReceiver()) {
+      ledger.setAway(true);
+      String sink = "webhook: %s, tokenSecret: hook".formatted(quoted(ledger.url()));
+      String unnamed = ledger("unnamed", "{%s}".formatted(sink));
+      String named =
+          ledger(
+              "named",
+              "{name: bus, mqtt: %s, topic: out/l}, {name: books, %s}"
+                  .formatted(quoted(broker.url()), sink));
+      mesh.operate(1, "apply", "-f", unnamed);
+      awaitRunning("ledger");
+      broker.publish("ledger", readings(0).subList(0, 20));
+      JsonNode queue =
+          await()
+              .until(
+                  () -> status("ledger").at("/sinks/0"), now -> now.path("queued").asInt() == 20);
+      String holder = queue.path("node").asText();
+
+      mesh.operate(1, "apply", "-f", named);
+      await()
+          .until(
+              () ->
+                  mesh.operate(1, "revoke", holder, "--dry-run")
+                      .out()
+                      .contains("20 queued result(s) for sink books"));
+      assertThat(mesh.tryToOperate(CLOUD, "delete", "Pipeline/ledger").err())
+          .contains(holder + " has 20 queued result(s) for sink books", "--force");
+      mesh.operate(1, "delete", "Pipeline/ledger", "--force");
+      await()
+          .until(
+              () ->
+                  mesh.tryToOperate(1, "pipeline", "discard", "ledger", "--on", holder)
+                      .out()
+                      .contains("would delete 20"));
+      mesh.operate(1, "apply", "-f", named);
+
+      assertThat(mesh.operate(CLOUD, "retire", holder).out())
+          .contains("sink books of pipeline ledger", "retired");
+      NodeProcess retired =
+          mesh.nodes().stream()
+              .filter(node -> node.name().equals(holder))
+              .findFirst()
+              .orElseThrow();
+      await().until(() -> Files.readString(retired.log()).contains("stops all work"));
+      broker.publish("ledger", readings(20).subList(0, 20));
+      ledger.setAway(false);
+
+      await().until(() -> numbers(ledger.results()).size() == 40);
+      assertThat(ledger.results())
+          .filteredOn(result -> result.at("/outputs/y/0").asInt() >= 20)
+          .noneMatch(result -> result.path("node").asText().equals(holder));
+    }
+  }
+
+  /** Writes a pipeline with these sinks, and returns its file. */
+  private String ledger(String file, String sinks) throws Exception {
+    String document =
+        """
+        kind: Pipeline
+        name: ledger
+        spec:
+          site: plant
+          source: {mqtt: %s, topic: ledger, fields: [n, a.x]}
+          steps: [{model: echo}]
+          sinks: [%s]
+        """
+            .formatted(quoted(broker.url()), sinks);
+    return Files.writeString(mesh.directory().resolve(file + ".yaml"), document).toString();
+  }
+
   private static List<String> readings(int first) {
     return IntStream.range(first, first + MESSAGES / 3)
         .mapToObj("{\"n\":%d,\"a\":{\"x\":0.5}}"::formatted)

@@ -36,8 +36,8 @@ import io.rhizome.node.overview.OverviewFeature;
 import io.rhizome.node.pipelines.PipelinesFeature;
 import io.rhizome.node.placement.PlacementFeature;
 import io.rhizome.node.problem.Problem;
-import io.rhizome.node.resources.KnownRules;
 import io.rhizome.node.quorum.PolicyFeature;
+import io.rhizome.node.resources.KnownRules;
 import io.rhizome.node.rollout.RolloutFeature;
 import io.rhizome.node.runtime.PrivateDirectory;
 import io.rhizome.node.runtime.ShutdownSequence;
@@ -77,7 +77,7 @@ public final class Node implements AutoCloseable {
   private final MeshServer mesh;
   private final ApiServer api;
   private final RestServer rest;
-  private final RevocationNotice revocation = new RevocationNotice(this::publishReadiness);
+  private final RevocationNotice revocation;
   private final CompletionStage<String> gpuLoss;
   private volatile boolean ready;
 
@@ -111,8 +111,10 @@ public final class Node implements AutoCloseable {
         shutdown.add(LocalExecutor.start(ServingWiring.executorConfig(config)));
     gpuLoss = executor.gpuLoss();
     cluster = new ClusterWiring(config, shutdown);
+    revocation = new RevocationNotice(config.data(), cluster.id, System::nanoTime);
     events = new PendingEvents(cluster.name(), cluster.traffic.site(), System::currentTimeMillis);
     policy = new PolicyWiring(cluster);
+    revocation.whenReported(policy.access::refuseInference, Runnable::run);
     // Models open before gossip starts, because gossip advertises them.
     ServingWiring.LocalModels models = ServingWiring.openModels(cluster, policy.routing, executor);
     streams =
@@ -144,8 +146,11 @@ public final class Node implements AutoCloseable {
     cluster.certificates.startRenewal(policy.store(), cluster.loops, cluster.blocking);
     policy.followEnrollments(gossip, mesh, revocation);
     for (Feature feature : features) {
-      feature.start();
+      if (feature instanceof PolicyFeature || !revocation.isReported()) {
+        feature.start();
+      }
     }
+    revocation.whenReported(text -> stopWork(), cluster.blocking);
     requests.startStatsd(cluster);
     policy.first.await(FIRST_POLICY_LIMIT);
     ready = true;
@@ -263,7 +268,12 @@ public final class Node implements AutoCloseable {
 
   /** True if clients should use this node. */
   private boolean isReady() {
-    return ready && !policy.first.isAwaited() && revocation.problems().isEmpty();
+    return ready && !policy.first.isAwaited() && !revocation.isReported();
+  }
+
+  private void stopWork() {
+    publishReadiness();
+    features.forEach(Feature::stopWork);
   }
 
   private synchronized void publishReadiness() {

@@ -32,6 +32,7 @@ import io.rhizome.node.quorum.peers.GrpcVoterTransport;
 import io.rhizome.node.resources.KnownRules;
 import io.rhizome.node.resources.ResourceRules;
 import io.rhizome.node.routing.PolicyRouting;
+import io.rhizome.node.runtime.BackgroundTask;
 import io.rhizome.node.runtime.BlockingThreads;
 import io.rhizome.node.storage.NodeSealing;
 import java.io.IOException;
@@ -131,14 +132,7 @@ final class PolicyWiring {
         new MeshKeys(
             gossip::rekey, gossip::view, cluster.enrolled.current(), cluster.config.seeds());
     MeshKeySeeker seeker =
-        new MeshKeySeeker(
-            cluster.loops,
-            cluster.tls,
-            (version, key) -> {
-              revocation.onAccepted();
-              keys.offer(version, key);
-            },
-            revocation::onRevoked);
+        new MeshKeySeeker(cluster.loops, cluster.tls, keys::offer, revocation::onRevoked);
     cluster.enrolled.onChange(keys::onEnrollments);
     cluster.enrolled.onChange(now -> mesh.closeRevoked());
     cluster.enrolled.onChange(now -> now.revocation(cluster.id).ifPresent(revocation::onRevoked));
@@ -147,6 +141,20 @@ final class PolicyWiring {
     cluster.enrolled.onChange(now -> writer.update());
     cluster.enrolled.watchPolicy(quorum.store());
     quorum.repeat(RECONCILE_MILLIS, writer::update);
+    BackgroundTask saving =
+        new BackgroundTask(
+            blocking,
+            () ->
+                revocation.reconcile(
+                    cluster.enrolled.isNode(cluster.id), store().status().ageNanos()));
+    revocation.whenReported(text -> saving.start(), Runnable::run);
+    quorum.repeat(
+        RECONCILE_MILLIS,
+        () -> {
+          if (revocation.isReported()) {
+            saving.start();
+          }
+        });
     quorum.repeat(RECONCILE_MILLIS, () -> keys.seek(quorum.store().status(), seeker::ask));
   }
 

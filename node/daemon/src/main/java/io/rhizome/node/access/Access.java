@@ -41,6 +41,7 @@ public final class Access implements AutoCloseable {
   private final Map<String, TenantUsage> uses = new ConcurrentHashMap<>();
   private volatile AccessIndex index = AccessIndex.EMPTY;
   private volatile BooleanSupplier policyAwaited = () -> false;
+  private volatile @Nullable String refusal;
   private volatile AgeSample age = new AgeSample(0, 0, Long.MIN_VALUE);
   private Runnable stop = () -> {};
 
@@ -97,6 +98,18 @@ public final class Access implements AutoCloseable {
    */
   public void closeWhile(BooleanSupplier awaited) {
     policyAwaited = awaited;
+  }
+
+  /** Refuses all further inference and jobs, because this node's copy of the keys stays old. */
+  public void refuseInference(String reason) {
+    refusal = reason;
+  }
+
+  void requireInference() throws AccessException {
+    String reason = refusal;
+    if (reason != null) {
+      throw new AccessException(Reason.STALE_POLICY, reason + "; use another node");
+    }
   }
 
   private final class IndexUpdater implements PolicyWatcher {

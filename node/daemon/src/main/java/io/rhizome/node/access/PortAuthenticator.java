@@ -35,6 +35,9 @@ public record PortAuthenticator(Access access, boolean keysByDefault) {
     InetAddress address = socket.getAddress();
     Caller caller = access.identify(keysByDefault, address, shown, certificate);
     caller.require(permission);
+    if (permission == Permission.INFER) {
+      access.requireInference();
+    }
     return caller;
   }
 }

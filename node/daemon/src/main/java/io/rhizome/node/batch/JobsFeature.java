@@ -73,6 +73,7 @@ public final class JobsFeature implements Feature {
   private final Executor jobThreads;
   private final Executor siteThreads;
   private int ticks;
+  private boolean closed;
 
   /**
    * Loads the journal. Nothing runs before {@link #start}. Peers reach its store at {@code host}.
@@ -250,7 +251,17 @@ public final class JobsFeature implements Feature {
     publicService.endWatches();
   }
 
-  private void close() {
+  @Override
+  public void stopWork() {
+    drain();
+    close();
+  }
+
+  private synchronized void close() {
+    if (closed) {
+      return;
+    }
+    closed = true;
     offloader.close();
     reconciler.close();
     runner.close();

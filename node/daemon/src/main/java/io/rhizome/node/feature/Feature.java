@@ -46,4 +46,12 @@ public interface Feature {
 
   /** Stops taking on work, before the node leaves the mesh and waits for calls. Does not block. */
   default void drain() {}
+
+  /**
+   * Ends all that the feature does for the mesh, because the node's key is revoked. The process
+   * stays to tell its operator why. Comes once, after {@link #start} or in its place. May block.
+   */
+  default void stopWork() {
+    drain();
+  }
 }

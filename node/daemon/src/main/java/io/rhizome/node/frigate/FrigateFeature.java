@@ -36,4 +36,11 @@ public final class FrigateFeature implements Feature {
   public List<Problem> problems() {
     return failures.problems();
   }
+
+  @Override
+  public void stopWork() {
+    if (port != null) {
+      port.close();
+    }
+  }
 }

@@ -128,7 +128,7 @@ final class ZmqPort implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     closed = true;
     // JeroMQ throws if its thread is interrupted.
     thread.awaitEnd();

@@ -251,6 +251,12 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     }
   }
 
+  /** Stops all sources and sinks for good. The queues stay on disk. */
+  void stopWork() {
+    stopping = true;
+    rounds.execute(() -> pipelines.values().forEach(LocalPipeline::close));
+  }
+
   @Override
   public void close() {
     stopping = true;

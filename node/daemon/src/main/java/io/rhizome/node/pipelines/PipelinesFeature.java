@@ -76,4 +76,9 @@ public final class PipelinesFeature implements Feature {
   public void drain() {
     driver.drain();
   }
+
+  @Override
+  public void stopWork() {
+    driver.stopWork();
+  }
 }

@@ -104,4 +104,8 @@ public final class PolicyFeature implements Feature {
   public void drain() {
     feed.drain();
   }
+
+  /** Goes on: a leader must commit its own removal, and only voters can refute a false report. */
+  @Override
+  public void stopWork() {}
 }

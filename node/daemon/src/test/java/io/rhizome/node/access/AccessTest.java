@@ -426,4 +426,15 @@ class AccessTest {
     awaited.set(false);
     assertThat(onLoopback.require(Permission.INFER, HERE, null, null).tenant()).isEmpty();
   }
+
+  @Test
+  void aRevokedNodeRefusesInferenceButStillShowsItsStatus() throws AccessException {
+    access.refuseInference("node a was revoked");
+
+    refused(
+        Reason.STALE_POLICY,
+        "was revoked",
+        () -> onLoopback.require(Permission.INFER, HERE, null, null));
+    assertThat(onLoopback.require(Permission.OBSERVE, HERE, null, null).tenant()).isEmpty();
+  }
 }
