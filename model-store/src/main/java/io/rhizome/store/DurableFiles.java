@@ -7,6 +7,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.store.platform.FileModes;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -15,12 +16,21 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileAttribute;
 import java.util.EnumSet;
+import java.util.HashSet;
+import java.util.Set;
 
 /**
  * Writes that a power cut leaves either whole or absent: a temporary file beside the target, forced
  * to disk, renamed atomically, and its directory forced too. Every error names the file. Blocks.
+ *
+ * <p>Threads that replace the same file take turns. The temporary file has a fixed name, so crashes
+ * leave at most one for each target, which the next write removes. Processes that share a directory
+ * must exclude each other, as a node and the commands that change its files do.
  */
 public final class DurableFiles {
+  /** The temporary files in use. Guarded by itself. */
+  private static final Set<Path> IN_USE = new HashSet<>();
+
   private DurableFiles() {}
 
   /** Replaces {@code target} by these bytes. */
@@ -41,14 +51,58 @@ public final class DurableFiles {
 
   private static void write(Path target, byte[] content, FileAttribute<?>... attributes)
       throws IOException {
+    withTemporary(
+        target,
+        temporary -> {
+          try (FileChannel channel = recreate(temporary, attributes)) {
+            FilePieces.write(channel, ByteBuffer.wrap(content));
+            channel.force(true);
+          } catch (IOException e) {
+            throw cannot("write", target, e);
+          }
+          publish(temporary, target);
+        });
+  }
+
+  /** Fills a temporary file and renames it. */
+  @FunctionalInterface
+  interface Writer {
+    void write(Path temporary) throws IOException;
+  }
+
+  /** Lends the target's temporary file to one writer at a time, and removes it after a failure. */
+  static void withTemporary(Path target, Writer writer) throws IOException {
     Path temporary = target.resolveSibling("." + target.getFileName() + ".tmp");
-    try (FileChannel channel = recreate(temporary, attributes)) {
-      FilePieces.write(channel, ByteBuffer.wrap(content));
-      channel.force(true);
+    Path key = temporary.toAbsolutePath().normalize();
+    acquire(key);
+    try {
+      writer.write(temporary);
     } catch (IOException e) {
-      throw cannot("write", target, e);
+      try {
+        Files.deleteIfExists(temporary);
+      } catch (IOException also) {
+        e.addSuppressed(also);
+      }
+      throw e;
+    } finally {
+      synchronized (IN_USE) {
+        IN_USE.remove(key);
+        IN_USE.notifyAll();
+      }
     }
-    publish(temporary, target);
+  }
+
+  private static void acquire(Path temporary) throws InterruptedIOException {
+    synchronized (IN_USE) {
+      while (!IN_USE.add(temporary)) {
+        try {
+          IN_USE.wait();
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt();
+          throw new InterruptedIOException("interrupted while another thread wrote " + temporary);
+        }
+      }
+    }
   }
 
   /** Creates a file anew, because a leftover of a crash would keep its permissions. */

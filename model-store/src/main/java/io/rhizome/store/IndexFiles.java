@@ -26,12 +26,14 @@ final class IndexFiles {
   }
 
   static void write(Path path, ChunkIndex index) throws IOException {
-    Path temporary = path.resolveSibling("." + path.getFileName() + ".tmp");
     try {
-      Files.write(temporary, index.encode());
-      Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.withTemporary(
+          path,
+          temporary -> {
+            Files.write(temporary, index.encode());
+            Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+          });
     } catch (IOException e) {
-      Files.deleteIfExists(temporary);
       throw DurableFiles.cannot("write", path, e);
     }
   }

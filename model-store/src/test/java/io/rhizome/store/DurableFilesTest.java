@@ -2,11 +2,18 @@
 package io.rhizome.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,5 +29,36 @@ class DurableFilesTest {
     assertThat(key).hasContent("second");
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(key)))
         .isEqualTo("rw-------");
+  }
+
+  @Test
+  void writersOfOneFileAllSucceedAndNeverPublishAPartOfAnother(@TempDir Path directory)
+      throws Exception {
+    Path file = directory.resolve("copy");
+    List<Callable<Integer>> writers = new ArrayList<>();
+    for (int i = 0; i < 40; i++) {
+      writers.add(
+          () -> {
+            DurableFiles.replace(file, new byte[100_000]);
+            return Files.readAllBytes(file).length;
+          });
+    }
+    ExecutorService threads = Executors.newFixedThreadPool(4);
+    try {
+      for (Future<Integer> length : threads.invokeAll(writers)) {
+        assertThat(length.get()).isEqualTo(100_000);
+      }
+    } finally {
+      threads.shutdown();
+    }
+    assertThat(directory.toFile().list()).containsExactly("copy");
+  }
+
+  @Test
+  void aFailedWriteLeavesNoTemporaryFile(@TempDir Path directory) throws IOException {
+    Files.createDirectories(directory.resolve("copy/in-the-way"));
+    assertThatIOException()
+        .isThrownBy(() -> DurableFiles.replace(directory.resolve("copy"), new byte[1]));
+    assertThat(directory.toFile().list()).containsExactly("copy");
   }
 }
