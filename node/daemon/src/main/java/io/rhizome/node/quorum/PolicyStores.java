@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PolicyStores implements AutoCloseable {
   private final PolicySource source;
-  private final ImageFile copy;
+  private final CopyWriters writers;
   private final ScheduledExecutorService thread;
   private final LongSupplier elapsedNanos;
   private final SwitchingPolicyStore active;
@@ -47,14 +47,14 @@ final class PolicyStores implements AutoCloseable {
       LongSupplier elapsedNanos)
       throws IOException {
     this.source = source;
-    this.copy = copy;
+    this.writers = new CopyWriters(copy);
     this.thread = thread;
     this.elapsedNanos = elapsedNanos;
-    this.follower = openCopy();
+    this.follower = openCopy(writers.next());
     this.active = new SwitchingPolicyStore(follower);
   }
 
-  private FollowerPolicyStore openCopy() throws IOException {
+  private FollowerPolicyStore openCopy(ImageFile copy) throws IOException {
     return new FollowerPolicyStore(
         source, copy, thread, elapsedNanos, new Random(new SecureRandom().nextLong()));
   }
@@ -91,8 +91,9 @@ final class PolicyStores implements AutoCloseable {
   /** Closes any voter and switches to a follower store with the given voters and image. */
   void follow(List<NodeId> voters, PolicyImage image) throws IOException {
     synchronized (copying) {
+      ImageFile copy = writers.next();
       FollowerPolicyStore.saveCopy(copy, voters, image);
-      follower = openCopy();
+      follower = openCopy(copy);
       active.switchTo(follower);
     }
     VotingPolicyStore open = voter;
@@ -114,7 +115,7 @@ final class PolicyStores implements AutoCloseable {
         return -1;
       }
       PolicyImage image = active.image();
-      FollowerPolicyStore.saveCopy(copy, status.voters(), image);
+      FollowerPolicyStore.saveCopy(writers.next(), status.voters(), image);
       return image.snapshot().version();
     }
   }
