@@ -38,10 +38,6 @@ final class RecoverIT {
     mesh.close();
   }
 
-  private String id(int node) throws IOException {
-    return mesh.node(node).key().id().shortName();
-  }
-
   @Test
   void theSurvivorRecoversPolicyAndAReturningOldVoterIsFenced()
       throws IOException, InterruptedException {
@@ -62,7 +58,8 @@ final class RecoverIT {
     assertThat(refused.exit()).isNotZero();
     assertThat(refused.err())
         .contains("2 of 3 voters unreachable")
-        .contains(id(wiped), id(returning));
+        .contains(mesh.node(wiped).name(), mesh.node(returning).name())
+        .doesNotContain("policy recover");
     assertThat(policy.status(survivor).get("trouble").asText())
         .contains("rhizome policy recover --from " + mesh.node(survivor).name());
 

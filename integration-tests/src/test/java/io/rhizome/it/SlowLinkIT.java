@@ -95,7 +95,8 @@ final class SlowLinkIT {
       if (apply.exit() == 0) {
         return again;
       }
-      assertThat(apply.err()).containsAnyOf("in time", "no quorum", "expected version");
+      assertThat(apply.err())
+          .containsAnyOf("in time", "no quorum", "no voter is reachable", "expected version");
     }
     throw new IllegalStateException("write %d was not answered in time".formatted(number));
   }

@@ -260,6 +260,7 @@ public final class Node implements AutoCloseable {
   private List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(revocation.problems());
     problems.addAll(cluster.certificates.problems());
+    problems.addAll(policy.first.problems());
     problems.addAll(requests.problems());
     features.forEach(feature -> problems.addAll(feature.problems()));
     problems.replaceAll(problem -> problem.reportedBy(name(), cluster.traffic.site()));

@@ -13,6 +13,7 @@ import io.rhizome.node.identity.enrollment.MeshRules;
 import io.rhizome.node.mesh.MeshServer;
 import io.rhizome.node.policy.ElapsedTime;
 import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.NodePolicyStore;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.raft.AtomixPolicyStore;
 import io.rhizome.node.policy.raft.FencedTransport;
@@ -51,6 +52,7 @@ final class PolicyWiring {
   private final GrpcVoterTransport voters;
   private final Epochs epochs;
   private final QuorumMember quorum;
+  private final PolicyStore store;
   private final ClusterWiring cluster;
   private final ExecutorService blocking;
 
@@ -60,6 +62,15 @@ final class PolicyWiring {
     voters = new GrpcVoterTransport(cluster.channels);
     epochs = openEpochs();
     quorum = cluster.shutdown.add(openQuorum());
+    long enrolledVersion = cluster.enrollments.known().policy().version();
+    store =
+        cluster.shutdown.add(
+            new NodePolicyStore(
+                quorum.store(),
+                enrolledVersion,
+                cluster.enrolled::name,
+                quorum.thread(),
+                System::nanoTime));
     access =
         cluster.shutdown.add(
             Access.watching(
@@ -68,12 +79,12 @@ final class PolicyWiring {
         PolicyRouting.watching(
             store(), KnownRules.get().routers(), () -> LocalTime.now(ZoneOffset.UTC));
     // Created last, so that access and routing have the policy when it counts as arrived.
-    first = new FirstPolicy(store(), cluster.enrollments.known().policy().version());
+    first = new FirstPolicy(store(), enrolledVersion, quorum.replayed());
     access.closeWhile(first::isAwaited);
   }
 
   PolicyStore store() {
-    return quorum.store();
+    return store;
   }
 
   private Epochs openEpochs() throws IOException {
@@ -139,7 +150,7 @@ final class PolicyWiring {
     EnrollmentsWriter writer =
         new EnrollmentsWriter(cluster.enrollmentFile, cluster.enrolled::current, blocking);
     cluster.enrolled.onChange(now -> writer.update());
-    cluster.enrolled.watchPolicy(quorum.store());
+    cluster.enrolled.watchPolicy(store);
     quorum.repeat(RECONCILE_MILLIS, writer::update);
     BackgroundTask saving =
         new BackgroundTask(
@@ -169,6 +180,7 @@ final class PolicyWiring {
         cluster.id,
         cluster.meshId,
         quorum,
+        store,
         epochs,
         voters,
         follower ->

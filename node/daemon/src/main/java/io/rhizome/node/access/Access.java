@@ -87,14 +87,14 @@ public final class Access implements AutoCloseable {
       LongSupplier wallMillis,
       KeyCheck keyCheck) {
     Access access = new Access(store::status, region, nanoTime, wallMillis, keyCheck);
-    access.stop = store.watch(0, access.new IndexUpdater());
+    access.stop = store.watch(0, access.new IndexUpdater(store));
     return access;
   }
 
   /**
    * Tells all callers to retry until the policy arrives, because it decides who may call.
    *
-   * @param awaited true while the mesh has a policy that this node has never received
+   * @param awaited true while the mesh has a policy that this node has not received whole
    */
   public void closeWhile(BooleanSupplier awaited) {
     policyAwaited = awaited;
@@ -112,18 +112,48 @@ public final class Access implements AutoCloseable {
     }
   }
 
+  /** True while this node lacks a complete policy, and so cannot tell what is allowed. */
+  public boolean isPolicyAwaited() {
+    return policyAwaited.getAsBoolean();
+  }
+
+  private void requirePolicy() throws AccessException {
+    if (isPolicyAwaited()) {
+      throw new AccessException(
+          Reason.STALE_POLICY,
+          "this node does not have the mesh's policy yet, or only a part; try again in a moment");
+    }
+  }
+
+  /** Moves the index straight to the newest version, so that no request meets one in between. */
   private final class IndexUpdater implements PolicyWatcher {
+    private final PolicyStore store;
+    private long version;
+
+    IndexUpdater(PolicyStore store) {
+      this.store = store;
+    }
+
     @Override
     public void onRecord(PolicyRecord record) {
-      updateIndex(index.with(record));
+      if (record.version() <= version) {
+        return;
+      }
+      PolicySnapshot newest = store.snapshot();
+      if (newest.version() > record.version()) {
+        onSnapshot(newest);
+      } else {
+        updateIndex(index.with(record), record.version());
+      }
     }
 
     @Override
     public void onSnapshot(PolicySnapshot now) {
-      updateIndex(AccessIndex.of(now));
+      updateIndex(AccessIndex.of(now), now.version());
     }
 
-    private void updateIndex(AccessIndex next) {
+    private void updateIndex(AccessIndex next, long nextVersion) {
+      version = nextVersion;
       index = next;
       uses.keySet().retainAll(next.tenants().keySet());
     }
@@ -147,11 +177,7 @@ public final class Access implements AutoCloseable {
   Caller identify(
       boolean keysByDefault, InetAddress from, @Nullable String shown, @Nullable Bytes certificate)
       throws AccessException {
-    if (policyAwaited.getAsBoolean()) {
-      throw new AccessException(
-          Reason.STALE_POLICY,
-          "this node has just joined and does not have the mesh's policy yet; try again in a moment");
-    }
+    requirePolicy();
     AccessIndex policy = index;
     ApiKey key;
     if (shown != null) {
@@ -272,6 +298,7 @@ public final class Access implements AutoCloseable {
    * @param names the model's names in policy, the requested name first
    */
   public void requireModel(String tenant, List<String> names) throws AccessException {
+    requirePolicy();
     AccessIndex policy = index;
     long maxAgeNanos = policy.maxAgeNanos(names);
     if (maxAgeNanos != Long.MAX_VALUE) {

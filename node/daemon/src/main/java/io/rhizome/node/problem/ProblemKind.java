@@ -29,6 +29,7 @@ public enum ProblemKind {
   LINK_BROKEN(Severity.WARNING),
   POWER_UNKNOWN(Severity.INFO),
   POLICY_OLD(Severity.WARNING),
+  POLICY_INCOMPLETE(Severity.WARNING),
   CLOCK_WRONG(Severity.WARNING),
   JOBS_UNAVAILABLE(Severity.WARNING),
   TRACES_WAITING(Severity.WARNING),

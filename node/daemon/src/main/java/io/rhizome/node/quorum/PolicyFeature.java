@@ -9,6 +9,7 @@ import io.rhizome.node.feature.Feature;
 import io.rhizome.node.members.KnownMembers;
 import io.rhizome.node.mesh.PeerService;
 import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.quorum.peers.EpochExchangeService;
 import io.rhizome.node.quorum.peers.FeedPace;
 import io.rhizome.node.quorum.peers.GrpcVoterTransport;
@@ -17,6 +18,7 @@ import io.rhizome.node.quorum.peers.RaftService;
 import io.rhizome.node.quorum.peers.VotingEpoch;
 import io.rhizome.node.resources.fleet.FleetNode;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class PolicyFeature implements Feature {
   private final String mesh;
   private final QuorumMember quorum;
+  private final PolicyStore store;
   private final Epochs epochs;
   private final GrpcVoterTransport voters;
   private final PolicyFeedService feed;
@@ -36,6 +39,7 @@ public final class PolicyFeature implements Feature {
       NodeId self,
       String mesh,
       QuorumMember quorum,
+      PolicyStore store,
       Epochs epochs,
       GrpcVoterTransport voters,
       Function<NodeId, FeedPace> pace,
@@ -44,6 +48,7 @@ public final class PolicyFeature implements Feature {
       KnownMembers members) {
     this.mesh = mesh;
     this.quorum = quorum;
+    this.store = store;
     this.epochs = epochs;
     this.voters = voters;
     this.feed =
@@ -56,8 +61,7 @@ public final class PolicyFeature implements Feature {
     this.service =
         new PolicyService(
             mesh,
-            metered,
-            quorum.store(),
+            metered, store,
             new PolicyRecoveryPort(epochs::current, quorum::recover));
     this.founder = founder;
     this.members = members;
@@ -83,7 +87,7 @@ public final class PolicyFeature implements Feature {
 
   @Override
   public void addRoutes(RestRoutes routes) {
-    new PolicyEndpoints(routes, mesh, quorum.store()::image, () -> FleetNode.all(members)).add();
+    new PolicyEndpoints(routes, mesh, store::image, () -> FleetNode.all(members)).add();
   }
 
   @Override
@@ -91,10 +95,16 @@ public final class PolicyFeature implements Feature {
     new PolicyMetrics(quorum.store()::status).bindTo(registry);
   }
 
-  /** Starts to follow or vote. The first nodes of a mesh also propose its first policy. */
+  /**
+   * Starts to follow or vote. Returns once a voter has replayed its log, so that no later feature
+   * starts on an older copy. The first nodes of a mesh also propose its first policy.
+   */
   @Override
-  public void start() {
+  public void start() throws InterruptedException {
     quorum.start();
+    CountDownLatch replayed = new CountDownLatch(1);
+    var unused = quorum.replayed().thenRun(replayed::countDown);
+    replayed.await();
     if (founder != null) {
       founder.start();
     }

@@ -42,6 +42,12 @@ import org.slf4j.LoggerFactory;
 final class QuorumDriver {
   private static final Logger log = LoggerFactory.getLogger(QuorumDriver.class);
   private static final long PROMOTION_POLL_MILLIS = 100;
+  private static final long REPLAY_POLL_MILLIS = 20;
+
+  /**
+   * Bounds the wait for an open voter. After a power cut it may need a leader to replay its log.
+   */
+  private static final int REPLAY_POLLS = 250;
 
   private final NodeId self;
   private final QuorumDependencies ports;
@@ -54,6 +60,7 @@ final class QuorumDriver {
   private final Recovery recovery;
   private final PolicyStores stores;
   private final BootstrapProbe probe;
+  private final CompletableFuture<Void> replayed = new CompletableFuture<>();
 
   /*
    * Confined to the policy thread.
@@ -86,6 +93,9 @@ final class QuorumDriver {
     this.thread = thread;
     this.nanoTime = nanoTime;
     directory = VoterDirectory.in(config.directory());
+    if (!directory.exists()) {
+      replayed.complete(null);
+    }
     recovery = new Recovery(self, config.directory(), directory, epochs, config.seal());
     state = new QuorumState(self, config.founder(), epochs.current().orElse(null));
     probe =
@@ -104,6 +114,34 @@ final class QuorumDriver {
 
   private List<NodeId> voters() {
     return stores.active().status().voters();
+  }
+
+  /** Reads the vote on disk, and follows or votes. */
+  void start() {
+    on(QuorumState::onStart);
+    post(() -> awaitReplay(REPLAY_POLLS));
+  }
+
+  /** As {@link QuorumMember#replayed}. */
+  CompletionStage<Void> replayed() {
+    return replayed.copy();
+  }
+
+  private void awaitReplay(int pollsLeft) {
+    boolean opening = state.state() == State.LOADING || state.state() == State.OPENING;
+    boolean replaying =
+        state.state() == State.JOINING
+            || (state.state() == State.VOTER
+                && stores.newest().snapshot().version() > stores.active().snapshot().version());
+    if (replayed.isDone() || pollsLeft == 0 || !(opening || replaying)) {
+      replayed.complete(null);
+      return;
+    }
+    var unused =
+        thread.schedule(
+            () -> awaitReplay(opening ? pollsLeft : pollsLeft - 1),
+            REPLAY_POLL_MILLIS,
+            TimeUnit.MILLISECONDS);
   }
 
   /** Advances time. Call on the policy thread. */

@@ -92,13 +92,21 @@ public final class QuorumMember implements AutoCloseable {
 
   /** Starts following or voting. Until then the node serves the policy that it last saved. */
   public void start() {
-    driver.on(QuorumState::onStart);
+    driver.start();
     repeat(TICK_MILLIS, driver::tick);
     repeat(TICK_MILLIS, snapshots::tick);
     repeat(TICK_MILLIS, this::checkVoters);
   }
 
-  /** Returns this node's view of policy. */
+  /**
+   * Completes once {@link #store} shows what this node's log holds, or the voter has failed to get
+   * that far. The copy of a voter that was killed lacks the last seconds.
+   */
+  public CompletionStage<Void> replayed() {
+    return driver.replayed();
+  }
+
+  /** Returns this node's replica of policy. */
   public PolicyStore store() {
     return stores.active();
   }

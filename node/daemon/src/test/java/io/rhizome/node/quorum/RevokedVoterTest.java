@@ -127,7 +127,7 @@ class RevokedVoterTest {
 
         revoked = true;
         assertThatThrownBy(() -> write(member.store()).join())
-            .hasMessageContaining("rhizome policy recover --from");
+            .hasMessageContaining("1 of 2 voters unreachable");
 
         EpochStatement order = new EpochStatement("mesh", 1, STAYS, node(9), Bytes.EMPTY);
         await()

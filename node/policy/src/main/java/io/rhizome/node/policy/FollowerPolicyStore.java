@@ -3,8 +3,10 @@ package io.rhizome.node.policy;
 
 import io.rhizome.gossip.NodeId;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -19,11 +21,18 @@ import org.slf4j.LoggerFactory;
  * The policy store of a non-voting node. Streams changes from one voter at a time, and accepts them
  * from voters only. Saves a copy, so that the node can start while no voter is reachable. Drives
  * {@link FollowerState}. That state and the copy are confined to {@code thread}.
+ *
+ * <p>Voters send history record by record. The store neither shows nor saves the states that it
+ * passes on the way to the version that its voter announced; see {@link CatchUp}. A store without a
+ * copy believes only a voter that is in contact with a majority.
  */
 public final class FollowerPolicyStore implements PolicyStore {
   private static final Logger log = LoggerFactory.getLogger(FollowerPolicyStore.class);
   private static final long TICK_MILLIS = 100;
   private static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** The silence after which a voter counts as stalled if it owes a committed version. */
+  private static final Duration STALLED = Duration.ofSeconds(2);
 
   private final PolicySource source;
   private final ImageFile file;
@@ -36,6 +45,14 @@ public final class FollowerPolicyStore implements PolicyStore {
   private volatile List<NodeId> voters;
   private final LastConfirmed confirmed = new LastConfirmed();
   private volatile long expectedAgeNanos;
+  private final CatchUp catchUp = new CatchUp();
+
+  /** The newest version that a voter announced; empty until one was believed. */
+  private OptionalLong announced = OptionalLong.empty();
+
+  /** The newest version that was committed through this store. */
+  private long written;
+
   private boolean current;
   private boolean currentUntilNotified;
   private FollowerCopy saved;
@@ -123,6 +140,9 @@ public final class FollowerPolicyStore implements PolicyStore {
     if (stream != null && following.shouldLeave(nanoTime.getAsLong())) {
       stream.end("it has no majority");
     }
+    if (stream != null && stream.isStalled()) {
+      stream.end("it does not send a committed change");
+    }
     following
         .onTick(nanoTime.getAsLong())
         .ifPresent(
@@ -132,20 +152,21 @@ public final class FollowerPolicyStore implements PolicyStore {
               cancelStream = source.follow(voter, machine.version(), next);
             });
     if (currentUntilNotified) {
-      confirmed.onNewest(machine.version(), nanoTime.getAsLong());
+      confirmed.onNewest(snapshot().version(), nanoTime.getAsLong());
     }
     if (nanoTime.getAsLong() - savedAtNanos >= SAVE_NANOS) {
-      save();
+      save(image());
     }
   }
 
   /** Rewrites the whole copy, so calls are throttled. After a failure the store keeps serving. */
-  private void save() {
-    if (machine.version() == saved.image().snapshot().version() && voters.equals(saved.voters())) {
+  private void save(PolicyImage image) {
+    if (image.snapshot().version() == saved.image().snapshot().version()
+        && voters.equals(saved.voters())) {
       return;
     }
     savedAtNanos = nanoTime.getAsLong();
-    FollowerCopy next = new FollowerCopy(voters, machine.image());
+    FollowerCopy next = new FollowerCopy(voters, image);
     try {
       file.save(PolicyCodec.encode(next));
       saved = next;
@@ -162,8 +183,50 @@ public final class FollowerPolicyStore implements PolicyStore {
   private final class Stream implements PolicySource.Listener {
     private final NodeId voter;
 
+    private boolean reported;
+
+    /** The time of a write through this store since which the voter has been silent. */
+    private OptionalLong owesSinceNanos = OptionalLong.empty();
+
     Stream(NodeId voter) {
       this.voter = voter;
+    }
+
+    boolean isStalled() {
+      return owesSinceNanos.isPresent()
+          && voters.size() > 1
+          && nanoTime.getAsLong() - owesSinceNanos.getAsLong()
+              >= source.allow(voter, STALLED).toNanos();
+    }
+
+    /** Starts the wait for a version that was written through this store, unless it has begun. */
+    void onWritten() {
+      if (owesSinceNanos.isEmpty() && machine.version() < written) {
+        owesSinceNanos = OptionalLong.of(nanoTime.getAsLong());
+      }
+    }
+
+    private void onAnnounced(PolicySource.Voting voting) {
+      if (!reported) {
+        reported = true;
+        catchUp.restart();
+      }
+      if (voting.current() || snapshot().version() > 0) {
+        PolicySource.Newest newest = voting.newest();
+        announced = OptionalLong.of(newest == null ? announced.orElse(0) : newest.version());
+      }
+    }
+
+    private void show() {
+      if (reported
+          && announced.isPresent()
+          && catchUp.mayShow(machine.version(), announced.getAsLong())
+          && machine.version() > snapshot().version()) {
+        confirmed.onVersion(machine.version());
+        PolicyImage image = machine.image();
+        saveWritten(image);
+        feed.publish(image);
+      }
     }
 
     @Override
@@ -173,6 +236,8 @@ public final class FollowerPolicyStore implements PolicyStore {
             voters = voting.voters();
             following.onReport(voting, nanoTime.getAsLong());
             confirm(voting);
+            onAnnounced(voting);
+            show();
             if (!voting.voters().contains(voter)) {
               end("it has no vote any more");
             }
@@ -214,6 +279,7 @@ public final class FollowerPolicyStore implements PolicyStore {
           () -> {
             if (stream == this) {
               following.onProgress();
+              owesSinceNanos = OptionalLong.empty();
               event.run();
             }
           });
@@ -242,11 +308,6 @@ public final class FollowerPolicyStore implements PolicyStore {
     }
   }
 
-  private void show() {
-    confirmed.onVersion(machine.version());
-    feed.publish(machine.image());
-  }
-
   private void stopStream() {
     if (cancelStream != null) {
       cancelStream.run();
@@ -256,7 +317,26 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   @Override
   public CompletionStage<Long> propose(Proposal proposal) {
-    return VoterRound.propose(source, proposal, voters, thread);
+    return VoterRound.propose(source, proposal, voters, thread)
+        .thenApplyAsync(this::onCommitted, thread);
+  }
+
+  private long onCommitted(long version) {
+    written = Math.max(written, version);
+    if (stream != null) {
+      stream.onWritten();
+    }
+    saveWritten(image());
+    return version;
+  }
+
+  /** Saves a write of this node at once, so that a restart does not undo what it acknowledged. */
+  private void saveWritten(PolicyImage image) {
+    if (saved.image().snapshot().version() < written
+        && image.snapshot().version() >= written
+        && !saveFailed) {
+      save(image);
+    }
   }
 
   @Override
@@ -288,7 +368,7 @@ public final class FollowerPolicyStore implements PolicyStore {
           ticks.cancel(false);
           stream = null;
           stopStream();
-          save();
+          save(image());
         });
   }
 }

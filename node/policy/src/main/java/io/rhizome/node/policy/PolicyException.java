@@ -7,6 +7,22 @@ import java.util.concurrent.CompletionException;
 public final class PolicyException extends Exception {
   private static final long serialVersionUID = 1;
 
+  private static final String UNSURE = "the change may or may not be committed; ";
+
+  /**
+   * Creates the failure of a proposal that found no majority, and may have been sent to a leader.
+   */
+  public static PolicyException undecided(boolean maybeCommitted, String reason) {
+    return maybeCommitted
+        ? new PolicyException(Code.UNKNOWN, UNSURE + reason)
+        : new PolicyException(Code.NO_QUORUM, reason);
+  }
+
+  /** Returns the message without the words that {@link #undecided} adds. */
+  String reason() {
+    return String.valueOf(getMessage()).replace(UNSURE, "");
+  }
+
   /** Unwraps the failure of a {@link PolicyStore} stage from a {@link CompletionException}. */
   public static Throwable cause(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null

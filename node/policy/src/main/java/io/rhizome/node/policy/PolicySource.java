@@ -75,7 +75,8 @@ public interface PolicySource {
 
   /**
    * Sends a proposal to a voter. Fails with {@link PolicyException}, or with an IOException if the
-   * voter is unreachable.
+   * voter does not answer. That is a {@link java.net.ConnectException} if the voter cannot have
+   * taken the proposal.
    */
   CompletionStage<Long> propose(NodeId voter, Proposal proposal);
 }

@@ -3,6 +3,7 @@ package io.rhizome.node.policy;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -24,6 +25,10 @@ final class PolicyWatchers {
   private final Supplier<PolicyImage> newest;
   private final List<Reader> readers = new CopyOnWriteArrayList<>();
 
+  private final List<Waiter> waiters = new CopyOnWriteArrayList<>();
+
+  private record Waiter(long version, CompletableFuture<Void> delivered) {}
+
   PolicyWatchers(Supplier<PolicyImage> newest) {
     this.newest = newest;
   }
@@ -33,15 +38,51 @@ final class PolicyWatchers {
     Reader reader = new Reader(watcher, after);
     readers.add(reader);
     reader.drainChanges();
+    completeWaiters();
     return () -> {
       reader.stopped = true;
       readers.remove(reader);
+      completeWaiters();
     };
   }
 
   /** The newest state has changed. */
   void onChange() {
     readers.forEach(Reader::onChange);
+    completeWaiters();
+  }
+
+  /** Returns a watcher that passes another store's changes on to {@link #onChange}. */
+  PolicyWatcher relay() {
+    return new PolicyWatcher() {
+      @Override
+      public void onRecord(PolicyRecord record) {
+        onChange();
+      }
+
+      @Override
+      public void onSnapshot(PolicySnapshot now) {
+        onChange();
+      }
+    };
+  }
+
+  /** Completes once every watcher has processed a version. Complete it to end the wait. */
+  CompletableFuture<Void> delivered(long version) {
+    Waiter waiter = new Waiter(version, new CompletableFuture<>());
+    waiters.add(waiter);
+    var unused = waiter.delivered().whenComplete((done, failure) -> waiters.remove(waiter));
+    completeWaiters();
+    return waiter.delivered();
+  }
+
+  private void completeWaiters() {
+    for (Waiter waiter : waiters) {
+      if (newest.get().snapshot().version() >= waiter.version()
+          && readers.stream().allMatch(reader -> reader.deliveredVersion >= waiter.version())) {
+        waiter.delivered().complete(null);
+      }
+    }
   }
 
   /** A registration. Compared by identity, because a watcher may register twice. */
@@ -52,7 +93,7 @@ final class PolicyWatchers {
     private final AtomicInteger changes = new AtomicInteger(1);
 
     private volatile boolean stopped;
-    private long deliveredVersion;
+    private volatile long deliveredVersion;
 
     Reader(PolicyWatcher watcher, long deliveredVersion) {
       this.watcher = watcher;
@@ -81,10 +122,10 @@ final class PolicyWatchers {
       }
       Optional<PolicyRecord> next = image.recordAfter(deliveredVersion);
       if (next.isPresent() && notifyWatcher(() -> watcher.onRecord(next.get()))) {
-        deliveredVersion++;
+        deliveredVersion = next.get().version();
       } else {
-        deliveredVersion = image.snapshot().version();
         notifyWatcher(() -> watcher.onSnapshot(image.snapshot()));
+        deliveredVersion = image.snapshot().version();
       }
       return true;
     }

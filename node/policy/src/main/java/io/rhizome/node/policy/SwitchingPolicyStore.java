@@ -23,7 +23,7 @@ public final class SwitchingPolicyStore implements PolicyStore {
   }
 
   private Current watched(PolicyStore store) {
-    return new Current(store, store.watch(store.snapshot().version(), new Relay()));
+    return new Current(store, store.watch(store.snapshot().version(), watchers.relay()));
   }
 
   /** Switches to a store that is at least as recent, and closes the previous one. */
@@ -49,17 +49,17 @@ public final class SwitchingPolicyStore implements PolicyStore {
    * @param wanted evaluated in each check; false abandons the switch
    */
   public void switchOnceCaughtUp(PolicyStore next, Executor thread, BooleanSupplier wanted) {
-    new CatchUp(next, thread, wanted).begin();
+    new PendingSwitch(next, thread, wanted).begin();
   }
 
-  private final class CatchUp implements PolicyWatcher {
+  private final class PendingSwitch implements PolicyWatcher {
     private final PolicyStore next;
     private final Executor thread;
     private final BooleanSupplier wanted;
     private Runnable stop = () -> {};
     private boolean done;
 
-    CatchUp(PolicyStore next, Executor thread, BooleanSupplier wanted) {
+    PendingSwitch(PolicyStore next, Executor thread, BooleanSupplier wanted) {
       this.next = next;
       this.thread = thread;
       this.wanted = wanted;
@@ -97,19 +97,6 @@ public final class SwitchingPolicyStore implements PolicyStore {
     @Override
     public void onSnapshot(PolicySnapshot now) {
       thread.execute(this::switchIfCaughtUp);
-    }
-  }
-
-  /** Forwards change notifications from the active store. */
-  private final class Relay implements PolicyWatcher {
-    @Override
-    public void onRecord(PolicyRecord record) {
-      watchers.onChange();
-    }
-
-    @Override
-    public void onSnapshot(PolicySnapshot now) {
-      watchers.onChange();
     }
   }
 

@@ -3,16 +3,19 @@ package io.rhizome.node.policy;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicyException.Code;
+import java.net.ConnectException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,9 +40,15 @@ final class VoterRound {
   private final Proposal proposal;
   private final List<NodeId> unasked;
   private final SortedSet<NodeId> silent = new TreeSet<>();
-  private final List<String> reasons = new ArrayList<>();
+
+  /** The voters that could not be asked, by cause. */
+  private final SortedMap<String, List<String>> unreachable = new TreeMap<>();
+
   private final CompletableFuture<Long> result = new CompletableFuture<>();
-  private boolean sawNoQuorum;
+
+  /** The first reason that a voter gave. The others usually give the same. */
+  private @Nullable String refusal;
+
   private boolean maybeCommitted;
   private boolean verdictDue;
 
@@ -114,10 +123,14 @@ final class VoterRound {
     }
     synchronized (this) {
       silent.remove(voter);
-      reasons.add(voter.shortName() + ": " + cause.getMessage());
       if (cause instanceof PolicyException unsure) {
-        sawNoQuorum = true;
+        refusal = refusal == null ? unsure.reason() : refusal;
         maybeCommitted |= unsure.code() == Code.UNKNOWN;
+      } else {
+        unreachable
+            .computeIfAbsent(String.valueOf(cause.getMessage()), first -> new ArrayList<>())
+            .add(voter.shortName());
+        maybeCommitted |= !(cause instanceof ConnectException);
       }
     }
     askOthers();
@@ -134,23 +147,21 @@ final class VoterRound {
   private void decide() {
     PolicyException verdict;
     synchronized (this) {
-      if (!silent.isEmpty() && !(verdictDue && sawNoQuorum)) {
+      if (!silent.isEmpty() && !(verdictDue && refusal != null)) {
         return;
       }
-      Collections.sort(reasons);
-      List<String> all = new ArrayList<>(reasons);
-      silent.forEach(voter -> all.add(voter.shortName() + ": no answer yet"));
-      String why = String.join("; ", all);
-      if (!sawNoQuorum && !maybeCommitted && silent.isEmpty()) {
-        why =
-            "no voter is reachable, so policy cannot change (%s); `rhizome policy status` lists the voters"
-                .formatted(why);
-      }
-      verdict =
-          maybeCommitted || !silent.isEmpty()
-              ? new PolicyException(Code.UNKNOWN, "the change may or may not be committed; " + why)
-              : new PolicyException(Code.NO_QUORUM, why);
+      verdict = PolicyException.undecided(maybeCommitted || !silent.isEmpty(), reason());
     }
     result.completeExceptionally(verdict);
+  }
+
+  private synchronized String reason() {
+    return refusal != null
+        ? refusal
+        : "no voter is reachable (%s)"
+            .formatted(
+                unreachable.entrySet().stream()
+                    .map(same -> String.join(", ", same.getValue()) + ": " + same.getKey())
+                    .collect(Collectors.joining("; ")));
   }
 }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.policy.PolicySource.Voting;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.util.ArrayList;
@@ -47,6 +48,9 @@ class FollowerPolicyStoreTest {
     final List<Listener> listeners = new CopyOnWriteArrayList<>();
     Voting first = new Voting(List.of(VOTER), true, 1);
 
+    /** True if the test sends the records. */
+    volatile boolean silent;
+
     @Override
     public Runnable follow(NodeId from, long after, Listener listener) {
       if (from.equals(RETIRED)) {
@@ -59,6 +63,9 @@ class FollowerPolicyStoreTest {
       }
       listeners.add(listener);
       listener.onVoting(first);
+      if (silent) {
+        return () -> {};
+      }
       return voter.watch(
           after,
           new PolicyWatcher() {
@@ -260,9 +267,8 @@ class FollowerPolicyStoreTest {
     assertThat(follower.snapshot().version()).isEqualTo(1);
   }
 
-  private static PolicySource.Voting newest(long version, long ageNanos) {
-    return new PolicySource.Voting(
-        List.of(VOTER), true, 1, new PolicySource.Newest(version, ageNanos));
+  private static Voting newest(long version, long ageNanos) {
+    return new Voting(List.of(VOTER), true, 1, new PolicySource.Newest(version, ageNanos));
   }
 
   @Test
@@ -282,5 +288,97 @@ class FollowerPolicyStoreTest {
             () ->
                 saved.bytes.length > 0
                     && PolicyCodec.followerCopy(saved.bytes).image().snapshot().version() == 2);
+  }
+
+  /** Starts a follower whose voter has announced its version, and sends nothing by itself. */
+  private FollowerPolicyStore followerOnAThinLink(AtomicLong nanos) throws IOException {
+    source.silent = true;
+    source.listeners.clear();
+    FollowerPolicyStore follower =
+        new FollowerPolicyStore(source, saved, thread, nanos::get, random);
+    follower.onVoters(List.of(VOTER));
+    await().until(() -> !source.listeners.isEmpty());
+    settle();
+    return follower;
+  }
+
+  private void send(int from, int to) {
+    voter.image().records().subList(from - 1, to).forEach(source.listeners.get(0)::onRecord);
+    settle();
+  }
+
+  /** Waits until the store's thread has run all that is due. */
+  private void settle() {
+    CompletableFuture.runAsync(() -> {}, thread).join();
+  }
+
+  @Test
+  void neitherShowsNorSavesAPartOfItsFirstDownload() throws IOException {
+    write(5);
+    source.first = newest(5, 0);
+    FollowerPolicyStore first = followerOnAThinLink(new AtomicLong());
+    send(1, 3);
+    assertThat(first.image()).isEqualTo(PolicyImage.EMPTY);
+    first.close();
+    settle();
+
+    FollowerPolicyStore restarted = followerOnAThinLink(new AtomicLong());
+    assertThat(restarted.image()).isEqualTo(PolicyImage.EMPTY);
+    send(1, 5);
+    assertThat(restarted.image()).isEqualTo(voter.image());
+  }
+
+  @Test
+  void keepsItsCopyUntilItHasCaughtUpAfterAnAbsence() throws IOException {
+    write(1);
+    FollowerPolicyStore.saveCopy(saved, List.of(VOTER), voter.image());
+    write(6);
+    source.first = newest(5, 0);
+    FollowerPolicyStore follower = followerOnAThinLink(new AtomicLong());
+    send(2, 4);
+    assertThat(follower.snapshot().version()).isEqualTo(1);
+
+    source.listeners.get(0).onVoting(newest(7, 0));
+    send(5, 6);
+    assertThat(follower.snapshot().version()).isEqualTo(5);
+    send(7, 7);
+    assertThat(follower.snapshot().version()).isEqualTo(7);
+  }
+
+  @Test
+  void takesNoFirstPolicyFromAVoterWithoutAMajority() throws IOException {
+    write(2);
+    source.first = new Voting(List.of(VOTER), false, 0, new PolicySource.Newest(2, 1L << 40));
+    FollowerPolicyStore follower = followerOnAThinLink(new AtomicLong());
+    send(1, 2);
+    assertThat(follower.image()).isEqualTo(PolicyImage.EMPTY);
+
+    source.listeners.get(0).onVoting(newest(2, 0));
+    settle();
+    assertThat(follower.image()).isEqualTo(voter.image());
+  }
+
+  @Test
+  void savesItsOwnWriteBeforeItShowsIt() throws IOException {
+    source.first = newest(0, 0);
+    FollowerPolicyStore follower = followerOnAThinLink(new AtomicLong());
+    follower.propose(proposal()).toCompletableFuture().join();
+    send(1, 1);
+    assertThat(PolicyCodec.followerCopy(saved.bytes).image()).isEqualTo(voter.image());
+  }
+
+  @Test
+  void leavesAVoterThatIsSilentAboutItsOwnWrite() throws IOException {
+    source.first = new Voting(List.of(VOTER, GONE), true, 1);
+    AtomicLong nanos = new AtomicLong();
+    FollowerPolicyStore follower = followerOnAThinLink(nanos);
+    follower.propose(proposal()).toCompletableFuture().join();
+    source.silent = false;
+    await()
+        .until(
+            () -> {
+              nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
+              return follower.snapshot().version() == 1;
+            });
   }
 }

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicyException.Code;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.util.List;
 import java.util.Map;
@@ -122,8 +123,7 @@ class VoterRoundTest {
     await().until(() -> asked.size() == 3);
     of(B).completeExceptionally(noQuorum());
     assertThatThrownBy(() -> result.get(3, TimeUnit.SECONDS))
-        .hasMessageContaining("2 of 3 voters unreachable")
-        .hasMessageContaining(A.shortName() + ": no answer yet");
+        .hasMessageContaining("may or may not be committed; no quorum (2 of 3 voters unreachable)");
     assertThat(code(result)).isEqualTo(Code.UNKNOWN);
   }
 
@@ -141,6 +141,26 @@ class VoterRoundTest {
     of(A).completeExceptionally(new PolicyException(Code.UNKNOWN, "no answer in time"));
     of(B).completeExceptionally(noQuorum());
     of(C).completeExceptionally(noQuorum());
+    assertThat(code(result)).isEqualTo(Code.UNKNOWN);
+  }
+
+  @Test
+  void givesTheReasonOfSeveralVotersOnce() {
+    CompletableFuture<Long> result = propose();
+    for (NodeId voter : List.of(A, B, C)) {
+      of(voter).completeExceptionally(PolicyException.undecided(true, "no answer in time"));
+    }
+    assertThatThrownBy(result::join)
+        .cause()
+        .hasMessage("the change may or may not be committed; no answer in time");
+  }
+
+  @Test
+  void aCallThatBrokeOffMayHaveBeenCommitted() {
+    CompletableFuture<Long> result = propose();
+    of(A).completeExceptionally(new IOException("the connection was reset"));
+    of(B).completeExceptionally(new ConnectException("refused"));
+    of(C).completeExceptionally(new ConnectException("refused"));
     assertThat(code(result)).isEqualTo(Code.UNKNOWN);
   }
 }

@@ -2,35 +2,43 @@
 package io.rhizome.node.identity.enrollment;
 
 import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.problem.Problem;
+import io.rhizome.node.problem.ProblemKind;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the first policy of a node that has joined a mesh, or has lost its copy. Voters send old
- * versions one by one, so the policy has arrived only at the version of the node's enrollments. A
- * node that starts with a copy awaits nothing, and so serves while no voter is in reach.
+ * Tracks whether a node that starts may act on its policy. A node that has joined a mesh, or has no
+ * complete copy, awaits one from a voter. A voter awaits the replay of its own log, which may be
+ * ahead of its copy. Any other node awaits nothing, and so serves while no voter is in reach.
  * Thread-safe.
  */
 public final class FirstPolicy {
   private static final Logger log = LoggerFactory.getLogger(FirstPolicy.class);
 
-  private final CompletableFuture<Void> arrived = new CompletableFuture<>();
+  private final CompletableFuture<Void> arrived;
+  private volatile boolean late;
 
   /**
    * Starts watching the store. Watchers that were added earlier see each version first.
    *
    * @param enrolledVersion the policy version of the saved enrollments; 0 while a mesh is founded
+   * @param replayed completes once the store shows what this node's disk holds
    */
-  public FirstPolicy(PolicyStore store, long enrolledVersion) {
-    if (enrolledVersion == 0 || store.snapshot().version() > 0) {
-      arrived.complete(null);
+  public FirstPolicy(PolicyStore store, long enrolledVersion, CompletionStage<Void> replayed) {
+    CompletableFuture<Void> complete = new CompletableFuture<>();
+    arrived = CompletableFuture.allOf(complete, replayed.toCompletableFuture());
+    if (enrolledVersion == 0) {
+      complete.complete(null);
     } else {
       onArrival(
-          store.watch(enrolledVersion - 1, new PolicyVersionWaiter(enrolledVersion, arrived)));
+          store.watch(enrolledVersion - 1, new PolicyVersionWaiter(enrolledVersion, complete)));
     }
   }
 
@@ -44,15 +52,24 @@ public final class FirstPolicy {
     var unused = arrived.thenRun(action);
   }
 
-  /** Blocks until the policy has arrived, or logs a warning after {@code limit}. */
+  /** Blocks until the policy has arrived. After {@code limit}, its lack becomes a problem. */
   public void await(Duration limit) throws InterruptedException {
     CountDownLatch done = new CountDownLatch(1);
     onArrival(done::countDown);
     if (!done.await(limit.toNanos(), TimeUnit.NANOSECONDS)) {
-      log.warn(
-          "no voter has sent the mesh's policy yet, so this node refuses clients; if that lasts,"
-              + " check that it can reach the mesh port of a voter");
+      late = true;
+      problems().forEach(problem -> log.warn("{}", problem.text()));
       onArrival(() -> log.info("the mesh's policy has arrived, so this node serves clients"));
     }
+  }
+
+  /** The problem of a node that has started without its policy, while that lasts. */
+  public List<Problem> problems() {
+    return late && isAwaited()
+        ? List.of(
+            ProblemKind.POLICY_INCOMPLETE.ofThisNode(
+                "no voter has sent the mesh's policy yet, or only a part, so this node refuses clients",
+                "if that lasts, check that it can reach the mesh port of a voter, and that `rhizome policy status` shows a majority"))
+        : List.of();
   }
 }

@@ -38,9 +38,6 @@ public final class JoinHandler {
   private static final int ATTEMPTS = 40;
   private static final long PAUSE_MILLIS = 50;
 
-  /** How long a committed join may take to come back to this node, which may be on a thin link. */
-  private static final long KNOWN_SECONDS = 60;
-
   private final NodeId self;
   private final PolicyStore store;
   private final Nonces nonces;
@@ -59,8 +56,8 @@ public final class JoinHandler {
   }
 
   /**
-   * Admits a key. Completes once this node's policy contains it. Fails with a {@link
-   * PolicyException}, or with a gRPC status if the nonce is invalid.
+   * Admits a key. Completes once the store has acknowledged it, and so shows it. Fails with a
+   * {@link PolicyException}, or with a gRPC status if the nonce is invalid.
    */
   public CompletionStage<Void> join(PublicKey joiner, JoinRequest request) {
     JoinStatement statement;
@@ -127,7 +124,6 @@ public final class JoinHandler {
     }
     return store
         .propose(proposal)
-        .thenCompose(this::known)
         .handle((joined, failure) -> failure)
         .thenCompose(
             failure -> {
@@ -175,15 +171,5 @@ public final class JoinHandler {
         e instanceof PolicyException
             ? e
             : new PolicyException(Code.INVALID, String.valueOf(e.getMessage()), e));
-  }
-
-  /** Completes when this node has that version. */
-  private CompletionStage<Void> known(long version) {
-    CompletableFuture<Void> known = new CompletableFuture<>();
-    Runnable stop = store.watch(version - 1, new PolicyVersionWaiter(version, known));
-    // Stop the watch on another thread, because the store calls watchers under its lock.
-    return known
-        .orTimeout(KNOWN_SECONDS, TimeUnit.SECONDS)
-        .whenCompleteAsync((done, failure) -> stop.run());
   }
 }

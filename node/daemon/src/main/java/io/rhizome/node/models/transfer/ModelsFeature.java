@@ -25,7 +25,9 @@ public final class ModelsFeature implements Feature {
     blocking = node.blocking();
     models.setTransferRules(
         new PolicyTransferRules(
-            node.routing(), () -> sites.accounts().facts(node.traffic().site())));
+            node.routing(),
+            node.access()::isPolicyAwaited,
+            () -> sites.accounts().facts(node.traffic().site())));
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.placement.SiteFacts;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -15,12 +16,17 @@ import org.jspecify.annotations.Nullable;
  * Applies Routes and Sites to transfers. Files go where the Routes for all tenants let the model
  * run, which is also where placement puts it.
  *
+ * @param policyAwaited true while the Routes are unknown
  * @param ownSite the prices and limits of this node's site
  */
-record PolicyTransferRules(PolicyRouting routing, Supplier<SiteFacts> ownSite)
+record PolicyTransferRules(
+    PolicyRouting routing, BooleanSupplier policyAwaited, Supplier<SiteFacts> ownSite)
     implements TransferRules {
   @Override
   public Optional<String> objection(@Nullable Member peer, String model) {
+    if (policyAwaited.getAsBoolean()) {
+      return Optional.of("this node does not have the mesh's policy yet");
+    }
     return Optional.ofNullable(
         routing
             .rules(Request.entering(model, 0, 0))

@@ -23,7 +23,6 @@ import io.rhizome.node.policy.PolicySource;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.v1.ProposeRequest;
 import io.rhizome.v1.ProposeResponse;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -110,7 +109,7 @@ public final class GrpcPolicySource implements PolicySource {
             request,
             PeerCalls.within(PROPOSE_TIMEOUT).withExecutor(threads)),
         ProposeResponse::getVersion,
-        error -> error instanceof IOException ? error : PolicyErrors.fromStatus(error));
+        PolicyErrors::fromStatus);
   }
 
   /** Receives one voter's policy feed. */

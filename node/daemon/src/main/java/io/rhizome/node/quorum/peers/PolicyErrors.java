@@ -4,14 +4,19 @@ package io.rhizome.node.quorum.peers;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyException.Code;
+import io.rhizome.node.policy.PolicySource;
 import java.io.IOException;
+import java.net.ConnectException;
 
 /** Converts {@link PolicyException}s to and from gRPC statuses. */
 public final class PolicyErrors {
   private static final Metadata.Key<String> CODE =
       Metadata.Key.of("rhizome-policy-code", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final String NO_VOTE = " has no vote";
 
   private PolicyErrors() {}
 
@@ -36,8 +41,18 @@ public final class PolicyErrors {
     return status.withDescription(refused.getMessage()).asRuntimeException(trailers);
   }
 
-  /** Decodes a peer's error. Returns an {@link IOException} if the peer was unavailable. */
+  /** Returns the status with which a node without a vote turns a follower away. */
+  static StatusRuntimeException noVote(NodeId self) {
+    return Status.UNAVAILABLE
+        .withDescription("node " + self.shortName() + NO_VOTE)
+        .asRuntimeException();
+  }
+
+  /** Decodes the failure of a call to a voter, as {@link PolicySource#propose} reports it. */
   static Exception fromStatus(Throwable answer) {
+    if (answer instanceof IOException) {
+      return new ConnectException(answer.getMessage()); // There was no channel to call.
+    }
     Status status = Status.fromThrowable(answer);
     Metadata trailers = Status.trailersFromThrowable(answer);
     String name = trailers == null ? null : trailers.get(CODE);
@@ -47,8 +62,12 @@ public final class PolicyErrors {
         return new PolicyException(code, message);
       }
     }
-    return status.getCode() == Status.Code.UNAVAILABLE
-        ? new IOException(message, answer)
-        : new PolicyException(Code.UNKNOWN, status.getCode() + ": " + message, answer);
+    if (status.getCause() instanceof ConnectException || message.endsWith(NO_VOTE)) {
+      return new ConnectException(message);
+    }
+    return switch (status.getCode()) {
+      case UNAVAILABLE, DEADLINE_EXCEEDED -> new IOException(message, answer);
+      default -> new PolicyException(Code.UNKNOWN, status.getCode() + ": " + message, answer);
+    };
   }
 }

@@ -55,7 +55,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
   public void follow(FollowPolicyRequest request, StreamObserver<FollowPolicyResponse> observer) {
     Epochs.Standing standing = epoch.epochs().learnEpoch(request.getEpoch().toByteArray());
     if (store.status().role() == Role.FOLLOWER || epoch.isSuperseded()) {
-      observer.onError(noVote());
+      observer.onError(PolicyErrors.noVote(self));
       return;
     }
     if (standing == Epochs.Standing.UNPROVEN) {
@@ -86,7 +86,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
   @Override
   public void propose(ProposeRequest request, StreamObserver<ProposeResponse> observer) {
     if (store.status().role() == Role.FOLLOWER || epoch.isSuperseded()) {
-      observer.onError(noVote());
+      observer.onError(PolicyErrors.noVote(self));
       return;
     }
     ProposalResponder.answer(store, proposal -> {}, request, observer);
@@ -95,11 +95,5 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
   /** Ends the followers' streams, for which a stopping node would otherwise wait. */
   public void drain() {
     streams.close();
-  }
-
-  private RuntimeException noVote() {
-    return Status.UNAVAILABLE
-        .withDescription("node " + self.shortName() + " has no vote")
-        .asRuntimeException();
   }
 }

@@ -4,16 +4,20 @@ package io.rhizome.node.identity.enrollment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.access.TestPolicy;
+import io.rhizome.node.problem.Problem;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 final class FirstPolicyTest {
+  private static final CompletableFuture<Void> REPLAYED = CompletableFuture.completedFuture(null);
+
   private final TestPolicy policy = new TestPolicy(0);
 
   @Test
   void aJoinedNodeAwaitsTheVersionThatAdmittedIt() {
-    FirstPolicy first = new FirstPolicy(policy.store(), 2);
+    FirstPolicy first = new FirstPolicy(policy.store(), 2, REPLAYED);
     AtomicInteger arrivals = new AtomicInteger();
     first.onArrival(arrivals::incrementAndGet);
 
@@ -27,23 +31,38 @@ final class FirstPolicyTest {
   }
 
   @Test
-  void aNodeWithACopyAwaitsNothingEvenIfTheCopyIsOlderThanItsEnrollments() {
+  void aCopyCountsOnlyIfItIsAsNewAsTheEnrollments() {
     policy.put("Tenant", "one", "{}");
-    assertThat(new FirstPolicy(policy.store(), 5).isAwaited()).isFalse();
+    assertThat(new FirstPolicy(policy.store(), 5, REPLAYED).isAwaited()).isTrue();
+    assertThat(new FirstPolicy(policy.store(), 1, REPLAYED).isAwaited()).isFalse();
+  }
+
+  @Test
+  void aVoterAwaitsTheReplayOfItsLog() {
+    policy.put("Tenant", "one", "{}");
+    CompletableFuture<Void> replayed = new CompletableFuture<>();
+    FirstPolicy first = new FirstPolicy(policy.store(), 1, replayed);
+    assertThat(first.isAwaited()).isTrue();
+
+    replayed.complete(null);
+    assertThat(first.isAwaited()).isFalse();
   }
 
   @Test
   void theFirstNodesOfAMeshAwaitNothing() {
-    assertThat(new FirstPolicy(policy.store(), 0).isAwaited()).isFalse();
+    assertThat(new FirstPolicy(policy.store(), 0, REPLAYED).isAwaited()).isFalse();
   }
 
   @Test
-  void aStartGoesOnIfNoVoterAnswers() throws InterruptedException {
-    FirstPolicy first = new FirstPolicy(policy.store(), 1);
+  void aStartGoesOnWithAProblemIfNoVoterAnswers() throws InterruptedException {
+    FirstPolicy first = new FirstPolicy(policy.store(), 1, REPLAYED);
+    assertThat(first.problems()).isEmpty();
     first.await(Duration.ZERO);
     assertThat(first.isAwaited()).isTrue();
+    assertThat(first.problems()).extracting(Problem::kind).containsExactly("policy-incomplete");
 
     policy.put("Tenant", "one", "{}");
+    assertThat(first.problems()).isEmpty();
     assertThat(first.isAwaited()).isFalse();
   }
 }

@@ -9,10 +9,6 @@ import io.rhizome.mesh.v1.JoinRequest;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
-import io.rhizome.node.policy.PolicyImage;
-import io.rhizome.node.policy.PolicyStatus;
-import io.rhizome.node.policy.PolicyStore;
-import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ResourceKey;
 import java.nio.file.Path;
@@ -20,9 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -123,56 +117,6 @@ final class JoinHandlerTest {
 
     mesh.join(joiner, mesh.request(token, joiner, "node-3", new TreeMap<>(), nonce));
     assertThat(mesh.enrollments().isNode(joiner.nodeId())).isTrue();
-  }
-
-  @Test
-  void stopsItsWatchOutsideTheStoresThread() throws Exception {
-    TokenKey token = mesh.token(1);
-    CompletableFuture<Thread> stopped = new CompletableFuture<>();
-    JoinHandler joinHandler =
-        new JoinHandler(
-            mesh.first.nodeId(),
-            new StopRecordingStore(mesh.store, stopped::complete),
-            mesh.nanos::get);
-
-    joinHandler
-        .join(
-            joiner.publicKey(),
-            mesh.request(token, joiner, "node-3", new TreeMap<>(), joinHandler.challenge()))
-        .toCompletableFuture()
-        .get(10, TimeUnit.SECONDS);
-    assertThat(stopped.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
-  }
-
-  /** Reports the thread that stops a watch. The in-memory store calls watchers inline. */
-  private record StopRecordingStore(PolicyStore store, Consumer<Thread> onStop)
-      implements PolicyStore {
-    @Override
-    public CompletionStage<Long> propose(Proposal proposal) {
-      return store.propose(proposal);
-    }
-
-    @Override
-    public PolicyImage image() {
-      return store.image();
-    }
-
-    @Override
-    public Runnable watch(long after, PolicyWatcher watcher) {
-      Runnable stop = store.watch(after, watcher);
-      return () -> {
-        onStop.accept(Thread.currentThread());
-        stop.run();
-      };
-    }
-
-    @Override
-    public PolicyStatus status() {
-      return store.status();
-    }
-
-    @Override
-    public void close() {}
   }
 
   @Test

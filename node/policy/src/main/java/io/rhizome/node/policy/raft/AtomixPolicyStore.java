@@ -24,6 +24,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 
 /**
  * The policy store of a voter, built on Atomix Raft. Thread-safe; only {@link #start} and {@link
@@ -154,7 +155,10 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
       }
       Optional<MemberId> leader = voter.leader();
       if (leader.isEmpty() || voter.outOfTouch(LOST_NANOS)) {
-        retry("no leader is in touch with a majority");
+        retry(
+            "voter "
+                + config.self().shortName()
+                + " is not in touch with a leader that has a majority");
         return;
       }
       var unused = voter.proposer().attempt(leader.get(), encoded).thenAccept(this::onOutcome);
@@ -191,9 +195,11 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
     private void retryWithout(Voter voter, List<NodeId> missing, String why) {
       if (voter.cannotDecideWithout(missing)) {
         giveUp(
-            ("no quorum (%d of %d voters unreachable: %s); bring a majority back, or if they are"
-                    + " lost for good: rhizome policy recover --from NODE")
-                .formatted(missing.size(), voter.voters().size(), missing));
+            "no quorum (%d of %d voters unreachable: %s)"
+                .formatted(
+                    missing.size(),
+                    voter.voters().size(),
+                    missing.stream().map(NodeId::shortName).collect(Collectors.joining(", "))));
       } else if (nanoTime.getAsLong() - endNanos >= 0) {
         giveUp("no answer in time: " + why);
       } else {
@@ -202,11 +208,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
     }
 
     private void giveUp(String why) {
-      if (sent) {
-        fail(Code.UNKNOWN, "the change may or may not be committed; " + why);
-      } else {
-        fail(Code.NO_QUORUM, why);
-      }
+      result.completeExceptionally(PolicyException.undecided(sent, why));
     }
 
     private void fail(Code code, String why) {

@@ -9,9 +9,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Stores the last applied index, so that a restarted voter can serve its policy without reaching
- * others. The file is never forced, so after a power failure it may be stale or empty. Not
- * thread-safe.
+ * Stores the index of the last state that was shown, so that a restarted voter can serve its policy
+ * without reaching others. The file is never forced, so after a power failure it may be stale or
+ * empty. Not thread-safe.
  */
 final class CommittedFile implements Closeable {
   private static final int BYTES = 2 * Long.BYTES;

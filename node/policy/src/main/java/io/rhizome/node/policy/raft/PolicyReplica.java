@@ -24,7 +24,6 @@ import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyMachine;
 import io.rhizome.node.policy.PolicyRecord;
 import java.util.Optional;
-import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -59,30 +58,27 @@ final class PolicyReplica implements PrimitiveType {
   private final VoterFailure failure;
   private final LongSupplier snapshotIndex;
   private final LongSupplier appliedIndex;
-  private final LongConsumer applied;
+
   private long knownIndex;
 
   /**
    * Creates an empty replica.
    *
-   * @param feed receives committed states; may be ahead of this replica at first
+   * @param feed receives each state that is applied
    * @param snapshotIndex the index of the newest snapshot, or 0
    * @param appliedIndex the index of the last entry of any kind that Atomix applied
-   * @param applied receives the index of each applied proposal
    */
   PolicyReplica(
       PolicyFeed feed,
       LogForce log,
       VoterFailure failure,
       LongSupplier snapshotIndex,
-      LongSupplier appliedIndex,
-      LongConsumer applied) {
+      LongSupplier appliedIndex) {
     this.feed = feed;
     this.log = log;
     this.failure = failure;
     this.snapshotIndex = snapshotIndex;
     this.appliedIndex = appliedIndex;
-    this.applied = applied;
   }
 
   PolicyFeed feed() {
@@ -100,12 +96,10 @@ final class PolicyReplica implements PrimitiveType {
                 .formatted(snapshot, index));
       }
       knownIndex = index;
-      byte[] answer =
-          operation.equals(RESTORE)
-              ? applyImagePart(value)
-              : decide(index, operation, value, stampMillis);
-      applied.accept(index);
-      return answer;
+      return operation.equals(RESTORE)
+          ? applyImagePart(value)
+          : decide(index, operation, value, stampMillis);
+
     } catch (RuntimeException e) {
       failure.fail(e);
       throw e;

@@ -68,6 +68,7 @@ final class Voter implements AutoCloseable {
   private final VoterFailure failure = new VoterFailure();
   private final LogForce force;
   private final PolicyReplica replica;
+  private final ShownPolicy shown;
   private final RaftServerProtocol protocol;
   private final ContactTracker contacts;
   private final Proposer proposer;
@@ -98,9 +99,9 @@ final class Voter implements AutoCloseable {
     TornTail.report(config.directory());
     force = new LogForce(config.directory(), failure);
     committed = new CommittedFile(config.directory().resolve("committed"));
-    replica =
-        new PolicyReplica(
-            feed, force, failure, this::snapshotIndex, this::appliedIndex, this::saveCommitted);
+    PolicyFeed applied = new PolicyFeed(PolicyImage.EMPTY);
+    replica = new PolicyReplica(applied, force, failure, this::snapshotIndex, this::appliedIndex);
+    shown = new ShownPolicy(applied, feed, this::saveCommitted);
     SenderAuthorization senders =
         new SenderAuthorization(config.self(), this::isMember, config.mayVote(), config.dead());
     timeouts = new AdaptiveTimeouts(config.election());
@@ -143,6 +144,7 @@ final class Voter implements AutoCloseable {
         new CommandGuard(guard, () -> replica.feed().image().snapshot(), force),
         new DoubleVoteGuard(config.self(), votes),
         new PromotionGuard(this::configuration),
+        shown,
         new StaleCommitGuard(),
         new LostResponseGuard(),
         new LogTruncationGuard(),
@@ -184,6 +186,12 @@ final class Voter implements AutoCloseable {
             @Override
             public SnapshotStore getSnapshotStore() {
               return sealed == null ? super.getSnapshotStore() : sealed;
+            }
+
+            @Override
+            public void setLastApplied(long index) {
+              shown.onApplied(index, getCommitIndex());
+              super.setLastApplied(index);
             }
           };
       opened.setElectionTimeout(config.election());
@@ -255,7 +263,7 @@ final class Voter implements AutoCloseable {
     try {
       committed.save(index);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot write in " + config.directory(), e);
+      failure.fail(new UncheckedIOException("cannot write in " + config.directory(), e));
     }
   }
 

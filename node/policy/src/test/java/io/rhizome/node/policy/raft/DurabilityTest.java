@@ -151,8 +151,7 @@ class DurabilityTest {
   @Test
   void aLoneVoterExposesOnlyDurableEntries() {
     PolicyReplica replica =
-        new PolicyReplica(
-            new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 0, () -> 0, index -> {});
+        new PolicyReplica(new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 0, () -> 0);
     force.broken = true;
 
     assertThatThrownBy(() -> replica.apply(7, PolicyReplica.PROPOSE, proposal(), 1))
@@ -165,8 +164,7 @@ class DurabilityTest {
             new CountedForce(),
             new VoterFailure(),
             () -> 0,
-            () -> 0,
-            index -> {});
+            () -> 0);
     sound.apply(7, PolicyReplica.PROPOSE, proposal(), 1);
     assertThat(sound.feed().image().snapshot().version()).isEqualTo(1);
   }
@@ -210,8 +208,7 @@ class DurabilityTest {
   @Test
   void aSnapshotThatCannotBeReadStopsTheVoter() {
     PolicyReplica replica =
-        new PolicyReplica(
-            new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 5, () -> 5, index -> {});
+        new PolicyReplica(new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 5, () -> 5);
     HeapBuffer damaged = HeapBuffer.allocate(64);
     damaged.writeInt(3).write(new byte[] {9, 9, 9}).flip();
 
@@ -229,8 +226,7 @@ class DurabilityTest {
   @Test
   void anEntryAfterASnapshotThatWasNeverInstalledStopsTheVoter() {
     PolicyReplica replica =
-        new PolicyReplica(
-            new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 5, () -> 5, index -> {});
+        new PolicyReplica(new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 5, () -> 5);
 
     assertThatThrownBy(() -> replica.apply(6, PolicyReplica.PROPOSE, proposal(), 1))
         .hasMessageContaining("snapshot 5 could not be installed");
@@ -267,8 +263,7 @@ class DurabilityTest {
   @Test
   void anEntryOfALaterReleaseStopsTheVoterWithoutBeingApplied() {
     PolicyReplica replica =
-        new PolicyReplica(
-            new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 0, () -> 0, index -> {});
+        new PolicyReplica(new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 0, () -> 0);
 
     assertThatThrownBy(() -> replica.apply(7, OperationId.command("propose-2"), proposal(), 1))
         .hasMessageContaining("entry 7")

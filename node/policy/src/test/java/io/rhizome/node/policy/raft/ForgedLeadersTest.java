@@ -107,8 +107,7 @@ class ForgedLeadersTest {
             new CountedForce(),
             new VoterFailure(),
             () -> 0,
-            () -> 0,
-            index -> {});
+            () -> 0);
     return new OpenSessionEntry(
         inTerm,
         System.currentTimeMillis(),

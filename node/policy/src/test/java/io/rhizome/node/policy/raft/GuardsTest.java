@@ -268,8 +268,7 @@ class GuardsTest {
   }
 
   private static PolicyReplica replica(LogForce force, VoterFailure failure) {
-    return new PolicyReplica(
-        new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 0, () -> 0, index -> {});
+    return new PolicyReplica(new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 0, () -> 0);
   }
 
   private static CommandRequest command(long session, Proposal proposal) {

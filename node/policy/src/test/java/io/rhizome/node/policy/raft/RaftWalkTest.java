@@ -45,6 +45,7 @@ class RaftWalkTest {
         "all disks full",
         "start on a full disk",
         "compaction",
+        "replay",
         "minority",
         "outages in turn",
         "promotion",

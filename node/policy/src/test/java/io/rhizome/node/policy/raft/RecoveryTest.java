@@ -180,8 +180,7 @@ class RecoveryTest {
     await().atMost(Voters.SOON).until(() -> voters.store(node(2)).snapshot().version() == 1);
     voters.stop(node(1));
     assertThatThrownBy(() -> voters.write(node(2), "lost"))
-        .hasMessageContaining("1 of 2 voters unreachable")
-        .hasMessageContaining("rhizome policy recover --from");
+        .hasMessageContaining("1 of 2 voters unreachable: " + node(1).shortName());
 
     recover(node(2), 1);
 

@@ -36,6 +36,7 @@ public final class WalkScenarios extends WalkedMesh {
             case "start on a full disk" -> scenarios.startOnAFullDisk();
             case "all disks full" -> scenarios.allDisksFull();
             case "compaction" -> scenarios.compaction();
+            case "replay" -> scenarios.replay();
             case "minority" -> scenarios.minority();
             case "outages in turn" -> scenarios.outagesInTurn();
             case "promotion" -> scenarios.promotion();
@@ -91,6 +92,41 @@ public final class WalkScenarios extends WalkedMesh {
       startAll();
       pass(30 * SECONDS, "all are back", this::isWhole);
     }
+  }
+
+  /**
+   * A voter that was away, and then one that lost its disk, is killed while it receives the log. It
+   * restarts without a leader in reach, and must not show a state from the middle of the log.
+   */
+  private void replay() throws IOException {
+    NodeId away = leader().node.equals(node(3)) ? node(2) : node(3);
+    write(voter(away), 9);
+    pass(5 * SECONDS, "all follow", this::allEqual);
+    long before = sequence.version();
+    kill(voter(away));
+    for (int i = 0; i < 20; i++) {
+      write(leader(), LARGE_BYTES);
+    }
+    restartHalfWay(away, before);
+    kill(voter(away));
+    disks.lose(directory(away));
+    restartHalfWay(away, 0);
+  }
+
+  private void restartHalfWay(NodeId node, long shown) {
+    startAgain(node);
+    long end = world.nowNanos() + 60 * SECONDS;
+    while (voter(node).voter.replica().feed().image().snapshot().version() < shown + 5) {
+      check(world.step(end), "it gets no log");
+      check(voter(node).version() <= shown, "it shows version %d", voter(node).version());
+    }
+    wires.cut(node);
+    kill(voter(node));
+    startAgain(node);
+    pass(5 * SECONDS);
+    check(voter(node).version() == shown, "it restarts at version %d", voter(node).version());
+    wires.heal();
+    pass(60 * SECONDS, "it has it", () -> isWhole() && allEqual());
   }
 
   /** A joined node and the leader restart before the promotion. */

@@ -290,6 +290,7 @@ class WalkedMesh {
       pass(60 * SECONDS, "a write commits", () -> writes(node, 1, before));
     }
     pass(60 * SECONDS, "everybody has everything", this::allEqual);
+    sequence.checkAllShown();
     logsMatch();
     for (WalkedSequence.Told told : followers.values()) {
       check(told.version() == sequence.version(), "a follower is behind");

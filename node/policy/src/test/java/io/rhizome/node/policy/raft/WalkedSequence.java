@@ -24,6 +24,7 @@ final class WalkedSequence {
   private final PolicyMachine machine = new PolicyMachine(PolicyImage.EMPTY);
   private final SortedMap<ProposalId, Long> versions = new TreeMap<>();
   private final SortedMap<ProposalId, String> refused = new TreeMap<>();
+  private final SortedMap<Long, ProposalId> awaited = new TreeMap<>();
   private @Nullable AssertionError broken;
 
   long version() {
@@ -71,6 +72,15 @@ final class WalkedSequence {
     check(twice == null, "%s is committed twice, %s and %d", record.id(), twice, version);
     String why = refused.get(record.id());
     check(why == null, "%s is committed, but its author was told %s", record.id(), why);
+    ProposalId promised = awaited.remove(version);
+    if (promised != null) {
+      acknowledged(promised, version);
+    }
+  }
+
+  /** Checks that every acknowledged write has been shown. */
+  void checkAllShown() {
+    check(awaited.isEmpty(), "acknowledged but never shown: %s", awaited);
   }
 
   void shown(String who, PolicySnapshot snapshot) {
@@ -87,7 +97,13 @@ final class WalkedSequence {
         snapshot.version());
   }
 
+  /** A leader shows a batch of writes together, so the check may have to wait for the version. */
   void acknowledged(ProposalId id, long version) {
+    if (version > version()) {
+      ProposalId other = awaited.put(version, id);
+      check(other == null || other.equals(id), "%s and %s are both version %d", id, other, version);
+      return;
+    }
     Long known = versions.get(id);
     check(
         known != null && known == version,
