@@ -34,6 +34,7 @@ final class PolicyIT {
   private static final String QUICK = "policy.replaceVoterAfter=5s";
 
   private static final Pattern VOTE_REMOVED = Pattern.compile("\\((\\w+)\\) is no longer a voter");
+  private static final Pattern HANDED_OVER = Pattern.compile("handed the lead to node (\\w+)");
   private static final Pattern INVITED = Pattern.compile("making \\S+ \\((\\w+)\\) a voter");
 
   private LocalMesh mesh;
@@ -128,6 +129,20 @@ final class PolicyIT {
     policy.awaitSite(dead, "later");
     policy.awaitVoters(VOTERS);
     assertThat(policy.voters()).doesNotContain(dead);
+  }
+
+  @Test
+  void aLeaderThatIsStoppedHandsOverFirst() throws IOException, InterruptedException {
+    policy.applySoon(1, "before-stop");
+    int leader = policy.leader();
+    int before = named(leader, HANDED_OVER).size();
+    mesh.node(leader).terminate();
+    mesh.node(leader).awaitExit(LIMIT);
+    List<String> successors = named(leader, HANDED_OVER);
+    start(List.of(leader));
+    policy.awaitVoters(VOTERS);
+
+    assertThat(successors).hasSize(before + 1);
   }
 
   @Test

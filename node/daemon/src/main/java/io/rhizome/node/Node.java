@@ -333,6 +333,7 @@ public final class Node implements AutoCloseable {
     ready = false;
     api.setReady(false);
     features.forEach(Feature::drain);
+    policy.handOver();
     ClusterWiring.leave(gossip);
     streams.close();
     long end = System.nanoTime() + limit.toNanos();

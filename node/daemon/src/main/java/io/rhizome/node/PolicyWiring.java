@@ -62,12 +62,14 @@ final class PolicyWiring {
     voters = new GrpcVoterTransport(cluster.channels);
     epochs = openEpochs();
     quorum = cluster.shutdown.add(openQuorum());
-    long enrolledVersion = cluster.enrollments.known().policy().version();
+    // Only the first start of an initial node may precede the mesh's first policy.
+    long leastVersion =
+        Math.max(cluster.enrollments.known().policy().version(), cluster.isFirstStart() ? 0 : 1);
     store =
         cluster.shutdown.add(
             new NodePolicyStore(
                 quorum.store(),
-                enrolledVersion,
+                leastVersion,
                 cluster.enrolled::name,
                 quorum.thread(),
                 System::nanoTime));
@@ -79,12 +81,17 @@ final class PolicyWiring {
         PolicyRouting.watching(
             store(), KnownRules.get().routers(), () -> LocalTime.now(ZoneOffset.UTC));
     // Created last, so that access and routing have the policy when it counts as arrived.
-    first = new FirstPolicy(store(), enrolledVersion, quorum.replayed());
+    first = new FirstPolicy(store(), leastVersion, quorum.replayed());
     access.closeWhile(first::isAwaited);
   }
 
   PolicyStore store() {
     return store;
+  }
+
+  /** Passes on the lead of the voters. Call while peers still reach this node. Blocks briefly. */
+  void handOver() throws InterruptedException {
+    quorum.handOver();
   }
 
   private Epochs openEpochs() throws IOException {

@@ -23,6 +23,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -161,6 +162,18 @@ public final class QuorumMember implements AutoCloseable {
    */
   public CompletionStage<Long> recover(EpochStatement order) {
     return driver.recover(order);
+  }
+
+  /**
+   * As {@link VotingPolicyStore#handOver}, if this node has a vote. Blocks until that has ended.
+   */
+  public void handOver() throws InterruptedException {
+    VotingPolicyStore voter = stores.voter();
+    if (voter != null) {
+      CountDownLatch done = new CountDownLatch(1);
+      var unused = voter.handOver().thenRun(done::countDown);
+      done.await();
+    }
   }
 
   private void checkVoters() {

@@ -84,6 +84,11 @@ final class VirtualVoter implements VotingPolicyStore {
   }
 
   @Override
+  public CompletionStage<Void> handOver() {
+    return CompletableFuture.completedFuture(null);
+  }
+
+  @Override
   public CompletionStage<PolicyImage> retire() {
     return CompletableFuture.completedFuture(image);
   }

@@ -40,6 +40,12 @@ public interface VotingPolicyStore extends PolicyStore {
   boolean isDecided(Voting voting);
 
   /**
+   * Prepares a stop: this voter passes on the lead if it has it, and stands for no more elections.
+   * It keeps voting. Completes within a few seconds, whether or not another voter leads by then.
+   */
+  CompletionStage<Void> handOver();
+
+  /**
    * Stops participating permanently. Close the store afterwards.
    *
    * @return the state after applying the whole local log, including uncommitted entries

@@ -28,17 +28,17 @@ public final class FirstPolicy {
   /**
    * Starts watching the store. Watchers that were added earlier see each version first.
    *
-   * @param enrolledVersion the policy version of the saved enrollments; 0 while a mesh is founded
+   * @param leastVersion a version that this node is known to have reached; 0 while a mesh is
+   *     founded
    * @param replayed completes once the store shows what this node's disk holds
    */
-  public FirstPolicy(PolicyStore store, long enrolledVersion, CompletionStage<Void> replayed) {
+  public FirstPolicy(PolicyStore store, long leastVersion, CompletionStage<Void> replayed) {
     CompletableFuture<Void> complete = new CompletableFuture<>();
     arrived = CompletableFuture.allOf(complete, replayed.toCompletableFuture());
-    if (enrolledVersion == 0) {
+    if (leastVersion == 0) {
       complete.complete(null);
     } else {
-      onArrival(
-          store.watch(enrolledVersion - 1, new PolicyVersionWaiter(enrolledVersion, complete)));
+      onArrival(store.watch(leastVersion - 1, new PolicyVersionWaiter(leastVersion, complete)));
     }
   }
 

@@ -120,6 +120,11 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
   }
 
   @Override
+  public CompletionStage<Void> handOver() {
+    return supervisor.voter().handOver();
+  }
+
+  @Override
   public CompletionStage<PolicyImage> retire() {
     return supervisor.voter().retire();
   }

@@ -69,7 +69,8 @@ final class RaftWire {
     return dispatcher.receive(subject, request);
   }
 
-  private CompletableFuture<Object> send(MemberId to, String subject, Object request) {
+  /** As {@link RaftDispatcher.Sender}. */
+  CompletableFuture<Object> send(MemberId to, String subject, Object request) {
     NodeId node = NodeId.parse(to.id());
     try {
       if (node.equals(self)) {

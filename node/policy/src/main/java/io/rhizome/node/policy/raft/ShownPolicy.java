@@ -39,6 +39,11 @@ final class ShownPolicy implements RaftInterceptor {
         });
   }
 
+  /** Makes the state that an earlier run showed last the first that this run shows. */
+  synchronized void resumeAt(long index) {
+    boolean unused = catchUp.mayShow(0, index);
+  }
+
   /** Call after each entry of any kind, because the commit index need not be that of a proposal. */
   void onApplied(long index, long commitIndex) {
     PolicyImage image = applied.image();

@@ -73,6 +73,8 @@ final class Voter implements AutoCloseable {
   private final ContactTracker contacts;
   private final Proposer proposer;
   private final EarlyVoteGuard early;
+  private final HeardLeaderGuard heard;
+  private final HandOver handOver;
   private final RaftContext raft;
   private final VoterProbes probes;
   private final AdaptiveTimeouts timeouts;
@@ -116,10 +118,12 @@ final class Voter implements AutoCloseable {
     early = new EarlyVoteGuard();
     StaleEntryGuard entries = new StaleEntryGuard();
     contacts = new ContactTracker(nanoTime);
-    interceptors(guard, votes, entries).forEach(each -> each.install(wire.dispatcher()));
+    probes = new VoterProbes(transport, this::others, nanoTime, timeouts);
+    heard = new HeardLeaderGuard(nanoTime, () -> server().getElectionTimeout());
+    handOver = new HandOver(this::server, transport, heard, probes, executor, nanoTime);
+    interceptors(guard, votes, entries, wire).forEach(each -> each.install(wire.dispatcher()));
     protocol = wire.dispatcher().protocol();
     proposer = new Proposer(self, protocol, replica);
-    probes = new VoterProbes(transport, this::others, nanoTime, timeouts);
     UnforcedSegments.remove(config.directory());
     raft = open();
     afresh = raft.getCluster().getConfiguration() == null;
@@ -133,13 +137,18 @@ final class Voter implements AutoCloseable {
             MEASURE_MILLIS,
             MEASURE_MILLIS,
             TimeUnit.MILLISECONDS);
-    begin(() -> transport.serve(VoterProbes.answering(this::voters, wire::handle)));
+    begin(
+        () ->
+            transport.serve(VoterProbes.answering(this::voters, handOver.answering(wire::handle))));
   }
 
   /** Lists the interceptors in order from the wire to Atomix. */
   private List<RaftInterceptor> interceptors(
-      ProposalGuard guard, VoteFile votes, StaleEntryGuard entries) {
+      ProposalGuard guard, VoteFile votes, StaleEntryGuard entries, RaftWire wire) {
     return List.of(
+        handOver,
+        heard,
+        new CommitNotice(this::server, wire::send),
         new DurableAppendGuard(force, task -> raft.getThreadContext().execute(task)),
         new CommandGuard(guard, () -> replica.feed().image().snapshot(), force),
         new DoubleVoteGuard(config.self(), votes),
@@ -152,6 +161,10 @@ final class Voter implements AutoCloseable {
         early,
         entries,
         contacts);
+  }
+
+  private RaftContext server() {
+    return raft;
   }
 
   private @Nullable Configuration configuration() {
@@ -254,6 +267,7 @@ final class Voter implements AutoCloseable {
   private void applyKnown(long known) {
     long index = Math.min(known, raft.getLogWriter().getLastIndex());
     if (index > 0) {
+      shown.resumeAt(index);
       raft.setCommitIndex(index);
       raft.getServiceManager().applyAll(index);
     }
@@ -409,6 +423,12 @@ final class Voter implements AutoCloseable {
 
   private long appliedIndex() {
     return raft.getLastApplied();
+  }
+
+  CompletableFuture<Void> handOver() {
+    return failure.cause() != null || closed.get()
+        ? CompletableFuture.completedFuture(null)
+        : handOver.begin();
   }
 
   CompletableFuture<Void> leave() {

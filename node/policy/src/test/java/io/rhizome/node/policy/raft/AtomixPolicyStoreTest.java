@@ -176,8 +176,8 @@ class AtomixPolicyStoreTest {
             PolicyException.class,
             e -> assertThat(e.code()).isEqualTo(PolicyException.Code.NO_QUORUM))
         .hasMessageContaining("2 of 3 voters unreachable")
-        .hasMessageContaining(node(2).toString())
-        .hasMessageContaining(node(3).toString());
+        .hasMessageContaining(node(2).shortName())
+        .hasMessageContaining(node(3).shortName());
     assertThat(System.nanoTime() - start).isLessThan(3_000_000_000L);
 
     voters.wires.heal();

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedSet;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,6 +87,9 @@ public final class RandomFaultWalk extends WalkedMesh {
       NodeId node = any();
       fault("cut", node);
       wires.cut(node);
+    } else if (chance < 941) {
+      count("link cut");
+      wires.cutLink(any(), any());
     } else if (chance < 955) {
       count("healed");
       wires.heal();
@@ -152,6 +156,8 @@ public final class RandomFaultWalk extends WalkedMesh {
     if (how == 0) {
       fault("closed", node);
       voter.process.hangUntil(0);
+      CompletableFuture<Void> handed = voter.handOver();
+      pass(6 * SECONDS, "the hand-over ends", handed::isDone);
       voter.close();
     }
     kill(voter);

@@ -21,6 +21,8 @@ final class VirtualWires {
   private final VirtualWorld world;
   private final SortedMap<NodeId, Server> servers = new TreeMap<>();
   private final TreeSet<NodeId> cut = new TreeSet<>();
+  private final TreeSet<NodeId> cutLink = new TreeSet<>();
+  private List<String> unknownSubjects = List.of();
   private final TreeSet<NodeId> stalled = new TreeSet<>();
   private final List<Runnable> held = new ArrayList<>();
   private Weather weather = Weather.CALM;
@@ -54,6 +56,17 @@ final class VirtualWires {
     cut.add(node);
   }
 
+  /** Drops the messages between two nodes, which still reach all others. */
+  void cutLink(NodeId one, NodeId other) {
+    cutLink.clear();
+    cutLink.addAll(List.of(one, other));
+  }
+
+  /** Makes all nodes reject the subjects that release 0.3 does not know, as it does. */
+  void actAsRelease03() {
+    unknownSubjects = List.of("resigned", "campaign");
+  }
+
   /** Holds a node's messages back until {@link #heal}, as TCP does during a short outage. */
   void stall(NodeId node) {
     stalled.add(node);
@@ -74,6 +87,7 @@ final class VirtualWires {
 
   void heal() {
     cut.clear();
+    cutLink.clear();
     stalled.clear();
     held.forEach(Runnable::run);
     held.clear();
@@ -134,7 +148,7 @@ final class VirtualWires {
       byte[] body,
       CompletableFuture<byte[]> answer) {
     Server server = servers.get(to);
-    if (server == null) {
+    if (server == null || unknownSubjects.contains(subject)) {
       send(
           to,
           from,
@@ -183,7 +197,10 @@ final class VirtualWires {
 
   private void send(
       NodeId from, NodeId to, VirtualWorld.@Nullable Incarnation owner, Runnable arrive) {
-    if (cut.contains(from) || cut.contains(to) || chance(weather.lost())) {
+    if (cut.contains(from)
+        || cut.contains(to)
+        || cutLink.containsAll(List.of(from, to))
+        || chance(weather.lost())) {
       return;
     }
     if (stalled.contains(from) || stalled.contains(to)) {

@@ -8,9 +8,11 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.Change;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 
 /** Scripted scenarios that random walks rarely reach, checked by the same invariants. */
 public final class WalkScenarios extends WalkedMesh {
@@ -37,6 +39,14 @@ public final class WalkScenarios extends WalkedMesh {
             case "all disks full" -> scenarios.allDisksFull();
             case "compaction" -> scenarios.compaction();
             case "replay" -> scenarios.replay();
+            case "broken link" -> scenarios.brokenLink();
+            case "hand-over" -> scenarios.handOver(100 * MILLIS);
+            case "hand-over to release 0.3" -> {
+              scenarios.wires.actAsRelease03();
+              scenarios.handOver(4 * SECONDS);
+            }
+            case "all stop" -> scenarios.allStop();
+            case "commit notice" -> scenarios.commitNotice();
             case "minority" -> scenarios.minority();
             case "outages in turn" -> scenarios.outagesInTurn();
             case "promotion" -> scenarios.promotion();
@@ -127,6 +137,63 @@ public final class WalkScenarios extends WalkedMesh {
     check(voter(node).version() == shown, "it restarts at version %d", voter(node).version());
     wires.heal();
     pass(60 * SECONDS, "it has it", () -> isWhole() && allEqual());
+  }
+
+  /**
+   * Only the link between the leader and one voter fails. The leader stays, but is replaced in the
+   * usual time once it dies.
+   */
+  private void brokenLink() {
+    WalkingVoter first = leader();
+    long term = first.voter.term();
+    wires.cutLink(first.node, first.node.equals(node(3)) ? node(2) : node(3));
+    pass(60 * SECONDS);
+    check(first.leads() && first.voter.term() == term, "the leader was deposed");
+    write(first, 9);
+    kill(first);
+    pass(5 * SECONDS, "another leads", () -> voters.values().stream().anyMatch(v -> v.leads()));
+  }
+
+  /** Each leader in turn is stopped during a write, which still commits. */
+  private void handOver(long withinNanos) {
+    for (int i = 0; i < 6; i++) {
+      WalkingVoter first = leader();
+      WalkingVoter other = voter(first.node.equals(node(3)) ? node(2) : node(3));
+      write(other, 9);
+      pass(SECONDS);
+      long before = sequence.version();
+      propose(other, "m", 9, Change.ANY);
+      pass(i * MILLIS);
+      CompletableFuture<Void> done = first.handOver();
+      pass(withinNanos, "it has handed over", done::isDone);
+      kill(first);
+      check(voters.values().stream().anyMatch(v -> v.leads()), "nobody leads");
+      pass(SECONDS, "the write commits", () -> sequence.version() > before);
+      startAll();
+      pass(30 * SECONDS, "all are back", () -> isWhole() && allEqual());
+    }
+  }
+
+  /** A leader does not wait for voters that are stopping too, or are gone. */
+  private void allStop() {
+    WalkingVoter first = leader();
+    List<WalkingVoter> others = voters.values().stream().filter(v -> !v.leads()).toList();
+    CompletableFuture<Void> stopping = others.get(0).handOver();
+    kill(others.get(1));
+    CompletableFuture<Void> done = first.handOver();
+    pass(200 * MILLIS, "both may stop", () -> done.isDone() && stopping.isDone());
+    kill(first);
+    kill(others.get(0));
+  }
+
+  /** Every voter shows a write well before the next heartbeat. */
+  private void commitNotice() {
+    for (int i = 0; i < 9; i++) {
+      long before = sequence.version();
+      propose(voter(node(1 + i % VOTERS)), "m", 9, Change.ANY);
+      pass(30 * MILLIS);
+      check(sequence.version() > before && allEqual(), "a voter is behind: %s", voters.values());
+    }
   }
 
   /** A joined node and the leader restart before the promotion. */

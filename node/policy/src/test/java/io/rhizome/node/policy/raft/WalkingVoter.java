@@ -10,6 +10,7 @@ import io.rhizome.node.policy.PolicyWatcher;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Field;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A voter process in a walk. */
@@ -139,6 +140,13 @@ final class WalkingVoter {
         + raft.getLogWriter().getLastIndex()
         + " waits for "
         + waiting;
+  }
+
+  /** Begins a graceful stop. */
+  CompletableFuture<Void> handOver() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    world.as(process, null, () -> store.handOver().thenRun(() -> done.complete(null)));
+    return done;
   }
 
   void close() {
