@@ -188,6 +188,7 @@ final class PolicyWiring {
         cluster.meshId,
         quorum,
         store,
+        first::isAwaited,
         epochs,
         voters,
         follower ->

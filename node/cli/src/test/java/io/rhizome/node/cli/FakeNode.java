@@ -134,7 +134,8 @@ public final class FakeNode {
                     MESH,
                     voter -> false,
                     policy,
-                    new PolicyRecoveryPort(() -> Optional.ofNullable(epoch), this::recover)))
+                    new PolicyRecoveryPort(() -> Optional.ofNullable(epoch), this::recover),
+                    () -> false))
             .addService(
                 new JobService(
                         new TenantJobs(

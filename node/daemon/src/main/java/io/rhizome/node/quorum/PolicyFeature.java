@@ -19,6 +19,7 @@ import io.rhizome.node.quorum.peers.VotingEpoch;
 import io.rhizome.node.resources.fleet.FleetNode;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -27,11 +28,10 @@ import org.jspecify.annotations.Nullable;
 public final class PolicyFeature implements Feature {
   private final String mesh;
   private final QuorumMember quorum;
-  private final PolicyStore store;
+  private final PolicyService service;
   private final Epochs epochs;
   private final GrpcVoterTransport voters;
   private final PolicyFeedService feed;
-  private final PolicyService service;
   private final @Nullable BootstrapProposer founder;
   private final KnownMembers members;
 
@@ -40,6 +40,7 @@ public final class PolicyFeature implements Feature {
       String mesh,
       QuorumMember quorum,
       PolicyStore store,
+      BooleanSupplier awaited,
       Epochs epochs,
       GrpcVoterTransport voters,
       Function<NodeId, FeedPace> pace,
@@ -48,7 +49,7 @@ public final class PolicyFeature implements Feature {
       KnownMembers members) {
     this.mesh = mesh;
     this.quorum = quorum;
-    this.store = store;
+
     this.epochs = epochs;
     this.voters = voters;
     this.feed =
@@ -61,8 +62,10 @@ public final class PolicyFeature implements Feature {
     this.service =
         new PolicyService(
             mesh,
-            metered, store,
-            new PolicyRecoveryPort(epochs::current, quorum::recover));
+            metered,
+            store,
+            new PolicyRecoveryPort(epochs::current, quorum::recover),
+            awaited);
     this.founder = founder;
     this.members = members;
   }
@@ -87,7 +90,7 @@ public final class PolicyFeature implements Feature {
 
   @Override
   public void addRoutes(RestRoutes routes) {
-    new PolicyEndpoints(routes, mesh, store::image, () -> FleetNode.all(members)).add();
+    new PolicyEndpoints(routes, mesh, service::readable, () -> FleetNode.all(members)).add();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.rhizome.node.quorum;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
@@ -39,6 +40,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -67,6 +69,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
   private final String mesh;
   private final Predicate<NodeId> metered;
   private final PolicyStore store;
+  private final BooleanSupplier awaited;
   private final PolicyRecoveryPort recovery;
   private final ResourceRules rules = new ResourceRules();
   private volatile Losses losses = proposal -> CompletableFuture.completedFuture(List.of());
@@ -83,9 +86,15 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
    *
    * @param mesh the mesh id, which proposals must name
    * @param metered tests whether the link to a node is priced, capped or thin
+   * @param awaited true while this node has no complete policy
    */
   public PolicyService(
-      String mesh, Predicate<NodeId> metered, PolicyStore store, PolicyRecoveryPort recovery) {
+      String mesh,
+      Predicate<NodeId> metered,
+      PolicyStore store,
+      PolicyRecoveryPort recovery,
+      BooleanSupplier awaited) {
+    this.awaited = awaited;
     this.mesh = mesh;
     this.metered = metered;
     this.store = store;
@@ -145,9 +154,28 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
   @Override
   public void getPolicy(GetPolicyRequest request, StreamObserver<GetPolicyResponse> observer) {
-    byte[] image = PolicyCodec.encode(withoutSecrets(store.image()));
+    byte[] image;
+    try {
+      image = PolicyCodec.encode(withoutSecrets(readable()));
+    } catch (StatusRuntimeException e) {
+      observer.onError(e);
+      return;
+    }
     var parts = (ServerCallStreamObserver<GetPolicyResponse>) observer;
     parts.setOnReadyHandler(new ImageSender(image, parts));
+  }
+
+  /**
+   * Returns the policy, or throws, so that no backup or plan takes a missing one for an empty one.
+   */
+  PolicyImage readable() {
+    if (awaited.getAsBoolean()) {
+      throw Status.UNAVAILABLE
+          .withDescription(
+              "this node does not have the mesh's policy yet; try again in a moment, or ask another node")
+          .asRuntimeException();
+    }
+    return store.image();
   }
 
   /** Sends a policy image in parts whenever the stream is ready. */

@@ -423,6 +423,7 @@ class AccessTest {
         Reason.STALE_POLICY, reason, () -> onLoopback.require(Permission.INFER, HERE, null, null));
     refused(Reason.STALE_POLICY, reason, () -> infer(null));
     refused(Reason.STALE_POLICY, reason, () -> infer(notYetKnown));
+    refused(Reason.STALE_POLICY, reason, () -> access.requireModel("", List.of("forwarded")));
     awaited.set(false);
     assertThat(onLoopback.require(Permission.INFER, HERE, null, null).tenant()).isEmpty();
   }

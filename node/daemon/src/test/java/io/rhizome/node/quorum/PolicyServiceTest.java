@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,7 @@ class PolicyServiceTest {
 
   private final InMemoryPolicyStore store =
       new InMemoryPolicyStore(SELF, (policy, proposal) -> {}, () -> 0);
+  private final AtomicBoolean awaited = new AtomicBoolean();
   private Server server;
   private ManagedChannel channel;
   private volatile List<String> losses = List.of();
@@ -60,7 +62,8 @@ class PolicyServiceTest {
             "mesh",
             voter -> false,
             store,
-            new PolicyRecoveryPort(Optional::empty, PolicyServiceTest::recovered));
+            new PolicyRecoveryPort(Optional::empty, PolicyServiceTest::recovered),
+            awaited::get);
     policy.refuseLosses(proposal -> CompletableFuture.completedFuture(losses));
     server = InProcessServerBuilder.forName(name).addService(policy).build().start();
     channel = InProcessChannelBuilder.forName(name).build();
@@ -105,6 +108,13 @@ class PolicyServiceTest {
             () -> service().propose(ProposeRequest.newBuilder().setProposal(junk()).build()))
         .hasMessageContaining("INVALID_ARGUMENT");
     assertThat(store.snapshot().version()).isZero();
+  }
+
+  @Test
+  void aMissingPolicyIsNotPassedOffAsAnEmptyOne() {
+    awaited.set(true);
+    assertThatThrownBy(() -> service().getPolicy(GetPolicyRequest.getDefaultInstance()).next())
+        .hasMessageContaining("UNAVAILABLE: this node does not have the mesh's policy yet");
   }
 
   @Test

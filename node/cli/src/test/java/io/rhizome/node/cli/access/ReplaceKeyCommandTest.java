@@ -75,7 +75,8 @@ class ReplaceKeyCommandTest {
                     founding.mesh(),
                     any -> false,
                     unreliable(policy),
-                    new PolicyRecoveryPort(Optional::empty, order -> new CompletableFuture<>())))
+                    new PolicyRecoveryPort(Optional::empty, order -> new CompletableFuture<>()),
+                    () -> false))
             .build()
             .start();
   }

@@ -94,7 +94,8 @@ class AccessGuardTest {
                         Optional::empty,
                         epoch ->
                             CompletableFuture.failedFuture(
-                                new UnsupportedOperationException("nobody recovers here")))))
+                                new UnsupportedOperationException("nobody recovers here"))),
+                    () -> false))
             .intercept(
                 new AccessGuard(
                     new PortAuthenticator(access, true),
