@@ -119,14 +119,13 @@ public final class OutboundHttp implements AutoCloseable {
       Duration totalLimit)
       throws OutboundException, InterruptedException {
     URI url = URI.create(target.url().toASCIIString());
-    boolean tls = "https".equals(url.getScheme());
-    Endpoint server = server(url);
-    HttpProxy proxy = proxies.proxyFor(url);
-    String authority = url.getHost() + (url.getPort() < 0 ? "" : ":" + url.getPort());
+    ServerAddress server = ServerAddress.of(url);
+    Endpoint firstHop = server.endpoint();
+    HttpProxy proxy = proxies.proxyFor(server);
     String path =
         (url.getRawPath().isEmpty() ? "/" : url.getRawPath())
             + (url.getRawQuery() == null ? "" : "?" + url.getRawQuery());
-    headers.authority(authority).set(HttpHeaderNames.USER_AGENT, "rhizome");
+    headers.authority(server.authority()).set(HttpHeaderNames.USER_AGENT, "rhizome");
     setHeaders(headers, target.headers());
     RequestOptionsBuilder options =
         RequestOptions.builder()
@@ -134,40 +133,27 @@ public final class OutboundHttp implements AutoCloseable {
             .responseTimeoutMode(ResponseTimeoutMode.FROM_START)
             .writeTimeout(Duration.ZERO)
             .maxResponseLength(0);
-    if (tls) {
+    if (server.tls()) {
       options.clientTlsSpec(
           ClientTlsSpec.builder()
               .trustedCertificates(authorities.certificates(target.ca()))
               .build());
     } else if (proxy != null) {
       // Proxies commonly allow CONNECT only to port 443, so a plain request goes to the proxy.
-      server = Endpoint.of(proxy.host(), proxy.port());
-      path = "http://" + authority + path;
+      firstHop = Endpoint.of(proxy.host(), proxy.port());
+      path = "http://" + server.authority() + path;
       // Tinyproxy closes each connection without saying so, which would fail the next request.
       headers.add(login(proxy)).set(HttpHeaderNames.CONNECTION, "close");
     }
     HttpResponse sent =
-        client(tls, server, path)
+        client(server.tls(), firstHop, path)
             .execute(HttpRequest.of(headers.build(), HttpData.wrap(body)), options.build());
     IncomingResponse response = new IncomingResponse(sent, proxy, silenceLimit);
-    if (proxy != null && !tls && response.status() == HttpProxy.LOGIN_REQUIRED) {
+    if (proxy != null && !server.tls() && response.status() == HttpProxy.LOGIN_REQUIRED) {
       response.close();
       throw proxy.refusal(response.status());
     }
     return response;
-  }
-
-  private static Endpoint server(URI url) throws OutboundException {
-    try {
-      if (url.getHost() != null && String.valueOf(url.getScheme()).matches("https?")) {
-        return Endpoint.of(url.getHost(), Proxies.port(url));
-      }
-    } catch (IllegalArgumentException e) {
-      // The library's message would quote the address.
-    }
-    throw new OutboundException(
-        Reason.MISCONFIGURED,
-        "the address must be http://HOST[:PORT]/PATH or https://HOST[:PORT]/PATH");
   }
 
   private static void setHeaders(RequestHeadersBuilder request, Map<String, String> headers)
@@ -227,7 +213,9 @@ public final class OutboundHttp implements AutoCloseable {
   private ProxyConfig tunnel(SessionProtocol protocol, Endpoint server) {
     try {
       HttpProxy proxy =
-          protocol.isTls() ? proxies.proxyFor(URI.create("https://" + server.authority())) : null;
+          protocol.isTls()
+              ? proxies.proxyFor(ServerAddress.of(URI.create("https://" + server.authority())))
+              : null;
       return proxy == null
           ? ProxyConfig.direct()
           : ProxyConfig.connect(

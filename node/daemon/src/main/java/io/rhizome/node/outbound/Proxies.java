@@ -40,12 +40,12 @@ final class Proxies {
   }
 
   /** Returns the proxy for an address; null if the connection is direct. */
-  @Nullable HttpProxy proxyFor(URI address) throws OutboundException {
+  @Nullable HttpProxy proxyFor(ServerAddress address) throws OutboundException {
     if (Arrays.stream(variable("no_proxy").toLowerCase(Locale.ROOT).split("[,\\s]+"))
         .anyMatch(entry -> covers(entry, address))) {
       return null;
     }
-    String own = address.getScheme() + "_proxy";
+    String own = address.scheme() + "_proxy";
     String name = variable(own).isEmpty() ? "all_proxy" : own;
     return variable(name).isEmpty()
         ? fromProperties(address)
@@ -76,22 +76,25 @@ final class Proxies {
     return URLDecoder.decode(text.contains(":") ? escaped : escaped + ":", UTF_8);
   }
 
-  private static @Nullable HttpProxy fromProperties(URI address) {
-    Proxy proxy = ProxySelector.getDefault().select(address).get(0);
+  private static @Nullable HttpProxy fromProperties(ServerAddress address) {
+    Proxy proxy =
+        ProxySelector.getDefault()
+            .select(URI.create(address.scheme() + "://" + address.authority()))
+            .get(0);
     return proxy.type() == Proxy.Type.HTTP && proxy.address() instanceof InetSocketAddress server
         ? new HttpProxy(
-            address.getScheme() + ".proxyHost", server.getHostString(), server.getPort(), "")
+            address.scheme() + ".proxyHost", server.getHostString(), server.getPort(), "")
         : null;
   }
 
   /** An entry is a star, a network, or a host or domain with an optional scheme and port. */
-  private static boolean covers(String entry, URI address) {
+  private static boolean covers(String entry, ServerAddress address) {
     String domain =
-        entry.replaceFirst("^" + address.getScheme() + "://", "").replaceFirst("^\\*?\\.", "");
-    String host = address.getHost().toLowerCase(Locale.ROOT);
+        entry.replaceFirst("^" + address.scheme() + "://", "").replaceFirst("^\\*?\\.", "");
+    String host = address.host();
     return entry.equals("*")
         || host.equals("[" + domain + "]")
-        || ("." + host + ":" + port(address)).endsWith("." + domain)
+        || ("." + host + ":" + address.port()).endsWith("." + domain)
         || (!domain.isEmpty() && ("." + host).endsWith("." + domain))
         || (domain.contains("/") && isInNetwork(host, domain));
   }
@@ -106,12 +109,6 @@ final class Proxies {
     } catch (IllegalArgumentException noNetwork) {
       return false;
     }
-  }
-
-  /** Returns the port of an address, or the usual one of its scheme. */
-  static int port(URI address) {
-    int usual = "https".equals(address.getScheme()) ? 443 : DEFAULT_PORT;
-    return address.getPort() < 0 ? usual : address.getPort();
   }
 
   private String variable(String name) {

@@ -227,11 +227,12 @@ class OutboundHttpTest {
     ScriptedServer proxy = open(ScriptedServer.plain());
     http = client(Map.of("http_proxy", "me:p%40s+s@localhost:" + proxy.port()));
 
-    assertThat(post(URI.create("http://pager.invalid/hook?a=b"), "").accepted()).isTrue();
+    assertThat(post(URI.create("http://my_pager.invalid/hook?a=b"), "").accepted()).isTrue();
 
-    assertThat(proxy.requests.get(0).getRequestURI()).hasToString("http://pager.invalid/hook?a=b");
+    assertThat(proxy.requests.get(0).getRequestURI())
+        .hasToString("http://my_pager.invalid/hook?a=b");
     assertThat(proxy.requests.get(0).getRequestHeaders())
-        .containsEntry("Host", List.of("pager.invalid"))
+        .containsEntry("Host", List.of("my_pager.invalid"))
         .containsEntry("Proxy-authorization", List.of("Basic bWU6cEBzK3M="));
   }
 }

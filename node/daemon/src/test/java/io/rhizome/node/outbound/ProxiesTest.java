@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class ProxiesTest {
   private static @Nullable HttpProxy proxy(String url, Map<String, String> environment)
       throws OutboundException {
-    return new Proxies(environment).proxyFor(URI.create(url));
+    return new Proxies(environment).proxyFor(ServerAddress.of(URI.create(url)));
   }
 
   @Test

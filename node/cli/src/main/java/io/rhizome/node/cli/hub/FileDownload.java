@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
+import io.rhizome.node.outbound.IncomingResponse;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -19,10 +19,10 @@ final class FileDownload {
   private static final int BUFFER_BYTES = 64 << 10;
   private static final int MAX_ATTEMPTS_WITHOUT_PROGRESS = 3;
 
-  private final WebClient web;
+  private final HubRequests web;
   private final Progress progress;
 
-  FileDownload(WebClient web, Progress progress) {
+  FileDownload(HubRequests web, Progress progress) {
     this.web = web;
     this.progress = progress;
   }
@@ -36,8 +36,8 @@ final class FileDownload {
     int attempts = 0;
     while (true) {
       long before = Files.exists(part) ? Files.size(part) : 0;
-      try {
-        continueFrom(before, address, part);
+      try (IncomingResponse response = web.get(address, before)) {
+        store(response, before, address, part);
         break;
       } catch (HubException e) {
         throw e;
@@ -58,25 +58,24 @@ final class FileDownload {
     Files.move(part, target, StandardCopyOption.REPLACE_EXISTING);
   }
 
-  private void continueFrom(long offset, URI address, Path part) throws IOException {
-    HttpURLConnection connection = web.get(address, offset);
-    int status = connection.getResponseCode();
+  private void store(IncomingResponse response, long offset, URI address, Path part)
+      throws IOException {
+    int status = response.status();
     if (status == 416) {
       return; // Already complete, or else the checksum will fail.
     }
     if (status != HttpURLConnection.HTTP_OK && status != HttpURLConnection.HTTP_PARTIAL) {
-      throw HubErrors.of(address, connection);
+      throw HubErrors.of(address, response);
     }
     boolean resumed = status == HttpURLConnection.HTTP_PARTIAL;
     long arrived = resumed ? offset : 0;
-    long length = connection.getContentLengthLong();
+    long length = response.contentLength();
     long total = length < 0 ? 0 : arrived + length;
     StandardOpenOption mode =
         resumed ? StandardOpenOption.APPEND : StandardOpenOption.TRUNCATE_EXISTING;
-    try (InputStream in = connection.getInputStream();
-        OutputStream out = Files.newOutputStream(part, StandardOpenOption.CREATE, mode)) {
+    try (OutputStream out = Files.newOutputStream(part, StandardOpenOption.CREATE, mode)) {
       byte[] buffer = new byte[BUFFER_BYTES];
-      for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+      for (int read = response.read(buffer); read >= 0; read = response.read(buffer)) {
         out.write(buffer, 0, read);
         arrived += read;
         progress.arrived(arrived, total);

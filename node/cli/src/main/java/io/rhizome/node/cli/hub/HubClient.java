@@ -4,8 +4,11 @@ package io.rhizome.node.cli.hub;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.client.calls.BackOff;
+import io.rhizome.node.outbound.HttpTarget;
+import io.rhizome.node.outbound.IncomingResponse;
+import io.rhizome.node.outbound.OutboundException;
+import io.rhizome.node.outbound.OutboundHttp;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -13,10 +16,10 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -40,32 +43,44 @@ public final class HubClient {
   private static final Pattern NEXT_PAGE = Pattern.compile("<([^<>]*)>\\s*;\\s*rel=\"?next\\b");
 
   private final URI endpoint;
-  private final WebClient web;
+  private final HubRequests web;
   private final ObjectMapper json = new ObjectMapper();
 
-  private HubClient(URI endpoint, WebClient web) {
+  private HubClient(URI endpoint, HubRequests web) {
     this.endpoint = endpoint;
     this.web = web;
   }
 
   /**
-   * A client with the settings of the hub's own client: its endpoint, token and proxies.
+   * A client with the settings of the hub's own client: its endpoint and token.
    *
-   * @param report is told of each wait before a retry
+   * @param ca the PEM certificates that verify the servers; empty for this machine's
+   * @param report is told of each wait before a retry, and of a login that has expired
    */
-  public static HubClient of(Map<String, String> environment, Consumer<String> report)
-      throws HubException {
-    return of(environment, Thread::sleep, report);
+  public static HubClient of(Map<String, String> environment, String ca, Consumer<String> report) {
+    return of(
+        environment, ca, OutboundHttp.shared(), InstantSource.system(), Thread::sleep, report);
   }
 
-  static HubClient of(Map<String, String> environment, BackOff.Pause pause, Consumer<String> report)
-      throws HubException {
+  static HubClient of(
+      Map<String, String> environment,
+      String ca,
+      OutboundHttp http,
+      InstantSource clock,
+      BackOff.Pause pause,
+      Consumer<String> report) {
     String endpoint = environment.getOrDefault("HF_ENDPOINT", "");
     URI hub =
         URI.create(endpoint.isBlank() ? DEFAULT_ENDPOINT : endpoint.strip().replaceAll("/+$", ""));
-    return new HubClient(
-        hub,
-        new WebClient(hub, HubToken.find(environment), new Proxies(environment), pause, report));
+    BrowserLogin.TokenEndpoint tokens =
+        form ->
+            http.post(
+                new HttpTarget(URI.create(hub + "/oauth/token"), ca, Map.of()),
+                "application/x-www-form-urlencoded",
+                form.getBytes(StandardCharsets.UTF_8),
+                HubRequests.SILENCE_LIMIT);
+    HubToken token = new HubToken(environment, tokens, clock, report);
+    return new HubClient(hub, new HubRequests(http, hub, ca, token, pause, report));
   }
 
   /** Lists the files of a repository at a revision. */
@@ -134,18 +149,18 @@ public final class HubClient {
   private record Page(JsonNode body, @Nullable URI next) {}
 
   private Page read(URI address) throws IOException {
-    HttpURLConnection connection = web.get(address, 0);
-    int status = connection.getResponseCode();
-    if (status != HttpURLConnection.HTTP_OK) {
-      throw HubErrors.of(address, connection);
-    }
-    try (InputStream in = connection.getInputStream()) {
-      byte[] body = in.readNBytes(MAX_LISTING_BYTES);
+    try (IncomingResponse response = web.get(address, 0)) {
+      if (response.status() != HttpURLConnection.HTTP_OK) {
+        throw HubErrors.of(address, response);
+      }
+      byte[] body = response.readNBytes(MAX_LISTING_BYTES);
       if (body.length == MAX_LISTING_BYTES) {
         throw new HubException(address + " answers with more than 16 MiB");
       }
-      Matcher next = NEXT_PAGE.matcher(Objects.toString(connection.getHeaderField("Link"), ""));
+      Matcher next = NEXT_PAGE.matcher(response.header("Link"));
       return new Page(json.readTree(body), next.find() ? address.resolve(next.group(1)) : null);
+    } catch (OutboundException brokenOff) {
+      throw HubErrors.of(address, brokenOff);
     }
   }
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
-import java.io.IOException;
+import io.rhizome.node.outbound.IncomingResponse;
+import io.rhizome.node.outbound.OutboundException;
 import java.net.HttpURLConnection;
 import java.net.URI;
-import java.util.Objects;
 
 /** Explains refused requests to the user. */
 final class HubErrors {
@@ -18,14 +18,24 @@ final class HubErrors {
         subject + " needs permission: accept the model's terms on its page, and " + LOG_IN);
   }
 
+  /** Explains a request that got no answer. */
+  static HubException of(URI address, OutboundException failure) {
+    String remedy =
+        switch (failure.reason()) {
+          case UNREACHABLE -> "; check the network and HTTPS_PROXY, and run the command again";
+          case UNKNOWN_AUTHORITY -> "; for this pull alone, pass --source-ca FILE";
+          case MISCONFIGURED -> "";
+        };
+    return new HubException(address + " cannot be reached: " + failure.getMessage() + remedy);
+  }
+
   /**
    * The hub answers 401 for a repository that is missing, too. Its headers tell the cases apart.
    */
-  static HubException of(URI address, HttpURLConnection refused) throws IOException {
-    int status = refused.getResponseCode();
-    String code = Objects.toString(refused.getHeaderField("X-Error-Code"), "");
-    String message = Objects.toString(refused.getHeaderField("X-Error-Message"), "");
-    refused.disconnect();
+  static HubException of(URI address, IncomingResponse refused) {
+    int status = refused.status();
+    String code = refused.header("X-Error-Code");
+    String message = refused.header("X-Error-Message");
     if (message.startsWith("Invalid credentials")) {
       return new HubException("the hub rejects the token, which may have expired: " + LOG_IN);
     }
@@ -49,9 +59,7 @@ final class HubErrors {
             + switch (status) {
               case HttpURLConnection.HTTP_NOT_FOUND ->
                   " does not exist; check the name and the revision";
-              case HttpURLConnection.HTTP_PROXY_AUTH ->
-                  ": the proxy wants a password; set HTTPS_PROXY to http://USER:PASSWORD@HOST:PORT";
-              case WebClient.TOO_MANY_REQUESTS ->
+              case HubRequests.TOO_MANY_REQUESTS ->
                   " limits requests (HTTP status 429); run the command again later, or set HF_TOKEN for a higher limit";
               default ->
                   " answered with HTTP status "

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Fetches models from outside the mesh: a Hugging Face hub or its mirror, or any web server. Start
- * reading at {@link io.rhizome.node.cli.hub.HubClient}. Depends on no other package of the node.
+ * reading at {@link io.rhizome.node.cli.hub.HubClient}. Of the node, it depends only on {@code
+ * outbound}.
  */
 @NullMarked
 package io.rhizome.node.cli.hub;

@@ -10,6 +10,7 @@ import io.rhizome.node.cli.hub.Progress;
 import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.node.manifest.OnnxFile;
 import io.rhizome.node.models.ModelException;
+import io.rhizome.node.outbound.Authorities;
 import io.rhizome.store.FileTrees;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -63,6 +65,13 @@ final class ModelPullCommand implements Callable<Integer> {
   String sha256 = "";
 
   @Option(
+      names = "--source-ca",
+      paramLabel = "FILE",
+      description =
+          "The PEM certificates that verify the hub or web server (default: those that this machine trusts).")
+  @Nullable Path sourceCa;
+
+  @Option(
       names = "--downloads",
       paramLabel = "DIR",
       defaultValue = "${env:XDG_CACHE_HOME:-${sys:user.home}/.cache}/rhizome/downloads",
@@ -73,7 +82,8 @@ final class ModelPullCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    HubClient hub = HubClient.of(System.getenv(), err()::println);
+    HubClient hub =
+        HubClient.of(System.getenv(), Authorities.readCa("--source-ca", sourceCa), err()::println);
     Path folder;
     Path model;
     String sourceName;

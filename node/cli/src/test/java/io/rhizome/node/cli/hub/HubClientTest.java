@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.rhizome.node.outbound.OutboundHttp;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,6 +15,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -34,10 +37,12 @@ import org.junit.jupiter.api.io.TempDir;
 class HubClientTest {
   private static final String COMMIT = "c0ffee0000000000000000000000000000000000";
   private static final byte[] CONTENT = new byte[300_000];
+  private static final InstantSource CLOCK = InstantSource.fixed(Instant.ofEpochSecond(1_000_000));
   private static final Progress SILENT = (bytes, total) -> {};
 
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private final List<String> waits = new ArrayList<>();
+  private final List<OutboundHttp> opened = new ArrayList<>();
   private HttpServer hub;
   private HttpServer storage;
   private HubClient client;
@@ -73,15 +78,18 @@ class HubClientTest {
     client = client(Map.of("HF_TOKEN", "secret"));
   }
 
-  private HubClient client(Map<String, String> variables) throws HubException {
+  private HubClient client(Map<String, String> variables) {
     Map<String, String> environment =
         new HashMap<>(Map.of("HF_ENDPOINT", address(hub), "HOME", folder.toString()));
     environment.putAll(variables);
-    return HubClient.of(environment, wait -> {}, waits::add);
+    OutboundHttp http = new OutboundHttp(environment, CLOCK);
+    opened.add(http);
+    return HubClient.of(environment, "", http, CLOCK, wait -> {}, waits::add);
   }
 
   @AfterEach
   void stop() {
+    opened.forEach(OutboundHttp::close);
     hub.stop(0);
     storage.stop(0);
   }
@@ -307,17 +315,91 @@ class HubClientTest {
         .isEqualTo(COMMIT);
     assertThatThrownBy(() -> client(Map.of("HTTP_PROXY", proxy)).list(net))
         .hasMessageContaining("does not exist");
-    assertThat(requests).containsExactly("null", "Basic bWU6cEBzcw==");
+    assertThat(requests).containsExactly("Basic bWU6cEBzcw==");
+  }
+
+  /** Stores a browser login between two others, and returns the directory of its files. */
+  private Path logIn(long expiresAt) throws IOException {
+    Path home = Files.createDirectories(folder.resolve(".cache/huggingface"));
+    Files.writeString(home.resolve("token"), "old");
+    Files.writeString(home.resolve("stored_tokens"), logins("old", "r+1", expiresAt));
+    return home;
+  }
+
+  private static String logins(String token, String refreshToken, long expiresAt) {
+    return """
+        [a]
+        hf_token = older
+
+        [oauth-me]
+        hf_token = %s
+        refresh_token = %s
+        expires_at = %d
+
+        [z]
+        hf_token = other
+
+        """
+        .formatted(token, refreshToken, expiresAt);
+  }
+
+  private void answerRenewals(int status, String json) {
+    hub.createContext(
+        "/oauth/token",
+        e -> {
+          requests.add(new String(e.getRequestBody().readAllBytes(), StandardCharsets.UTF_8));
+          e.sendResponseHeaders(status, json.length());
+          e.getResponseBody().write(json.getBytes(StandardCharsets.UTF_8));
+          e.close();
+        });
+  }
+
+  private void fetchWithStoredToken() throws IOException {
+    HubSnapshot snapshot = snapshot();
+    Path downloads = Files.createTempDirectory(folder, "downloads");
+    client(Map.of()).fetch(snapshot, snapshot.model(""), downloads, SILENT);
   }
 
   @Test
-  void exemptsWholeDomainsFromTheProxy() throws Exception {
-    Proxies proxies =
-        new Proxies(Map.of("HTTPS_PROXY", "proxy.test:3128", "NO_PROXY", ".a.test,b.test:443"));
+  void renewsAnExpiredBrowserLoginOnceAndStoresIt() throws Exception {
+    Path home = logIn(999_999);
+    answerRenewals(
+        200, "{\"access_token\":\"new\",\"refresh_token\":\"r2\",\"expires_in\":500000}");
 
-    assertThat(proxies.proxyFor(URI.create("https://cdn.a.test/x"))).isNull();
-    assertThat(proxies.proxyFor(URI.create("https://b.test/x"))).isNull();
-    assertThat(proxies.proxyFor(URI.create("https://club.test/x"))).hasPort(3128);
+    fetchWithStoredToken();
+    fetchWithStoredToken();
+
+    assertThat(requests)
+        .filteredOn(request -> !request.startsWith("storage"))
+        .containsExactly(
+            "grant_type=refresh_token&refresh_token=r%2B1&client_id="
+                + BrowserLogin.DEFAULT_CLIENT_ID,
+            "hub Bearer new",
+            "hub Bearer new");
+    assertThat(home.resolve("stored_tokens")).hasContent(logins("new", "r2", 1_500_000));
+  }
+
+  @Test
+  void keepsAValidTokenThatCannotBeRenewed() throws Exception {
+    logIn(1_000_100);
+    answerRenewals(502, "<html>");
+
+    fetchWithStoredToken();
+
+    assertThat(requests).contains("hub Bearer old");
+    assertThat(waits).isEmpty();
+  }
+
+  @Test
+  void pullsAPublicModelAfterTheLoginHasEndedAndSaysHowToLogIn() throws Exception {
+    Path home = logIn(999_999);
+    answerRenewals(400, "{\"error\":\"invalid_grant\"}");
+
+    fetchWithStoredToken();
+
+    assertThat(requests).contains("hub null");
+    assertThat(waits).singleElement().asString().contains("has expired", "hf auth login");
+    assertThat(home.resolve("stored_tokens")).hasContent(logins("old", "r+1", 999_999));
   }
 
   @Test

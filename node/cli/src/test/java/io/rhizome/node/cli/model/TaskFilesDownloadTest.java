@@ -23,6 +23,7 @@ class TaskFilesDownloadTest {
     HubClient hub =
         HubClient.of(
             Map.of("HF_ENDPOINT", "http://127.0.0.1:1", "HF_HUB_DISABLE_IMPLICIT_TOKEN", "1"),
+            "",
             wait -> {});
     StringWriter err = new StringWriter();
 
