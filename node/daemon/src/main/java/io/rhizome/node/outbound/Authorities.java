@@ -21,7 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Matcher;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.TrustManager;
@@ -50,8 +50,8 @@ public final class Authorities {
   private static final long MAX_FILE_BYTES = 4 << 20;
 
   private static final int MAX_FILES = 4096;
-  private static final Pattern CERTIFICATE =
-      Pattern.compile("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----");
+  private static final Pattern PEM_BLOCK =
+      Pattern.compile("-----BEGIN [\\w ]+-----[^-]*-----END [\\w ]+-----");
 
   // A user who gives Java a trust store has chosen not to trust the system's authorities.
   private static final Authorities SHARED =
@@ -88,9 +88,11 @@ public final class Authorities {
         : new Authorities(environment, SYSTEM_BUNDLES);
   }
 
-  /** Tests whether a text can be a {@code ca}: it has PEM certificates, and no private key. */
+  /** Tests whether a text can be a {@code ca}: it has PEM certificates, and nothing else in PEM. */
   public static boolean isCa(String pem) {
-    return !pem.contains("PRIVATE KEY") && !parse(pem).isEmpty();
+    return !pem.contains("PRIVATE KEY")
+        && !parse(pem).isEmpty()
+        && blocks(pem).noneMatch(block -> parseBlock(block).isEmpty());
   }
 
   /**
@@ -190,20 +192,24 @@ public final class Authorities {
     }
   }
 
-  /** Parses each certificate alone, so that one damaged entry does not void a bundle. */
+  /** Parses each block alone, so that one damaged entry does not void a bundle. */
   private static List<X509Certificate> parse(String pem) {
-    List<X509Certificate> certificates = new ArrayList<>();
-    for (Matcher entry = CERTIFICATE.matcher(pem); entry.find(); ) {
-      try {
-        certificates.add(
-            (X509Certificate)
-                CertificateFactory.getInstance("X.509")
-                    .generateCertificate(
-                        new ByteArrayInputStream(entry.group().getBytes(ISO_8859_1))));
-      } catch (CertificateException damaged) {
-        // The other entries still count.
-      }
+    return blocks(pem).flatMap(block -> parseBlock(block).stream()).toList();
+  }
+
+  private static Stream<String> blocks(String pem) {
+    return PEM_BLOCK.matcher(pem).results().map(MatchResult::group);
+  }
+
+  private static List<X509Certificate> parseBlock(String block) {
+    try {
+      return CertificateFactory.getInstance("X.509")
+          .generateCertificates(new ByteArrayInputStream(block.getBytes(ISO_8859_1)))
+          .stream()
+          .map(X509Certificate.class::cast)
+          .toList();
+    } catch (CertificateException damaged) {
+      return List.of();
     }
-    return certificates;
   }
 }

@@ -11,6 +11,7 @@ import java.net.URISyntaxException;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * A server that policy names: a receiver of alerts, or a pipeline's sink. It has either a URL or
@@ -18,6 +19,8 @@ import java.util.Optional;
  */
 public record Webhook(String url, String urlSecret, String tokenSecret, String ca) {
   private static final String BASIC = "Basic ";
+  private static final Pattern TOKEN_IN_QUERY =
+      Pattern.compile("(?i)[?&][\\w-]*(token|key|secret|sig|signature|auth)=");
 
   /** Reads the fields of a document that has its URL in {@code urlField}. */
   public static Webhook of(JsonNode fields, String urlField) {
@@ -31,6 +34,11 @@ public record Webhook(String url, String urlSecret, String tokenSecret, String c
   /** Returns a webhook without secrets. */
   public static Webhook at(String url) {
     return new Webhook(url, "", "", "");
+  }
+
+  /** Tests whether the URL, which viewers of policy can read, seems to hold a token. */
+  public boolean showsToken() {
+    return TOKEN_IN_QUERY.matcher(url).find();
   }
 
   /**

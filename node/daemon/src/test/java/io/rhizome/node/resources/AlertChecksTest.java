@@ -24,6 +24,8 @@ class AlertChecksTest {
       Receiver | {url: "https://me:hunter2@alerts.example"}  | tokenSecret
       Receiver | {url: "file:///hook"}                       | must be a URL
       Receiver | {urlSecret: ../identity/node.key}           | urlSecret
+      Receiver | {url: "https://alerts.example", ca: ca.pem} | PEM
+      Receiver | {url: "http://alerts.example", ca: x}       | needs an https://
       Silence  | {site: a}                                   | until
       Silence  | {until: tomorrow}                           | 2030-01-31
       """)

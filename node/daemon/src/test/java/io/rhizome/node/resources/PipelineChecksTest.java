@@ -35,6 +35,11 @@ class PipelineChecksTest {
           source: {file: a}, sinks: [{mqtt: 'mqtt://b', topic: '#'}]             | topic
           source: {file: a}, sinks: [{webhook: 'http://a'}, {webhook: 'http://b'}] | a name of its own
           source: {mqtt: 'mqtt://b', topic: 'a/#'}, sinks: [{mqtt: 'mqtt://b', topic: a/out}] | read the results
+          source: {file: a}, sinks: [{webhook: 'https://a', urlSecret: a}]       | exactly one of
+          source: {file: a}, sinks: [{webhook: 'https://a?pass=hunter2'}]        | urlSecret
+          source: {file: a}, sinks: [{urlSecret: 'https://a/hunter2'}]           | urlSecret
+          source: {file: a}, sinks: [{urlSecret: a, ca: ca.pem}]                 | PEM
+          source: {file: a}, sinks: [{webhook: 'http://a', ca: x}]               | needs an https://
           sinks: [{webhook: 'http://a'}]                                         | needs spec.source
           """)
   void refusesADocumentWithoutQuotingAPassword(String fields, String fault) {

@@ -2,6 +2,7 @@
 package io.rhizome.node.resources.fleet;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.outbound.Webhook;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.resources.CanonicalJson;
@@ -108,8 +109,10 @@ public final class ApplyWarnings {
                     Fleet.texts(spec.path("sites")).stream()
                         .flatMap(site -> fleet.unknownSite("spec.sites", site)));
             case RECEIVER ->
-                Fleet.texts(spec.path("regions")).stream()
-                    .flatMap(region -> fleet.unknownRegion("spec.regions", region));
+                Stream.concat(
+                    Fleet.texts(spec.path("regions")).stream()
+                        .flatMap(region -> fleet.unknownRegion("spec.regions", region)),
+                    Fleet.shownToken("spec.url", Webhook.of(spec, "url")));
             case SILENCE -> fleet.unknownSites("spec.site", spec.path("site").asText());
             case SITE -> site(key.name(), spec, fleet);
             case ROLLOUT -> rollout(key.name(), new RolloutSpec(spec), fleet);

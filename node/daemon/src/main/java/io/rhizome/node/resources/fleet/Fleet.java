@@ -2,6 +2,7 @@
 package io.rhizome.node.resources.fleet;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.outbound.Webhook;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.resources.Kind;
 import io.rhizome.node.resources.Places;
@@ -161,5 +162,14 @@ final class Fleet {
 
   static List<String> texts(JsonNode array) {
     return array.valueStream().map(JsonNode::asText).toList();
+  }
+
+  /** Warns of a token in a webhook's URL, without quoting it. */
+  static Stream<String> shownToken(String field, Webhook webhook) {
+    return webhook.showsToken()
+        ? Stream.of(
+            field
+                + ": viewers can read the token in the URL; keep the URL in a secret on the nodes, and name that in urlSecret")
+        : Stream.empty();
   }
 }

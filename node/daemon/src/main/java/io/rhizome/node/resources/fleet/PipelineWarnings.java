@@ -48,6 +48,11 @@ final class PipelineWarnings {
               fleet.specs(Kind.TENANT).keySet().stream())
           .forEach(warnings::add);
     }
+    for (PipelineSpec.Sink sink : spec.sinks()) {
+      if (sink.destination() instanceof PipelineSpec.Hook hook) {
+        Fleet.shownToken("spec.sinks", hook.webhook()).forEach(warnings::add);
+      }
+    }
     List<FleetNode> nodes =
         fleet.nodes.stream().filter(node -> node.site().equals(spec.site())).toList();
     if (nodes.isEmpty() && spec.site().isEmpty()) {

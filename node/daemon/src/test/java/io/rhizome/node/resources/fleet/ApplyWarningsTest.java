@@ -52,6 +52,8 @@ final class ApplyWarningsTest {
       Pipeline p steps: [{model: m}], source: {file: a}, site: pariss | did you mean 'paris'?
       Pipeline p steps: [{model: m}], source: {file: a}, site: paris, nodes: rack = a | selects no node
       Pipeline p steps: [{model: m}], source: {file: a}, site: paris, tenant: t | there is no tenant 't'
+      Pipeline p steps: [{model: m}], source: {file: a}, sinks: [{webhook: "http://a?token=t"}] | name that in urlSecret
+      Receiver r url: "https://a/hook?api_key=k"   | spec.url: viewers can read the token
       Silence s site: pariss, until: "2030-01-01T00:00:00Z" | spec.site: no node is at the site 'pariss'; did you mean 'paris'?
       Silence s site: "x*", until: "2030-01-01T00:00:00Z" | no node is at the site 'x*'
       Mesh mesh voters: 5                          | the number of nodes is 3
