@@ -52,6 +52,7 @@ final class AlertOutbox {
   private final DeliveryLog deliveries;
   private final Sender sender;
   private final Consumer<List<AlertNotice>> askOwners;
+  private final Runnable saveLog;
   private final LongSupplier wallMillis;
   final LongAdder sent = new LongAdder();
   private volatile @Nullable Delivery delivery;
@@ -60,17 +61,20 @@ final class AlertOutbox {
    * Creates an outbox.
    *
    * @param askOwners adds the other owners' deliveries of these alerts to the log; blocks
+   * @param saveLog writes the log to disk; blocks
    */
   AlertOutbox(
       DiskQueue queue,
       DeliveryLog deliveries,
       Sender sender,
       Consumer<List<AlertNotice>> askOwners,
+      Runnable saveLog,
       LongSupplier wallMillis) {
     this.queue = queue;
     this.deliveries = deliveries;
     this.sender = sender;
     this.askOwners = askOwners;
+    this.saveLog = saveLog;
     this.wallMillis = wallMillis;
     losses = new QueueLosses("alerts", queue);
   }
@@ -177,10 +181,22 @@ final class AlertOutbox {
       if (news.isEmpty()) {
         return Receipt.SKIPPED;
       }
-      Receipt receipt = Receipt.of(sender.send(receiver, news));
+      DeliveryLog.Attempt attempt = deliveries.begin(receiver, news);
+      if (attempt.addsDebts()) {
+        saveLog.run();
+      }
+      Receipt receipt;
+      try {
+        receipt = Receipt.of(sender.send(receiver, news));
+      } catch (IOException e) {
+        attempt.onFailed();
+        throw e;
+      }
       if (receipt.isAccepted()) {
-        news.forEach(notice -> deliveries.record(receiver, notice));
+        attempt.onTaken(wallMillis.getAsLong());
         sent.add(news.size());
+      } else {
+        attempt.onFailed();
       }
       return receipt;
     }

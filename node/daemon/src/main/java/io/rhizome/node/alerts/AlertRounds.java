@@ -2,7 +2,6 @@
 package io.rhizome.node.alerts;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.mesh.v1.AlertDelivery;
 import io.rhizome.mesh.v1.AlertNotice;
 import io.rhizome.mesh.v1.AlertState;
 import io.rhizome.mesh.v1.GetAlertStateRequest;
@@ -83,11 +82,13 @@ final class AlertRounds {
   private final Ports ports;
   private final ReportCache cache;
   private final AlertTracker tracker;
-  private final DeliveryLog deliveryLog = new DeliveryLog();
+  private final DeliveryLog deliveryLog;
+  private final DeliveryExchange exchange;
+  private final boolean startedEmpty;
   private final Map<String, AlertOutbox> outboxes = new ConcurrentHashMap<>();
   private final Map<String, BackgroundTask> deliveryTasks = new HashMap<>();
   private volatile List<TrackedAlert> alerts;
-  private List<AlertDelivery> savedDeliveries;
+  private volatile AlertState savedLog;
 
   AlertRounds(NodeId self, Path directory, Ports ports) {
     this.self = self;
@@ -95,9 +96,12 @@ final class AlertRounds {
     this.ports = ports;
     cache = new ReportCache(ports.reports());
     AlertState saved = load();
-    tracker = new AlertTracker(self, saved.getAlertsList(), ports.wallMillis().getAsLong());
-    savedDeliveries = saved.getDeliveriesList();
-    deliveryLog.merge(savedDeliveries);
+    deliveryLog = new DeliveryLog(self, saved);
+    startedEmpty = saved.getDeliveriesCount() == 0;
+    savedLog = deliveryLog.toSave();
+    exchange = new DeliveryExchange(self, deliveryLog, ports.peers());
+    tracker =
+        new AlertTracker(self, deliveryLog, saved.getAlertsList(), ports.wallMillis().getAsLong());
     alerts = tracker.alerts();
   }
 
@@ -105,8 +109,9 @@ final class AlertRounds {
     return !ports.policy().get().rules().isEmpty() || !alerts.isEmpty();
   }
 
-  /** The open alerts and the deliveries that this node knows. */
+  /** The open alerts and the deliveries that this node knows, with those that the caller shares. */
   AlertState state(GetAlertStateRequest request) {
+    deliveryLog.merge(request.getSharedList());
     Set<Long> asked = Set.copyOf(request.getDeliveriesOfList());
     AlertState.Builder state =
         AlertState.newBuilder().addAllAlerts(asked.isEmpty() ? alerts : List.of());
@@ -134,12 +139,17 @@ final class AlertRounds {
             owners,
             find(now, policy, view),
             name -> outboxes.containsKey(name) && outboxes.get(name).hasBacklog());
-    alerts = tracker.alerts();
+    // The notices are on disk before a saved state can say that they were made.
     outboxes.forEach((name, outbox) -> outbox.add(changes.notices().getOrDefault(name, List.of())));
+    alerts = tracker.alerts();
     changes.fired().forEach(alert -> recordEvent("fired", alert));
     changes.resolved().forEach(alert -> recordEvent("resolved", alert));
     deliveryTasks.values().forEach(BackgroundTask::start);
-    if (!changes.isEmpty() || !savedDeliveries.equals(deliveryLog.entries())) {
+    if (startedEmpty) {
+      exchange.recall(owners, now);
+    }
+    exchange.share(owners, now);
+    if (!changes.isEmpty() || !savedLog.equals(deliveryLog.toSave())) {
       save();
     }
   }
@@ -150,11 +160,16 @@ final class AlertRounds {
     String region = node == null ? "" : view.regionOf(node.site());
     AlertFindings findings =
         new AlertFindings(
-            policy, site -> site.isEmpty() ? region : view.regionOf(site), presence::hides);
+            policy,
+            site -> site.isEmpty() ? region : view.regionOf(site),
+            view.sitesIn(region),
+            presence::hides);
     // Every node samples its problems, because its reports say how long they have held.
     Map<Problem, Long> own = ports.problems().get();
     if (node == null
-        || (alerts.isEmpty() && view.rankInRegion(self, region) == ReportOwners.Rank.NONE)) {
+        || (alerts.isEmpty()
+            && !deliveryLog.hasDebts()
+            && view.rankInRegion(self, region) == ReportOwners.Rank.NONE)) {
       return findings;
     }
     ReportAnswer reported =
@@ -191,7 +206,12 @@ final class AlertRounds {
                   directory.resolve("to-" + name), QUEUE_BYTES, DiskQueue.WhenFull.DROP_OLDEST);
           AlertOutbox outbox =
               new AlertOutbox(
-                  queue, deliveryLog, ports.sender(), this::askOwners, ports.wallMillis());
+                  queue,
+                  deliveryLog,
+                  ports.sender(),
+                  this::askOwners,
+                  this::save,
+                  ports.wallMillis());
           outboxes.put(name, outbox);
           deliveryTasks.put(
               name,
@@ -205,26 +225,9 @@ final class AlertRounds {
     }
   }
 
-  /** Learns which of these alerts the other owners have delivered. A silent owner has none. */
   private void askOwners(List<AlertNotice> notices) {
-    AlertOwners owners = new AlertOwners(ports.reports().owners());
-    List<AlertInfo> asked = notices.stream().map(AlertNotice::getAlert).toList();
-    GetAlertStateRequest request =
-        GetAlertStateRequest.newBuilder()
-            .addAllDeliveriesOf(asked.stream().map(AlertTracker::idOf).toList())
-            .build();
-    asked.stream()
-        .flatMap(alert -> owners.senders(self, alert))
-        .distinct()
-        .filter(peer -> !peer.equals(self))
-        .map(
-            peer ->
-                ports
-                    .peers()
-                    .apply(peer, request)
-                    .exceptionally(error -> AlertState.getDefaultInstance()))
-        .toList()
-        .forEach(answer -> deliveryLog.merge(answer.join().getDeliveriesList()));
+    exchange.ask(
+        new AlertOwners(ports.reports().owners()), notices, ports.wallMillis().getAsLong());
   }
 
   /** Records an event whose text is the same at both owners, so that the history keeps it once. */
@@ -254,9 +257,10 @@ final class AlertRounds {
     }
   }
 
-  private void save() {
-    AlertState state = state(GetAlertStateRequest.getDefaultInstance());
-    savedDeliveries = state.getDeliveriesList();
+  /** Runs on the thread of the rounds, and on those that deliver. */
+  private synchronized void save() {
+    savedLog = deliveryLog.toSave();
+    AlertState state = savedLog.toBuilder().addAllAlerts(alerts).build();
     try {
       PrivateDirectory.create(directory);
       DurableFiles.replace(directory.resolve("state"), state.toByteArray());

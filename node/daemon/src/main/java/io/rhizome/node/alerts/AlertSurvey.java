@@ -8,6 +8,7 @@ import io.rhizome.mesh.v1.TrackedAlert;
 import io.rhizome.node.alerts.rules.AlertPolicy;
 import io.rhizome.node.alerts.rules.AlertReceiver;
 import io.rhizome.node.alerts.rules.AlertTracker;
+import io.rhizome.node.alerts.rules.DeliveryKey;
 import io.rhizome.node.alerts.rules.DeliveryLog;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Lists the open alerts of the mesh, from the states of all regions' owners. */
 final class AlertSurvey {
@@ -61,10 +63,15 @@ final class AlertSurvey {
             all.mergeFrom(answer.join());
           }
         });
-    DeliveryLog log = new DeliveryLog();
-    log.merge(all.getDeliveriesList());
     List<AlertDelivery> told =
-        log.entries().stream().filter(delivery -> !delivery.getResolved()).toList();
+        all.getDeliveriesList().stream()
+            .collect(
+                Collectors.toMap(
+                    DeliveryKey::of, delivery -> delivery, DeliveryLog::later, LinkedHashMap::new))
+            .values()
+            .stream()
+            .filter(delivery -> !delivery.getResolved())
+            .toList();
     Set<Long> listed = new HashSet<>();
     Comparator<AlertInfo> firingFirst = Comparator.comparing(alert -> !alert.getFiring());
     for (AlertInfo alert :

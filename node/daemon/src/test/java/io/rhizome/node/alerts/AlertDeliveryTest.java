@@ -3,7 +3,9 @@ package io.rhizome.node.alerts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.AlertNotice;
+import io.rhizome.mesh.v1.AlertState;
 import io.rhizome.node.alerts.rules.AlertReceiver;
 import io.rhizome.node.alerts.rules.DeliveryLog;
 import io.rhizome.node.outbound.HttpAnswer;
@@ -32,9 +34,10 @@ class AlertDeliveryTest {
     outbox =
         new AlertOutbox(
             DiskQueue.open(directory.resolve("queue"), 1 << 20, DiskQueue.WhenFull.DROP_OLDEST),
-            new DeliveryLog(),
+            new DeliveryLog(NodeId.of(new byte[NodeId.BYTES]), AlertState.getDefaultInstance()),
             (receiver, notices) -> receive(notices),
             notices -> {},
+            () -> {},
             () -> nowMillis);
   }
 

@@ -63,6 +63,17 @@ final class AlertMesh {
   final List<String> senders = new ArrayList<>();
   final Set<String> events = new LinkedHashSet<>();
   final Set<String> dead = new HashSet<>();
+  final Set<String> retired = new HashSet<>();
+
+  /** The nodes that gossip counts as present, although they do nothing. */
+  final Set<String> frozen = new HashSet<>();
+
+  /** The error of a node's wall clock, by its name. */
+  final Map<String, Long> clockErrorMillis = new HashMap<>();
+
+  /** Makes the next sender crash after the receiver has taken its message. */
+  boolean crashesSender;
+
   final Set<String> cutSites = new HashSet<>();
 
   /**
@@ -111,7 +122,7 @@ final class AlertMesh {
                 (peer, request) -> ask(name, peer, request),
                 (receiver, notices) -> receive(name, receiver, notices),
                 Runnable::run,
-                () -> nowMillis)));
+                () -> nowMillis + clockErrorMillis.getOrDefault(name, 0L))));
   }
 
   void apply(String kind, String name, String spec) {
@@ -128,14 +139,32 @@ final class AlertMesh {
       nowMillis += 2_000;
       nodes.forEach(
           (name, node) -> {
-            if (!dead.contains(name)) {
-              node.runRound();
+            if (!dead.contains(name) && !frozen.contains(name)) {
+              runRound(name, node);
             }
           });
       if (nowMillis % 60_000 == 0) {
         reports.forEach(this::closeMinute);
       }
     }
+  }
+
+  private void runRound(String name, AlertRounds node) {
+    try {
+      node.runRound();
+    } catch (Crash e) {
+      dead.add(name);
+    }
+  }
+
+  /** Ends a round as the end of the process would: no handler of exceptions sees it. */
+  private static final class Crash extends Error {
+    private static final long serialVersionUID = 1L;
+  }
+
+  void retire(String... names) {
+    dead.addAll(List.of(names));
+    retired.addAll(List.of(names));
   }
 
   private long nowNanos() {
@@ -184,6 +213,7 @@ final class AlertMesh {
   private ReportOwners view(String from) {
     return new ReportOwners(
         NAMES.stream()
+            .filter(name -> !retired.contains(name))
             .map(
                 name ->
                     new ReportingNode(
@@ -212,7 +242,7 @@ final class AlertMesh {
     List<Problem> problems = new ArrayList<>(new SitePresence(view(from)).problems());
     problems.addAll(shared);
     NAMES.stream()
-        .filter(name -> !sees(from, name))
+        .filter(name -> !sees(from, name) && !retired.contains(name))
         .forEach(
             name -> problems.add(ProblemKind.NODE_ABSENT.of(name, site(name), "away", "start it")));
     if (cutSites.contains(site(from))) {
@@ -225,7 +255,7 @@ final class AlertMesh {
   private CompletableFuture<AlertState> ask(
       String from, NodeId peer, GetAlertStateRequest request) {
     String to = view(from).node(peer).orElseThrow().name();
-    return sees(from, to)
+    return sees(from, to) && !frozen.contains(to)
         ? completedFuture(Objects.requireNonNull(nodes.get(to)).state(request))
         : CompletableFuture.failedFuture(new IOException("no path"));
   }
@@ -245,6 +275,10 @@ final class AlertMesh {
               problem.getKind(),
               problem.getSubject()));
       senders.add(from);
+    }
+    if (crashesSender) {
+      crashesSender = false;
+      throw new Crash();
     }
     return HttpAnswer.of(200);
   }

@@ -81,12 +81,9 @@ class AlertRoundsTest {
       other.run(60);
       other.shared.clear();
       other.run(60);
-      // An owner that dies right after it has sent cannot tell the second, which sends again.
       assertThat(other.told)
-          .filteredOn("eu firing link-cap c"::equals)
           .as("killed after %d s", seconds)
-          .hasSize(seconds == 40 ? 2 : 1);
-      assertThat(other.told).containsOnlyOnce("eu resolved link-cap c");
+          .containsOnlyOnce("eu firing link-cap c", "eu resolved link-cap c");
     }
   }
 

@@ -24,7 +24,9 @@ public final class AlertFindings {
 
   private final AlertPolicy policy;
   private final UnaryOperator<String> regionOfSite;
+  private final List<String> sitesOfRegion;
   private final Predicate<Problem> hidden;
+  private final Set<Long> holding = new HashSet<>();
   private final List<Finding> found = new ArrayList<>();
   private final Set<String> sitesWithProblemReports = new HashSet<>();
   private final Map<String, Set<String>> measuredSitesByRule = new HashMap<>();
@@ -32,12 +34,17 @@ public final class AlertFindings {
   /**
    * Starts a round.
    *
+   * @param sitesOfRegion the sites whose reports this node reads
    * @param hidden tests whether a problem's node or site is out of reach
    */
   public AlertFindings(
-      AlertPolicy policy, UnaryOperator<String> regionOfSite, Predicate<Problem> hidden) {
+      AlertPolicy policy,
+      UnaryOperator<String> regionOfSite,
+      List<String> sitesOfRegion,
+      Predicate<Problem> hidden) {
     this.policy = policy;
     this.regionOfSite = regionOfSite;
+    this.sitesOfRegion = sitesOfRegion;
     this.hidden = hidden;
   }
 
@@ -77,6 +84,14 @@ public final class AlertFindings {
       alert.setRegion(regionOfSite.apply(fault.site()));
     }
     found.add(new Finding(alert.build(), evidence));
+    if (evidence.source() != Source.ENDED) {
+      holding.add(AlertTracker.idOf(alert.build()));
+    }
+  }
+
+  /** True if the condition of that alert holds. */
+  boolean has(long alertId) {
+    return holding.contains(alertId);
   }
 
   List<Finding> found() {
@@ -89,7 +104,8 @@ public final class AlertFindings {
     if (hidden.test(problem)) {
       return true;
     }
-    if (seenHere) {
+    // A site that was retired, or has moved to another region, never reports here again.
+    if (seenHere || (!problem.site().isEmpty() && !sitesOfRegion.contains(problem.site()))) {
       return false;
     }
     if (rule.windowMillis() > 0) {

@@ -63,6 +63,25 @@ public final class AlertOwners {
     return Stream.concat(ids(order(alert), 0), others);
   }
 
+  /** The nodes that own an alert, and those that would if these or their region were gone. */
+  public Stream<NodeId> heirs(AlertInfo alert) {
+    return Stream.concat(ids(order(alert), 0), formerOwners(alert)).distinct();
+  }
+
+  /** The other heirs of the alerts of a node's region; none unless the node owns these. */
+  public Stream<NodeId> heirsOfOwner(NodeId node) {
+    return reports.node(node).stream()
+        .map(found -> AlertInfo.newBuilder().setRegion(reports.regionOf(found.site())).build())
+        .filter(alert -> rank(node, alert) < OWNERS)
+        .flatMap(this::heirs)
+        .filter(heir -> !heir.equals(node));
+  }
+
+  /** True if a node is admitted and in reach. */
+  public boolean isPresent(NodeId node) {
+    return reports.node(node).filter(ReportingNode::present).isPresent();
+  }
+
   private static Stream<NodeId> ids(List<ReportingNode> order, int skipped) {
     return order.stream().skip(skipped).limit(OWNERS).map(ReportingNode::id);
   }

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * none    -> pending   the condition holds, and this node is one of the alert's owners
  * pending -> none      the condition ends, or this node is no owner any more
  * pending -> firing    the condition has held for the rule's time: a notice for each receiver
- * firing  -> firing    a reminder is due, a silence has ended, or a receiver is new
+ * firing  -> firing    a reminder is due, a silence has ended, a receiver is new, or another
+ *                      owner has resolved the alert too early
  * firing  -> none      the condition has ended, or its rule: a notice for those that were told
  * </pre>
  *
@@ -39,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Both owners produce every notice; {@link DeliveryLog} keeps the second from sending it again.
  * A former owner follows its firing alerts to their end, because the new owners may never have seen
- * them. An alert that cannot be judged stays as it is.
+ * them. An alert that cannot be judged stays as it is. {@link OrphanedAlerts} ends the alerts that
+ * no node follows any more.
  */
 public final class AlertTracker {
   /** Each rank waits this much longer before it sends, as Alertmanager's members do. */
@@ -54,6 +56,9 @@ public final class AlertTracker {
   /** An alert's end is remembered for longer than a report is read. */
   private static final long REMEMBER_MILLIS = 600_000;
 
+  /** The time between notices of an alert that holds although its receiver has a resolution. */
+  private static final long REOPEN_MILLIS = 60_000;
+
   private static final int MAX_ALERTS = 1_000;
 
   /** The outcome of a round: the alerts that changed, and the notices for each receiver. */
@@ -65,14 +70,19 @@ public final class AlertTracker {
   }
 
   private final NodeId self;
+  private final DeliveryLog deliveries;
+  private final OrphanedAlerts orphans;
   private final Map<Long, TrackedAlert.Builder> alerts = new LinkedHashMap<>();
 
   /** The time at which each alert last resolved here. Earlier evidence does not raise it again. */
   private final Map<Long, Long> resolvedMillis = new HashMap<>();
 
   /** Creates a tracker with the firing alerts of the node's last run. */
-  public AlertTracker(NodeId self, List<TrackedAlert> saved, long nowMillis) {
+  public AlertTracker(
+      NodeId self, DeliveryLog deliveries, List<TrackedAlert> saved, long nowMillis) {
     this.self = self;
+    this.deliveries = deliveries;
+    orphans = new OrphanedAlerts(self);
     saved.stream()
         .filter(tracked -> tracked.getAlert().getFiring())
         .forEach(
@@ -148,6 +158,15 @@ public final class AlertTracker {
         notify(tracked, notice.setAlert(tracked.getAlert()), policy, backlogged, changes);
       }
     }
+    orphans
+        .step(
+            nowMillis,
+            policy,
+            owners,
+            findings,
+            deliveries.unattended(owners::isPresent),
+            open -> alerts.containsKey(open.getAlertId()) || backlogged.test(open.getReceiver()))
+        .forEach((key, notice) -> add(changes, key.receiver(), notice.toBuilder()));
     return changes;
   }
 
@@ -202,7 +221,7 @@ public final class AlertTracker {
         && (tracked == null || !tracked.getAlert().getFiring());
   }
 
-  private static void notify(
+  private void notify(
       TrackedAlert.Builder tracked,
       AlertNotice.Builder notice,
       AlertPolicy policy,
@@ -212,10 +231,13 @@ public final class AlertTracker {
     for (AlertReceiver receiver : policy.receiversOf(tracked.getAlert())) {
       String name = receiver.name();
       Long last = tracked.getNotifiedMillisMap().get(name);
+      DeliveryKey key = new DeliveryKey(name, idOf(tracked.getAlert()));
+      long pauseMillis =
+          deliveries.saysEndedBefore(key, notice.getObservedMillis() - CLEAR_MILLIS)
+              ? REOPEN_MILLIS
+              : receiver.repeatMillis();
       boolean due =
-          last == null
-              || (notice.getTimeMillis() - last >= receiver.repeatMillis()
-                  && !backlogged.test(name));
+          last == null || (notice.getTimeMillis() - last >= pauseMillis && !backlogged.test(name));
       boolean aboutItself =
           problem.getKind().equals(ProblemKind.RECEIVER_FAILING.label())
               && problem.getSubject().equals(name);
