@@ -12,7 +12,6 @@ import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Collectors;
 
 /** The bodies that receivers get. */
 final class AlertMessages {
@@ -34,24 +33,33 @@ final class AlertMessages {
 
   /**
    * The body that Alertmanager sends to its own webhooks, with a {@code text} for chat services.
+   * Receivers keep one incident for each group, so each alert is a group of its own.
    */
-  static ObjectNode forWebhook(String receiver, String sender, List<AlertNotice> notices) {
+  static ObjectNode forWebhook(String receiver, String sender, AlertNotice notice) {
+    String fingerprint = HexFormat.of().toHexDigits(AlertTracker.idOf(notice.getAlert()));
+    ObjectNode alert =
+        alert(notice, "0001-01-01T00:00:00Z")
+            .put("status", status(notice.getResolved()))
+            .put("fingerprint", fingerprint);
     ObjectNode message =
-        JSON.objectNode().put("version", "4").put("receiver", receiver).put("sender", sender);
-    message.put("status", status(notices.stream().allMatch(AlertNotice::getResolved)));
-    message.put(
-        "text", notices.stream().map(AlertMessages::line).collect(Collectors.joining("\n")));
-    message.put("groupKey", "rhizome").put("truncatedAlerts", 0).put("externalURL", "");
-    List.of("groupLabels", "commonLabels", "commonAnnotations").forEach(message::putObject);
-    ArrayNode alerts = message.putArray("alerts");
-    for (AlertNotice notice : notices) {
-      alerts.add(
-          alert(notice, "0001-01-01T00:00:00Z")
-              .put("status", status(notice.getResolved()))
-              .put(
-                  "fingerprint", HexFormat.of().toHexDigits(AlertTracker.idOf(notice.getAlert()))));
-    }
+        forChat(notice)
+            .put("version", "4")
+            .put("receiver", receiver)
+            .put("sender", sender)
+            .put("status", status(notice.getResolved()))
+            .put("groupKey", "rhizome:" + fingerprint)
+            .put("truncatedAlerts", 0)
+            .put("externalURL", "");
+    message.set("groupLabels", alert.get("labels"));
+    message.set("commonLabels", alert.get("labels"));
+    message.set("commonAnnotations", alert.get("annotations"));
+    message.putArray("alerts").add(alert);
     return message;
+  }
+
+  /** The body for a chat service that refuses the fields it does not know. */
+  static ObjectNode forChat(AlertNotice notice) {
+    return JSON.objectNode().put("text", line(notice));
   }
 
   private static String status(boolean resolved) {

@@ -39,7 +39,7 @@ final class AlertOutbox {
 
   /** The way to a receiver. */
   interface Sender {
-    /** Sends one message. Blocks. */
+    /** Sends one message, which for a webhook has one notice. Blocks. */
     HttpAnswer send(AlertReceiver receiver, List<AlertNotice> notices)
         throws IOException, InterruptedException;
   }
