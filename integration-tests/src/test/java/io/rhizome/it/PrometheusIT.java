@@ -126,8 +126,8 @@ final class PrometheusIT {
     await()
         .until(
             () ->
-                statuses("/alertmanager").contains("firing")
-                    && statuses("/direct").contains("firing"));
+                statuses("/alertmanager", "paused").contains("firing")
+                    && statuses("/direct", "paused").contains("firing"));
     String admin = "http://127.0.0.1:" + mesh.node(1).httpPort() + "/admin/v1/";
     await()
         .until(
@@ -155,8 +155,9 @@ final class PrometheusIT {
     await()
         .until(
             () ->
-                statuses("/alertmanager").contains("resolved")
-                    && statuses("/direct").contains("resolved"));
+                statuses("/alertmanager", "paused").contains("resolved")
+                    && statuses("/direct", "paused").contains("resolved"));
+    await().until(() -> statuses("/direct", "test").equals(List.of("firing", "resolved")));
     assertThat(servers.arrivals)
         .filteredOn(arrival -> arrival.path().equals("/direct"))
         .map(Arrival::authorization)
@@ -164,11 +165,11 @@ final class PrometheusIT {
     assertThat(Files.readString(mesh.node(2).log())).doesNotContain(SECRET);
   }
 
-  private List<String> statuses(String path) {
+  private List<String> statuses(String path, String rule) {
     return servers.arrivals.stream()
         .filter(arrival -> arrival.path().equals(path))
         .map(Arrival::alert)
-        .filter(alert -> alert.at("/labels/alertname").asText().equals("paused"))
+        .filter(alert -> alert.at("/labels/alertname").asText().equals(rule))
         .map(alert -> alert.path("status").asText())
         .toList();
   }

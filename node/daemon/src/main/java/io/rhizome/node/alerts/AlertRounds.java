@@ -35,6 +35,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -124,6 +125,12 @@ final class AlertRounds {
   /** The outbox of each receiver, by name. */
   Map<String, AlertOutbox> outboxes() {
     return outboxes;
+  }
+
+  /** Queues a notice that no rule has made. Call it on the thread of the rounds. */
+  void queue(String receiver, AlertNotice notice) {
+    openOutboxes(ports.policy().get());
+    Optional.ofNullable(outboxes.get(receiver)).ifPresent(outbox -> outbox.add(List.of(notice)));
   }
 
   void runRound() {

@@ -73,7 +73,9 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
                 senders,
                 System::currentTimeMillis));
     driver = node.shutdown().add(new RoundDriver("alerts", this));
-    ReceiverProbe probe = new ReceiverProbe(client, nodeName);
+    ReceiverProbe probe =
+        new ReceiverProbe(
+            client, (name, notice) -> driver.execute(() -> rounds.queue(name, notice)), nodeName);
     service =
         new AlertService(
             () ->

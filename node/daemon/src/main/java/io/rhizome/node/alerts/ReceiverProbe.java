@@ -11,9 +11,18 @@ import io.rhizome.v1.AlertInfo;
 import io.rhizome.v1.TestReceiverResponse;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.BiConsumer;
 
-/** Sends an operator's test alert, past queue and silences. */
-record ReceiverProbe(AlertOutbox.Sender sender, String nodeName) {
+/**
+ * Sends an operator's test alert, past queue and silences. Its resolution goes through the queue.
+ *
+ * @param queue adds a notice to the outbox of the named receiver
+ */
+record ReceiverProbe(
+    AlertOutbox.Sender sender, BiConsumer<String, AlertNotice> queue, String nodeName) {
+  /** The test stays open for this long, which also holds back the alerts that are queued later. */
+  private static final long OPEN_MILLIS = 5_000;
+
   /** Blocks. Throws a gRPC status with the reason if the receiver does not take the alert. */
   TestReceiverResponse send(AlertPolicy policy, String name, long nowMillis) {
     AlertReceiver receiver =
@@ -40,16 +49,16 @@ record ReceiverProbe(AlertOutbox.Sender sender, String nodeName) {
             .setRule("test")
             .setProblem(test.toMessage())
             .setSinceMillis(nowMillis);
+    AlertNotice firing = AlertNotice.newBuilder().setAlert(alert).setTimeMillis(nowMillis).build();
     String failure;
     try {
-      int status =
-          sender
-              .send(
-                  receiver,
-                  List.of(
-                      AlertNotice.newBuilder().setAlert(alert).setTimeMillis(nowMillis).build()))
-              .status();
+      int status = sender.send(receiver, List.of(firing)).status();
       if (status / 100 == 2) {
+        // Alertmanager ends the test by itself, and would tell no one of a test that ends at once.
+        if (!receiver.alertmanager()) {
+          queue.accept(
+              name, firing.toBuilder().setResolved(true).setDelayMillis(OPEN_MILLIS).build());
+        }
         return TestReceiverResponse.newBuilder().setSender(nodeName).build();
       }
       failure = "HTTP status " + status;
