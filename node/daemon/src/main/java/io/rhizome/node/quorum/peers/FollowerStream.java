@@ -91,9 +91,11 @@ final class FollowerStream {
     }
     Voters voters = voters(status, statement);
     // A change may limit the age of policy, so it must not find the follower's policy old.
-    boolean confirmsChange =
-        !announced.equals(FeedPace.USUAL) && announcedVersion < status.version();
-    if (follower.isReady() && (confirmsChange || !voters.equals(sentVoters))) {
+    boolean confirmsChange = !announced.equals(FeedPace.USUAL);
+    // A follower that knows where a run of records ends shows none of the states on the way.
+    boolean beginsRun = status.version() - sent > 1;
+    boolean announces = (confirmsChange || beginsRun) && announcedVersion < status.version();
+    if (follower.isReady() && (announces || !voters.equals(sentVoters))) {
       sentVoters = voters;
       announced = pace.get();
       announcedVersion = status.version();

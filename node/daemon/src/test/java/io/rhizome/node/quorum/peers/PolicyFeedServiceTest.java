@@ -165,6 +165,21 @@ class PolicyFeedServiceTest {
   }
 
   @Test
+  void aFollowerShowsOnlyTheEndOfChangesThatArriveTogether() throws IOException {
+    // This watcher runs before the follower's stream, which then owes two records.
+    PolicyWatcher.ofKinds(voter, any -> true, policy -> write(policy.version() == 1 ? 1 : 0));
+    FollowerPolicyStore follower = follower();
+    List<Long> shown = new CopyOnWriteArrayList<>();
+    PolicyWatcher.ofKinds(follower, any -> true, policy -> shown.add(policy.version()));
+    await().until(() -> follower.status().ageNanos() != Long.MAX_VALUE);
+
+    write(1);
+
+    await().until(() -> shown.contains(2L));
+    assertThat(shown).containsOnly(2L);
+  }
+
+  @Test
   void aStoppingVoterDoesNotWaitForItsFollowers() throws IOException {
     FollowerPolicyStore follower = follower();
     write(1);
