@@ -56,8 +56,6 @@
     <jackson.version>2.21.8</jackson.version>
     <!-- 10.26.5 to 10.28.1 have CVE-2026-22028, and Maven Central has no later one. -->
     <preact.version>10.26.4</preact.version>
-    <!-- BrokerMessage and BrokerConnection use internals of this release. Run PipelinesIT after a change. -->
-    <hivemq.version>1.4.2</hivemq.version>
     <jeromq.version>0.6.0</jeromq.version>
     <htm.version>3.1.1</htm.version>
     <jsdiff.version>4.0.4</jsdiff.version>
@@ -303,18 +301,6 @@
         <groupId>org.zeromq</groupId>
         <artifactId>jeromq</artifactId>
         <version>${jeromq.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.hivemq</groupId>
-        <artifactId>hivemq-mqtt-client</artifactId>
-        <version>${hivemq.version}</version>
-        <exclusions>
-          <!-- In Netty 4.2 this artifact gathers all codecs. gRPC brings the one that the client needs. -->
-          <exclusion>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-codec</artifactId>
-          </exclusion>
-        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.jmdns</groupId>
