@@ -8,7 +8,6 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.rhizome.node.outbound.Authorities;
 import io.rhizome.node.pipelines.mqtt.PublishWindow.Outgoing;
@@ -88,7 +87,6 @@ public final class BrokerConnection implements AutoCloseable {
 
   private SslContext createTls() throws IOException {
     return SslContextBuilder.forClient()
-        .sslProvider(SslProvider.JDK)
         .trustManager(Authorities.shared().trustManagers(broker.ca()))
         .endpointIdentificationAlgorithm("HTTPS")
         .build();
