@@ -72,6 +72,11 @@ final class MessageIdKeeper {
     ids.adopt(notes);
   }
 
+  /** Removes the notes of a deleted pipeline from the disk. */
+  void deleteFile() {
+    save(null);
+  }
+
   private void save(@Nullable MessageSerials notes) {
     try {
       if (notes == null) {

@@ -106,6 +106,9 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
         next.put(old.spec.name(), old);
       } else {
         old.close();
+        if (!specs.containsKey(old.spec.name())) {
+          old.messageIds.deleteFile();
+        }
       }
     }
     specs.values().stream()
