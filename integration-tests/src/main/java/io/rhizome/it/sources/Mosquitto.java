@@ -99,6 +99,18 @@ public final class Mosquitto implements AutoCloseable {
     broker.waitFor();
   }
 
+  /** Kills the broker, which loses all that happened since it last stopped cleanly. */
+  public void kill() throws InterruptedException {
+    broker.destroyForcibly().waitFor();
+  }
+
+  /** Starts the stopped broker, and waits until a client subscribes to the topic again. */
+  public void startAndAwaitSubscriber(String topic) throws IOException {
+    long before = host.count(LOG, " 1 " + topic);
+    start();
+    host.awaitLogged(LOG, " 1 " + topic, before);
+  }
+
   /** Starts the stopped broker with its saved sessions. */
   public void start() throws IOException {
     broker = launch();
@@ -123,7 +135,14 @@ public final class Mosquitto implements AutoCloseable {
 
   /** Publishes a file as one message at QoS 1. */
   public void publish(String topic, Path file) throws IOException, InterruptedException {
-    host.run("mosquitto_pub", String.join(" ", options(topic, "-f", file.toString())));
+    publish(topic, file, 1);
+  }
+
+  /** Publishes a file several times. */
+  public void publish(String topic, Path file, int times) throws IOException, InterruptedException {
+    host.run(
+        "mosquitto_pub",
+        String.join(" ", options(topic, "-f", file.toString(), "--repeat", "" + times)));
   }
 
   /** Subscribes with a persistent session, which loses nothing in a restart. */
