@@ -175,7 +175,7 @@ final class AlertRounds {
     Map<Problem, Long> own = ports.problems().get();
     if (node == null
         || (alerts.isEmpty()
-            && !deliveryLog.hasDebts()
+            && !deliveryLog.hasDebts(policy)
             && view.rankInRegion(self, region) == ReportOwners.Rank.NONE)) {
       return findings;
     }

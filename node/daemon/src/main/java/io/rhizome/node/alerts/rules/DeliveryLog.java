@@ -207,8 +207,10 @@ public final class DeliveryLog {
     return open.values().stream().filter(AlertDelivery::hasAlert).toList();
   }
 
-  public synchronized boolean hasDebts() {
-    return !owed.isEmpty();
+  /** True if this node owes a resolution that it can still deliver. */
+  public synchronized boolean hasDebts(AlertPolicy policy) {
+    return owed.values().stream()
+        .anyMatch(debt -> debt.hasAlert() && policy.receiver(debt.getReceiver()).isPresent());
   }
 
   public synchronized List<AlertDelivery> entries() {
