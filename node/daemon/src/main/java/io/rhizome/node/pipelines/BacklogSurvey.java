@@ -52,12 +52,16 @@ final class BacklogSurvey {
           own.addBacklogsBuilder()
               .setPipeline(pipeline.spec.name())
               .setSink(queue.spec().name())
-              .setResults(results);
+              .setResults(results)
+              .setFlowing(pipeline.isFlowing(queue));
         }
       }
     }
     own.addAllBacklogs(driver.setAside().list());
     own.getBacklogsBuilderList().forEach(backlog -> backlog.setNode(nodeName()));
+    if (!driver.knowsAllQueues()) {
+      own.putSilentNodes(nodeName(), node.traffic().site());
+    }
     return own.build();
   }
 

@@ -13,9 +13,12 @@ import io.rhizome.v1.PipelineInfo;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +35,9 @@ final class LocalPipeline implements AutoCloseable {
 
   private static final long MAX_LAG_SECONDS = 30;
 
+  /** The wait for the last results of a changed pipeline. It is well below the owner's lease. */
+  private static final long FINISH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   final PipelineSpec spec;
   final PipelineStats stats;
   final MessageIdKeeper messageIds;
@@ -45,6 +51,12 @@ final class LocalPipeline implements AutoCloseable {
   private volatile String sourceFault = "";
 
   private volatile boolean withoutNode;
+  private volatile boolean queuesUnread;
+
+  /** The results that each sink has taken, by its name. */
+  private final Map<String, Sent> sent = new ConcurrentHashMap<>();
+
+  private record Sent(long total, long inLastRound) {}
 
   private record Running(SourceReader reader, PipelineRun run, RecentResults recent) {}
 
@@ -67,6 +79,7 @@ final class LocalPipeline implements AutoCloseable {
     try {
       sinks.recover();
     } catch (IOException e) {
+      queuesUnread = true;
       setSourceFault(describeQueueFailure(e));
     }
   }
@@ -74,6 +87,13 @@ final class LocalPipeline implements AutoCloseable {
   /** Starts or stops the pipeline, and returns the claim to send to the other candidates. */
   Optional<Claim> onRound(long nowNanos, List<NodeId> candidates) {
     stats.onRound(nowNanos);
+    for (SinkQueue queue : sinks.list()) {
+      long total = queue.info().getSent();
+      sent.merge(
+          queue.spec().name(),
+          new Sent(total, total),
+          (before, now) -> new Sent(total, total - before.total()));
+    }
     Running now = running;
     if (now != null && !now.run().isAlive()) {
       stop();
@@ -170,6 +190,29 @@ final class LocalPipeline implements AutoCloseable {
   /** The open queues. */
   List<SinkQueue> queues() {
     return sinks.list();
+  }
+
+  /** False if queues on the disk could not be opened, so that their results are not counted. */
+  boolean hasReadQueues() {
+    return !queuesUnread || sinks.list().size() == spec.sinks().size();
+  }
+
+  /** True if a queue has only the results that its sink will take within a round. */
+  boolean isFlowing(SinkQueue queue) {
+    Sent recent = sent.get(queue.spec().name());
+    return recent != null
+        && queue.size() <= recent.inLastRound()
+        && queue.info().getFault().isEmpty();
+  }
+
+  /** Stops the source, and gives the sinks that work a moment for their last results. */
+  void finishDeliveries() {
+    stop();
+    long began = System.nanoTime();
+    while (sinks.list().stream().anyMatch(queue -> queue.size() > 0 && isFlowing(queue))
+        && System.nanoTime() - began < FINISH_NANOS) {
+      LockSupport.parkNanos(FINISH_NANOS / 100);
+    }
   }
 
   /** Returns a sink's queue, and opens it if this node has never run the pipeline. */

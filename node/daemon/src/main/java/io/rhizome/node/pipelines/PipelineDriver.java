@@ -56,6 +56,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   private volatile SortedMap<String, LocalPipeline> pipelines = new TreeMap<>();
   private volatile boolean everUsed;
   private volatile boolean stopping;
+  private volatile boolean scanned;
 
   /** The end of the time in which this node runs no source, because it hands over its queues. */
   private @Nullable Long heldUntilNanos;
@@ -105,6 +106,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
       if (Optional.of(old.spec).equals(specs.get(old.spec.name()))) {
         next.put(old.spec.name(), old);
       } else {
+        old.finishDeliveries();
         old.close();
         if (!specs.containsKey(old.spec.name())) {
           old.messageIds.deleteFile();
@@ -125,7 +127,9 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     if (policy.version() > 0) {
       try {
         setAside.scan(next.values().stream().map(pipeline -> pipeline.spec).toList());
+        scanned = true;
       } catch (IOException e) {
+        scanned = false;
         log.warn("cannot read the queues of removed sinks: {}", e.toString());
       }
     }
@@ -149,6 +153,12 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   /** All pipelines that this release can read, by name. */
   SortedMap<String, LocalPipeline> pipelines() {
     return pipelines;
+  }
+
+  /** False while the disk may have results that are neither in an open queue nor set aside. */
+  boolean knowsAllQueues() {
+    return !everUsed
+        || (scanned && pipelines.values().stream().allMatch(LocalPipeline::hasReadQueues));
   }
 
   SetAsideQueues setAside() {

@@ -25,6 +25,7 @@ public final class BacklogLosses {
     boolean strands(Backlog backlog) {
       return backlog.getPipeline().equals(pipeline.name())
           && backlog.getSink().equals(sink)
+          && !backlog.getFlowing()
           && (!renamed || backlog.getEarlierRelease());
     }
   }

@@ -66,6 +66,14 @@ class BacklogLossesTest {
   }
 
   @Test
+  void resultsOnTheirWayToAWorkingSinkAreNoLoss() {
+    Backlogs.Builder flowing = queued(false).toBuilder();
+    flowing.getBacklogsBuilder(0).setFlowing(true);
+
+    assertThat(ofChangeTo(null).among(flowing.build())).isEmpty();
+  }
+
+  @Test
   void aNewAddressNeedsNoSurvey() {
     assertThat(ofChangeTo(pipeline("{'webhook':'http://b/'}")).arePossible()).isFalse();
   }

@@ -12,7 +12,6 @@ import io.rhizome.node.keys.Identity;
 import io.rhizome.node.resources.BacklogLosses;
 import io.rhizome.node.resources.Kind;
 import io.rhizome.node.resources.PipelineSpec;
-import io.rhizome.text.ConfigException;
 import io.rhizome.v1.Backlog;
 import io.rhizome.v1.Backlogs;
 import io.rhizome.v1.HandOverRequest;
@@ -57,7 +56,11 @@ final class QueueRetirement {
     int idlePolls = 0;
     try (NodeClient client = policy.node.connectTo(node)) {
       while (true) {
-        List<Backlog> left = handOver(client);
+        Backlogs answer = handOver(client);
+        if (answer.getSilentNodesCount() > 0) {
+          return List.of(NodeChoice.name(node) + " cannot count its sink queues; see its log");
+        }
+        List<Backlog> left = answer.getBacklogsList();
         long results = left.stream().mapToLong(Backlog::getResults).sum();
         boolean blocked = left.stream().noneMatch(backlog -> backlog.getObstacle().isEmpty());
         idlePolls = blocked && results >= fewest ? idlePolls + 1 : 0;
@@ -84,7 +87,7 @@ final class QueueRetirement {
             : ", which cannot move: " + backlog.getObstacle());
   }
 
-  private List<Backlog> handOver(NodeClient client) throws IOException {
+  private Backlogs handOver(NodeClient client) throws IOException {
     try {
       Backlogs left =
           client
@@ -93,7 +96,7 @@ final class QueueRetirement {
       for (String pipeline : left.getStrandedPipelinesList()) {
         printOnce("warning: no other node that is up may run pipeline " + pipeline);
       }
-      return left.getBacklogsList();
+      return left;
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
         throw e;
@@ -103,7 +106,7 @@ final class QueueRetirement {
   }
 
   /** A node of release 0.3 can only deliver its results, and keeps reading its sources. */
-  private List<Backlog> askEarlierRelease() throws IOException {
+  private Backlogs askEarlierRelease() throws IOException {
     try (PolicyView view = policy.open()) {
       for (String pipeline : pipelinesWithSinks(view, node)) {
         printOnce(
@@ -111,15 +114,11 @@ final class QueueRetirement {
                 .formatted(NodeChoice.name(node), pipeline));
       }
       Backlogs found = view.backlogs(node.getNodeId(), SURVEY_LIMIT);
-      if (found.getSilentNodesCount() > 0) {
-        throw new ConfigException(
-            NodeChoice.name(node) + " does not answer about its sink queues; try again");
+      Backlogs.Builder left = found.toBuilder().clearBacklogs();
+      for (Backlog backlog : onNode(found, node)) {
+        left.addBacklogs(backlog.toBuilder().setObstacle("it runs an earlier release; upgrade it"));
       }
-      return onNode(found, node).stream()
-          .map(
-              backlog ->
-                  backlog.toBuilder().setObstacle("it runs an earlier release; upgrade it").build())
-          .toList();
+      return left.build();
     }
   }
 
