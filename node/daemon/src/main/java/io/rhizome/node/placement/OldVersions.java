@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.cluster.NodeAdvertisement;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
@@ -71,11 +72,12 @@ final class OldVersions {
     return Retention.expendable(stored, states);
   }
 
-  /** Returns whether another living node has a version. */
+  /** Returns whether another living node has a version. One that retires may rely on this copy. */
   boolean isHeldElsewhere(Manifest version) {
-    NodeId self = membership.get().self();
+    MembershipView view = membership.get();
     return holders.apply(version.name()).all(version.version()).stream()
-        .anyMatch(node -> !node.equals(self));
+        .filter(node -> view.member(node).filter(NodeAdvertisement::isRetiring).isEmpty())
+        .anyMatch(node -> !node.equals(view.self()));
   }
 
   private Retention.Use use(Residency held, Digest id) {
