@@ -21,9 +21,10 @@ if "%command%"=="sim" call :simulator_flags
 "%java%" -XX:+UseSerialGC -Xlog:disable --enable-native-access=ALL-UNNAMED %flags% %RHIZOME_JAVA_OPTS% -cp "%~dp0..\lib\*" io.rhizome.node.cli.Main %*
 exit /b %ERRORLEVEL%
 
-rem The command is the first argument other than --debug. `join --up` runs a node, like `up`.
+rem The command is the first argument other than --debug and node. `join --up` runs a node, like `up`.
 :find_command
 if "%~1"=="--debug" shift
+if "%~1"=="node" shift
 set "command=%~1"
 if not "%command%"=="join" goto :eof
 :next_argument

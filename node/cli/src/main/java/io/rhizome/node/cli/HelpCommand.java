@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
+import picocli.CommandLine.Option;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -19,12 +20,20 @@ final class HelpCommand implements Runnable {
   @Parameters(
       arity = "0..*",
       paramLabel = "COMMAND",
-      description = "A command, such as: model push (default: list all commands).")
+      description = "A command, such as: model push (default: list those of daily use).")
   List<String> words = List.of();
+
+  @Option(names = "--all", description = "List every command.")
+  boolean all;
 
   @Override
   public void run() {
     CommandLine shown = spec.root().commandLine();
+    if (all) {
+      spec.commandLine().getOut().print(HelpScreens.all(shown));
+      return;
+    }
+    List<String> words = withNoun(this.words);
     for (int i = 0; i < words.size(); i++) {
       CommandLine next = shown.getSubcommands().get(words.get(i));
       if (next == null) {
@@ -33,5 +42,9 @@ final class HelpCommand implements Runnable {
       shown = next;
     }
     shown.usage(spec.commandLine().getOut());
+  }
+
+  private static List<String> withNoun(List<String> words) {
+    return words.size() == 1 ? CommandTree.earlierSpellings().getOrDefault(words.get(0), words) : words;
   }
 }

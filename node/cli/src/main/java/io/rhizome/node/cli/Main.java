@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
+import picocli.CommandLine.UnmatchedArgumentException;
+import io.grpc.Status;
+import java.util.concurrent.atomic.AtomicBoolean;
 import io.rhizome.node.cli.access.CertifyCommand;
 import io.rhizome.node.cli.access.KeyCommand;
 import io.rhizome.node.cli.access.OperatorCommand;
@@ -73,61 +76,6 @@ import picocli.CommandLine.Spec;
     description = "A peer-to-peer mesh for AI inference.",
     versionProvider = VersionCommand.class)
 public final class Main implements Runnable {
-  private static final List<Class<?>> COMMANDS =
-      List.of(
-          UpCommand.class,
-          InitCommand.class,
-          TokenCommand.class,
-          JoinCommand.class,
-          RetireCommand.class,
-          RevokeCommand.class,
-          OperatorCommand.class,
-          ReplaceKeyCommand.class,
-          RotateKeyCommand.class,
-          CertifyCommand.class,
-          PrepareCommand.class,
-          PodCommand.class,
-          NodesCommand.class,
-          TopCommand.class,
-          ExplainCommand.class,
-          StatusCommand.class,
-          EventsCommand.class,
-          HealthCommand.class,
-          AlertCommand.class,
-          ConfigCommand.class,
-          DoctorCommand.class,
-          SealCommand.class,
-          ModelCommand.class,
-          EngineCommand.class,
-          PlacementCommand.class,
-          RolloutCommand.class,
-          DriftCommand.class,
-          PipelineCommand.class,
-          PinCommand.class,
-          UnpinCommand.class,
-          DrainCommand.class,
-          PauseCommand.class,
-          ResumeCommand.class,
-          ConnectCommand.class,
-          InferCommand.class,
-          JobCommand.class,
-          ApplyCommand.class,
-          GetCommand.class,
-          DiffCommand.class,
-          DeleteCommand.class,
-          HistoryCommand.class,
-          RollbackCommand.class,
-          AuditCommand.class,
-          KeyCommand.class,
-          SchemaCommand.class,
-          PolicyCommand.class,
-          SimCommand.class,
-          PlanToolCommand.class,
-          VersionCommand.class,
-          CompletionCommand.class,
-          ManualCommand.class,
-          HelpCommand.class);
-
   /*
    * A strong reference: java.util.logging loses the level of a garbage-collected logger.
    */
@@ -181,26 +129,20 @@ public final class Main implements Runnable {
     PrintWriter out = new TerminalWriter(standardOut);
     PrintWriter err = new TerminalWriter(standardError);
     Main main = new Main();
-    CommandLine commands = new CommandLine(main);
-    needed(args).forEach(commands::addSubcommand);
-    // A tool parses everything after its name, including options.
-    commands.getSubcommands().values().stream()
-        .filter(command -> command.getCommand() instanceof ToolCommand)
-        .forEach(tool -> tool.setStopAtPositional(true));
+    CommandLine commands = commands(main, commandName(args).orElse(""));
     commands.setOut(out);
     commands.setErr(err);
     commands.setCaseInsensitiveEnumValuesAllowed(true);
     commands.setParameterExceptionHandler(
         (e, given) -> {
           err.println("rhizome: " + e.getMessage());
-          if (!CommandLine.UnmatchedArgumentException.printSuggestions(e, err)) {
-            err.println(
-                "try: " + e.getCommandLine().getCommandSpec().qualifiedName(" ") + " --help");
-          }
+          printHint(e, err);
           return CommandLine.ExitCode.USAGE;
         });
+    AtomicBoolean unreachable = new AtomicBoolean();
     commands.setExecutionExceptionHandler(
         (e, command, parsed) -> {
+          unreachable.set(Status.fromThrowable(e).getCode() == Status.Code.UNAVAILABLE);
           if (main.debug) {
             StringWriter trace = new StringWriter();
             e.printStackTrace(new PrintWriter(trace, true));
@@ -214,6 +156,11 @@ public final class Main implements Runnable {
           return ExitStatus.FAILED;
         });
     int status = commands.execute(args);
+    if (status == ExitStatus.FAILED && !unreachable.get()) {
+      List<CommandLine> invoked = commands.getParseResult().asCommandLineList();
+      Typos.nearestModel(invoked.get(invoked.size() - 1).getCommandSpec())
+          .ifPresent(near -> err.println("did you mean the model '" + near + "'?"));
+    }
     out.flush();
     err.flush();
     return status;
@@ -223,19 +170,25 @@ public final class Main implements Runnable {
     return Stream.of(args).filter(arg -> !arg.startsWith("-")).findFirst();
   }
 
-  /** Returns only the invoked command if possible, because loading all takes half a second. */
-  private static List<Class<?>> needed(String... args) {
-    Optional<String> word =
-        commandName(args)
-            .filter(
-                name ->
-                    !List.of(HelpCommand.NAME, CompletionCommand.NAME, ManualCommand.NAME)
-                        .contains(name));
-    List<Class<?>> needed =
-        COMMANDS.stream()
-            .filter(
-                command -> word.equals(Optional.of(command.getAnnotation(Command.class).name())))
-            .toList();
-    return needed.isEmpty() ? COMMANDS : needed;
+  /** Returns the root with the commands that a first word needs; all of them for an empty one. */
+  static CommandLine commands(Main main, String word) {
+    CommandLine commands = new CommandLine(main);
+    CommandTree.addNeeded(commands, word);
+    HelpScreens.install(commands);
+    // A tool parses everything after its name, including options.
+    commands.getSubcommands().values().stream()
+        .filter(command -> command.getCommand() instanceof ToolCommand)
+        .forEach(tool -> tool.setStopAtPositional(true));
+    return commands;
+  }
+
+  private static void printHint(ParameterException e, PrintWriter err) {
+    CommandLine command = e.getCommandLine();
+    if (e instanceof UnmatchedArgumentException unmatched && !unmatched.isUnknownOption() && !command.getSubcommands().isEmpty()) {
+      Typos.nearestCommand(command, unmatched.getUnmatched().get(0)).ifPresent(near -> err.println("did you mean: " + near));
+    } else if (UnmatchedArgumentException.printSuggestions(e, err)) {
+      return;
+    }
+    err.println("try: " + command.getCommandSpec().qualifiedName(" ") + " --help");
   }
 }

@@ -47,8 +47,7 @@ final class ManualCommand implements Runnable {
     out.println(".nf");
     command.getUsageMessage(Ansi.OFF).lines().map(ManualCommand::escape).forEach(out::println);
     out.println(".fi");
-    // A command with aliases is listed once for each name.
-    command.getSubcommands().values().stream().distinct().forEach(each -> print(each, out));
+    CommandTree.verbs(command).forEach(each -> print(each, out));
   }
 
   /** Keeps roff from reading a line as a request, and from turning dashes into hyphens. */

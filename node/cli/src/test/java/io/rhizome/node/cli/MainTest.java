@@ -57,7 +57,7 @@ class MainTest {
     CliRun unknown = CliRun.of("nodez");
 
     assertThat(unknown.status()).isEqualTo(2);
-    assertThat(unknown.err()).contains("nodez").contains("rhizome nodes");
+    assertThat(unknown.err()).contains("nodez").contains("did you mean: rhizome node");
     assertThat(CliRun.of().status()).isEqualTo(2);
     assertThat(CliRun.of("model").err()).contains("push, pull, ls, where, show, load");
     assertThat(CliRun.of("config").err()).contains("check or show");

@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code rhizome key delete ID}: deletes an API key. */
-@Command(name = "delete", description = "Delete an API key. Nodes stop accepting it.")
+@Command(name = "rm", description = "Delete an API key. Nodes stop accepting it.")
 final class KeyDeleteCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();

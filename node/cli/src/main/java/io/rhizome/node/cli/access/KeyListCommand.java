@@ -19,7 +19,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /** {@code rhizome key list}: lists API keys. */
-@Command(name = "list", description = "List API keys.")
+@Command(name = "ls", description = "List API keys.")
 final class KeyListCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();

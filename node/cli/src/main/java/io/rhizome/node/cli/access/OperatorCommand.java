@@ -7,6 +7,6 @@ import picocli.CommandLine.Command;
 /** {@code rhizome operator ...}. */
 @Command(
     name = "operator",
-    description = "Add and list operators. `rhizome revoke NAME --operator` removes one.",
+    description = "Add, list and revoke operators.",
     subcommands = {OperatorAddCommand.class, OperatorListCommand.class})
 public final class OperatorCommand extends CommandGroup {}

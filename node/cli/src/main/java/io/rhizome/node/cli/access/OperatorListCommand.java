@@ -26,7 +26,6 @@ import picocli.CommandLine.Spec;
 /** {@code rhizome operator ls}: lists the admitted operators. */
 @Command(
     name = "ls",
-    aliases = "list",
     description = "List the operators. A * marks the key in use.")
 final class OperatorListCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();

@@ -59,6 +59,7 @@ public final class RevokeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
+    operator |= spec.parent().name().equals("operator");
     EnrollmentKind kind = operator ? EnrollmentKind.OPERATOR : EnrollmentKind.NODE;
     Identity own = policy.node.operator.load();
     try (PolicyView view = policy.open()) {

@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code rhizome token delete}: deletes a join token. */
-@Command(name = "delete", description = "Delete a join token, so that it can no longer be used.")
+@Command(name = "rm", description = "Delete a join token, so that it can no longer be used.")
 final class TokenDeleteCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();

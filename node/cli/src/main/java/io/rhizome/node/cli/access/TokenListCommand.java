@@ -19,7 +19,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /** {@code rhizome token list}. */
-@Command(name = "list", description = "List join tokens. Their secrets are not stored.")
+@Command(name = "ls", description = "List join tokens. Their secrets are not stored.")
 final class TokenListCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();

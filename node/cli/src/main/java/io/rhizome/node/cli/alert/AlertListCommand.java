@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** {@code rhizome alert list}: prints the open alerts of the mesh and its silences. */
-@Command(name = "list", description = "List the open alerts of the mesh, and its silences.")
+@Command(name = "ls", description = "List the open alerts of the mesh, and its silences.")
 final class AlertListCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeChoice node = new NodeChoice();

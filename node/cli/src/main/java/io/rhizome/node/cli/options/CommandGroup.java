@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.options;
 
+import picocli.CommandLine;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
@@ -12,7 +13,7 @@ public abstract class CommandGroup implements Runnable {
 
   @Override
   public void run() {
-    List<String> names = List.copyOf(spec.subcommands().keySet());
+    List<String> names = spec.subcommands().values().stream().map(CommandLine::getCommandName).distinct().toList();
     int last = names.size() - 1;
     throw new ParameterException(
         spec.commandLine(),

@@ -44,7 +44,7 @@ public final class DeleteCommand implements Callable<Integer> {
     delete(policy, resource, absent, spec, new BacklogOption());
   }
 
-  private static void delete(
+  static void delete(
       PolicyOption policy, String resource, String absent, CommandSpec spec, BacklogOption backlogs)
       throws IOException {
     try (PolicyView view = policy.open()) {

@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 /** {@code rhizome policy ...}. */
 @Command(
     name = "policy",
-    description = "Show, back up, restore and recover the mesh's policy.",
+    description = "Show, change, back up and recover the mesh's policy.",
     subcommands = {
       PolicyStatusCommand.class,
       PolicyBackupCommand.class,
