@@ -62,7 +62,10 @@ final class DocumentedPolicyIT {
         String text = Files.readString(page);
         List<String> found = new ArrayList<>(groups(QUOTED, text));
         for (String code : groups(CODE, text)) {
-          List<String> files = code.stripLeading().startsWith("kind: ") ? List.of(code) : groups(HERE_DOCUMENT, code);
+          List<String> files =
+              code.stripLeading().startsWith("kind: ")
+                  ? List.of(code)
+                  : groups(HERE_DOCUMENT, code);
           files.forEach(file -> found.addAll(List.of(file.split("(?m)^ *---\\n", -1))));
         }
         found.removeIf(example -> !KIND.matcher(example).find());

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
 import io.rhizome.node.cli.access.CertifyCommand;
@@ -23,9 +24,7 @@ import io.rhizome.node.cli.mesh.TopCommand;
 import io.rhizome.node.cli.model.ModelCommand;
 import io.rhizome.node.cli.model.PinCommand;
 import io.rhizome.node.cli.model.UnpinCommand;
-import io.rhizome.node.cli.output.ErrorText;
-import io.rhizome.node.cli.output.ExitStatus;
-import io.rhizome.node.cli.output.TerminalWriter;
+import io.rhizome.node.cli.options.CommandGroup;
 import io.rhizome.node.cli.pipeline.PipelineCommand;
 import io.rhizome.node.cli.placement.DrainCommand;
 import io.rhizome.node.cli.placement.PauseCommand;
@@ -38,6 +37,7 @@ import io.rhizome.node.cli.policy.DeleteCommand;
 import io.rhizome.node.cli.policy.DiffCommand;
 import io.rhizome.node.cli.policy.GetCommand;
 import io.rhizome.node.cli.policy.HistoryCommand;
+import io.rhizome.node.cli.policy.KindRemoveCommand;
 import io.rhizome.node.cli.policy.PolicyCommand;
 import io.rhizome.node.cli.policy.RollbackCommand;
 import io.rhizome.node.cli.policy.SchemaCommand;
@@ -48,9 +48,6 @@ import io.rhizome.node.cli.setup.InitCommand;
 import io.rhizome.node.cli.setup.JoinCommand;
 import io.rhizome.node.cli.setup.SealCommand;
 import io.rhizome.node.cli.setup.UpCommand;
-import io.rhizome.text.ConfigException;
-import io.rhizome.node.cli.options.CommandGroup;
-import io.rhizome.node.cli.policy.KindRemoveCommand;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -72,14 +69,36 @@ final class CommandTree {
 
   private static final List<Class<?>> TOP_LEVEL =
       List.of(
-          UpCommand.class, JoinCommand.class, StatusCommand.class, DoctorCommand.class,
-          ModelCommand.class, EngineCommand.class, InferCommand.class, ConnectCommand.class,
-          NodeCommand.class, ApplyCommand.class, KeyCommand.class, TokenCommand.class,
-          MeshCommand.class, PolicyCommand.class, OperatorCommand.class,
-          PlacementCommand.class, RolloutCommand.class, JobCommand.class, PipelineCommand.class,
-          AlertCommand.class, DriftCommand.class, ConfigCommand.class, PodCommand.class,
-          SimCommand.class, PlanToolCommand.class, PrepareCommand.class,
-          VersionCommand.class, CompletionCommand.class, ManualCommand.class, HelpCommand.class);
+          UpCommand.class,
+          JoinCommand.class,
+          StatusCommand.class,
+          DoctorCommand.class,
+          ModelCommand.class,
+          EngineCommand.class,
+          InferCommand.class,
+          ConnectCommand.class,
+          NodeCommand.class,
+          ApplyCommand.class,
+          KeyCommand.class,
+          TokenCommand.class,
+          MeshCommand.class,
+          PolicyCommand.class,
+          OperatorCommand.class,
+          PlacementCommand.class,
+          RolloutCommand.class,
+          JobCommand.class,
+          PipelineCommand.class,
+          AlertCommand.class,
+          DriftCommand.class,
+          ConfigCommand.class,
+          PodCommand.class,
+          SimCommand.class,
+          PlanToolCommand.class,
+          PrepareCommand.class,
+          VersionCommand.class,
+          CompletionCommand.class,
+          ManualCommand.class,
+          HelpCommand.class);
 
   /** The verbs whose classes lie outside of their noun's package. */
   private static final List<Verb> VERBS =
@@ -158,7 +177,9 @@ final class CommandTree {
   /** Maps each earlier spelling to its noun and verb. */
   static Map<String, List<String>> earlierSpellings() {
     Map<String, List<String>> spellings = new LinkedHashMap<>();
-    withEarlierSpelling().forEach(verb -> spellings.putIfAbsent(name(verb.type()), List.of(verb.noun(), verb.name())));
+    withEarlierSpelling()
+        .forEach(
+            verb -> spellings.putIfAbsent(name(verb.type()), List.of(verb.noun(), verb.name())));
     return spellings;
   }
 
@@ -177,10 +198,16 @@ final class CommandTree {
 
   private static void addAliases(CommandLine noun, CommandSpec verb) {
     List<String> names =
-        Stream.of(List.of(verb.name()), List.of(verb.aliases()), FURTHER_ALIASES.getOrDefault(noun.getCommandName() + " " + verb.name(), List.of()))
-            .flatMap(List::stream).toList();
+        Stream.of(
+                List.of(verb.name()),
+                List.of(verb.aliases()),
+                FURTHER_ALIASES.getOrDefault(noun.getCommandName() + " " + verb.name(), List.of()))
+            .flatMap(List::stream)
+            .toList();
     Stream<String> synonyms =
-        SYNONYMS.stream().filter(group -> group.stream().anyMatch(names::contains)).flatMap(List::stream)
+        SYNONYMS.stream()
+            .filter(group -> group.stream().anyMatch(names::contains))
+            .flatMap(List::stream)
             .filter(name -> !noun.getSubcommands().containsKey(name));
     verb.aliases(Stream.concat(names.stream().skip(1), synonyms).distinct().toArray(String[]::new));
   }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import picocli.CommandLine.Option;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
@@ -45,6 +45,8 @@ final class HelpCommand implements Runnable {
   }
 
   private static List<String> withNoun(List<String> words) {
-    return words.size() == 1 ? CommandTree.earlierSpellings().getOrDefault(words.get(0), words) : words;
+    return words.size() == 1
+        ? CommandTree.earlierSpellings().getOrDefault(words.get(0), words)
+        : words;
   }
 }

@@ -1,15 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.LinkedHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Help.Column;
 import picocli.CommandLine.Help.Column.Overflow;
 import picocli.CommandLine.Help.TextTable;
-import java.util.stream.Stream;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
 /** The lists of commands: the one screen of {@code --help}, and that of {@code help --all}. */
@@ -49,23 +50,44 @@ final class HelpScreens {
     root.getCommandSpec().usageMessage().sectionKeys(List.of(UsageMessageSpec.SECTION_KEY_HEADER));
     root.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_HEADER, help -> DAILY);
     for (CommandLine noun : CommandTree.verbs(root)) {
-      noun.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, help -> lines(CommandTree.verbs(noun).stream(), noun));
+      noun.getHelpSectionMap()
+          .put(
+              UsageMessageSpec.SECTION_KEY_COMMAND_LIST,
+              help -> lines(CommandTree.verbs(noun).stream(), noun));
     }
   }
 
   /** Lists every command, each on one line. */
   static String all(CommandLine root) {
-    Stream<CommandLine> leaves = CommandTree.verbs(root).stream().flatMap(command -> command.getSubcommands().isEmpty() ? Stream.of(command) : CommandTree.verbs(command).stream());
+    Stream<CommandLine> leaves =
+        CommandTree.verbs(root).stream()
+            .flatMap(
+                command ->
+                    command.getSubcommands().isEmpty()
+                        ? Stream.of(command)
+                        : CommandTree.verbs(command).stream());
     return lines(leaves, root)
-        + CommandTree.SYNONYMS.stream().map(group -> String.join(" = ", group)).collect(Collectors.joining("; ", "\nVerbs that mean the same: ", ".\n"));
+        + CommandTree.SYNONYMS.stream()
+            .map(group -> String.join(" = ", group))
+            .collect(Collectors.joining("; ", "\nVerbs that mean the same: ", ".\n"));
   }
 
   private static String lines(Stream<CommandLine> commands, CommandLine below) {
     int prefix = below.getCommandSpec().qualifiedName(" ").length() + 1;
     Map<String, String> rows = new LinkedHashMap<>();
-    commands.map(CommandLine::getCommandSpec).forEach(spec -> rows.put(spec.qualifiedName(" ").substring(prefix), spec.usageMessage().description()[0].split("(?<=\\.) ", 2)[0]));
+    commands
+        .map(CommandLine::getCommandSpec)
+        .forEach(
+            spec ->
+                rows.put(
+                    spec.qualifiedName(" ").substring(prefix),
+                    spec.usageMessage().description()[0].split("(?<=\\.) ", 2)[0]));
     int names = rows.keySet().stream().mapToInt(String::length).max().orElse(0) + 4;
-    TextTable table = TextTable.forColumns(CommandLine.Help.defaultColorScheme(Ansi.OFF), new Column(names, 2, Overflow.SPAN), new Column(WIDTH - names, 0, Overflow.WRAP));
+    TextTable table =
+        TextTable.forColumns(
+            CommandLine.Help.defaultColorScheme(Ansi.OFF),
+            new Column(names, 2, Overflow.SPAN),
+            new Column(WIDTH - names, 0, Overflow.WRAP));
     table.indentWrappedLines = 0;
     rows.forEach((name, summary) -> table.addRowValues(name, summary));
     return table.toString();

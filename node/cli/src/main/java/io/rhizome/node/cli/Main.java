@@ -1,57 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import picocli.CommandLine.UnmatchedArgumentException;
 import io.grpc.Status;
-import java.util.concurrent.atomic.AtomicBoolean;
-import io.rhizome.node.cli.access.CertifyCommand;
-import io.rhizome.node.cli.access.KeyCommand;
-import io.rhizome.node.cli.access.OperatorCommand;
-import io.rhizome.node.cli.access.ReplaceKeyCommand;
-import io.rhizome.node.cli.access.RetireCommand;
-import io.rhizome.node.cli.access.RevokeCommand;
-import io.rhizome.node.cli.access.RotateKeyCommand;
-import io.rhizome.node.cli.access.TokenCommand;
-import io.rhizome.node.cli.alert.AlertCommand;
-import io.rhizome.node.cli.connect.ConnectCommand;
-import io.rhizome.node.cli.doctor.DoctorCommand;
-import io.rhizome.node.cli.drift.DriftCommand;
-import io.rhizome.node.cli.engine.EngineCommand;
-import io.rhizome.node.cli.infer.ExplainCommand;
-import io.rhizome.node.cli.infer.InferCommand;
-import io.rhizome.node.cli.job.JobCommand;
-import io.rhizome.node.cli.mesh.EventsCommand;
-import io.rhizome.node.cli.mesh.NodesCommand;
-import io.rhizome.node.cli.mesh.StatusCommand;
-import io.rhizome.node.cli.mesh.TopCommand;
-import io.rhizome.node.cli.model.ModelCommand;
-import io.rhizome.node.cli.model.PinCommand;
-import io.rhizome.node.cli.model.UnpinCommand;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.TerminalWriter;
-import io.rhizome.node.cli.pipeline.PipelineCommand;
-import io.rhizome.node.cli.placement.DrainCommand;
-import io.rhizome.node.cli.placement.PauseCommand;
-import io.rhizome.node.cli.placement.PlacementCommand;
-import io.rhizome.node.cli.placement.ResumeCommand;
-import io.rhizome.node.cli.pod.PodCommand;
-import io.rhizome.node.cli.policy.ApplyCommand;
-import io.rhizome.node.cli.policy.AuditCommand;
-import io.rhizome.node.cli.policy.DeleteCommand;
-import io.rhizome.node.cli.policy.DiffCommand;
-import io.rhizome.node.cli.policy.GetCommand;
-import io.rhizome.node.cli.policy.HistoryCommand;
-import io.rhizome.node.cli.policy.PolicyCommand;
-import io.rhizome.node.cli.policy.RollbackCommand;
-import io.rhizome.node.cli.policy.SchemaCommand;
-import io.rhizome.node.cli.rollout.RolloutCommand;
-import io.rhizome.node.cli.setup.ConfigCommand;
-import io.rhizome.node.cli.setup.HealthCommand;
-import io.rhizome.node.cli.setup.InitCommand;
-import io.rhizome.node.cli.setup.JoinCommand;
-import io.rhizome.node.cli.setup.SealCommand;
-import io.rhizome.node.cli.setup.UpCommand;
 import io.rhizome.text.ConfigException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -59,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.Security;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
@@ -69,6 +23,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The {@code rhizome} command. Exit status: 0 done, 1 failed, 2 wrong usage. */
 @Command(
@@ -184,8 +139,11 @@ public final class Main implements Runnable {
 
   private static void printHint(ParameterException e, PrintWriter err) {
     CommandLine command = e.getCommandLine();
-    if (e instanceof UnmatchedArgumentException unmatched && !unmatched.isUnknownOption() && !command.getSubcommands().isEmpty()) {
-      Typos.nearestCommand(command, unmatched.getUnmatched().get(0)).ifPresent(near -> err.println("did you mean: " + near));
+    if (e instanceof UnmatchedArgumentException unmatched
+        && !unmatched.isUnknownOption()
+        && !command.getSubcommands().isEmpty()) {
+      Typos.nearestCommand(command, unmatched.getUnmatched().get(0))
+          .ifPresent(near -> err.println("did you mean: " + near));
     } else if (UnmatchedArgumentException.printSuggestions(e, err)) {
       return;
     }

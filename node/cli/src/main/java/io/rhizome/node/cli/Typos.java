@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
 import io.grpc.Status;
@@ -26,21 +27,32 @@ final class Typos {
   /** Returns the command line that is nearest to an unknown word after a command. */
   static Optional<String> nearestCommand(CommandLine parent, String word) {
     Map<String, String> known = new LinkedHashMap<>();
-    parent.getSubcommands().forEach((name, command) -> known.put(name, command.getCommandSpec().qualifiedName(" ")));
+    parent
+        .getSubcommands()
+        .forEach((name, command) -> known.put(name, command.getCommandSpec().qualifiedName(" ")));
     if (parent.getParent() == null) {
-      CommandTree.earlierSpellings().forEach((name, words) -> known.put(name, "rhizome " + String.join(" ", words)));
+      CommandTree.earlierSpellings()
+          .forEach((name, words) -> known.put(name, "rhizome " + String.join(" ", words)));
       // A verb without its noun, such as `rhizome push`.
-      CommandTree.verbs(parent).stream().flatMap(noun -> CommandTree.verbs(noun).stream())
-          .forEach(verb -> known.putIfAbsent(verb.getCommandName(), verb.getCommandSpec().qualifiedName(" ")));
+      CommandTree.verbs(parent).stream()
+          .flatMap(noun -> CommandTree.verbs(noun).stream())
+          .forEach(
+              verb ->
+                  known.putIfAbsent(
+                      verb.getCommandName(), verb.getCommandSpec().qualifiedName(" ")));
     }
     return Suggestions.of(word, known.keySet()).map(known::get);
   }
 
-  /** Returns the model that is nearest to the one that a failed command named, if that is unknown. */
+  /**
+   * Returns the model that is nearest to the one that a failed command named, if that is unknown.
+   */
   static Optional<String> nearestModel(CommandSpec failed) {
     Optional<String> asked =
         failed.positionalParameters().stream()
-            .filter(parameter -> parameter.paramLabel().equals("MODEL") && parameter.stringValues().size() == 1)
+            .filter(
+                parameter ->
+                    parameter.paramLabel().equals("MODEL") && parameter.stringValues().size() == 1)
             .map(parameter -> parameter.stringValues().get(0))
             .findFirst();
     Optional<NodeOption> node = nodeOptions(failed).findFirst();
@@ -65,12 +77,26 @@ final class Typos {
   /** Lists the mesh's models, or for a client those that its tenant may use. */
   private static List<String> models(NodeClient client) {
     try {
-      return client.admin().withDeadlineAfter(LOOKUP_SECONDS, TimeUnit.SECONDS).listModels(ListModelsRequest.getDefaultInstance()).getModelsList().stream().map(model -> model.getName()).toList();
+      return client
+          .admin()
+          .withDeadlineAfter(LOOKUP_SECONDS, TimeUnit.SECONDS)
+          .listModels(ListModelsRequest.getDefaultInstance())
+          .getModelsList()
+          .stream()
+          .map(model -> model.getName())
+          .toList();
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() != Status.Code.PERMISSION_DENIED) {
         throw e;
       }
-      return client.inference().withDeadlineAfter(LOOKUP_SECONDS, TimeUnit.SECONDS).repositoryIndex(RepositoryIndexRequest.getDefaultInstance()).getModelsList().stream().map(model -> model.getName()).toList();
+      return client
+          .inference()
+          .withDeadlineAfter(LOOKUP_SECONDS, TimeUnit.SECONDS)
+          .repositoryIndex(RepositoryIndexRequest.getDefaultInstance())
+          .getModelsList()
+          .stream()
+          .map(model -> model.getName())
+          .toList();
     }
   }
 }

@@ -1,3 +1,4 @@
+// SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -18,12 +19,15 @@ final class CommandRulesTest {
   private static final Set<String> SINGULAR = Set.of("mesh", "config", "pod");
 
   /** The collections from which a user removes nothing, each with the verb that comes nearest. */
-  private static final Map<String, String> WITHOUT_REMOVAL = Map.of("job", "cancel", "alert", "silence", "drift", "reset");
+  private static final Map<String, String> WITHOUT_REMOVAL =
+      Map.of("job", "cancel", "alert", "silence", "drift", "reset");
 
   private final CommandLine root = Main.commands(new Main(), "");
 
   private List<CommandLine> nouns() {
-    return CommandTree.verbs(root).stream().filter(command -> !command.getSubcommands().isEmpty()).toList();
+    return CommandTree.verbs(root).stream()
+        .filter(command -> !command.getSubcommands().isEmpty())
+        .toList();
   }
 
   private List<CommandSpec> commands() {
@@ -39,7 +43,12 @@ final class CommandRulesTest {
     String help = CliRun.of("--help").out();
 
     assertThat(help.lines()).hasSizeLessThan(24).allMatch(line -> line.length() <= 80);
-    List<String> named = Pattern.compile("(?m)^  (\\w+)  ").matcher(help).results().map(row -> row.group(1)).toList();
+    List<String> named =
+        Pattern.compile("(?m)^  (\\w+)  ")
+            .matcher(help)
+            .results()
+            .map(row -> row.group(1))
+            .toList();
     assertThat(named).hasSize(12).isSubsetOf(root.getSubcommands().keySet());
   }
 
@@ -47,15 +56,25 @@ final class CommandRulesTest {
   void theFullHelpListsEveryCommandAndNoEarlierSpelling() {
     String all = "\n" + CliRun.of("help", "--all").out();
 
-    assertThat(commands()).filteredOn(spec -> spec.subcommands().isEmpty())
-        .allSatisfy(spec -> assertThat(all).contains("\n " + spec.qualifiedName(" ").substring("rhizome".length()) + " "));
-    assertThat(CommandTree.earlierSpellings().keySet()).noneMatch(word -> all.contains("\n  " + word + " "));
+    assertThat(commands())
+        .filteredOn(spec -> spec.subcommands().isEmpty())
+        .allSatisfy(
+            spec ->
+                assertThat(all)
+                    .contains("\n " + spec.qualifiedName(" ").substring("rhizome".length()) + " "));
+    assertThat(CommandTree.earlierSpellings().keySet())
+        .noneMatch(word -> all.contains("\n  " + word + " "));
   }
 
   @Test
   void everyCollectionIsListedAndRemovedFromWithTheSameVerbs() {
-    assertThat(nouns()).filteredOn(noun -> !SINGULAR.contains(noun.getCommandName()))
-        .allSatisfy(noun -> assertThat(noun.getSubcommands()).as(noun.getCommandName()).containsKeys("ls", WITHOUT_REMOVAL.getOrDefault(noun.getCommandName(), "rm")));
+    assertThat(nouns())
+        .filteredOn(noun -> !SINGULAR.contains(noun.getCommandName()))
+        .allSatisfy(
+            noun ->
+                assertThat(noun.getSubcommands())
+                    .as(noun.getCommandName())
+                    .containsKeys("ls", WITHOUT_REMOVAL.getOrDefault(noun.getCommandName(), "rm")));
   }
 
   @Test
@@ -67,50 +86,75 @@ final class CommandRulesTest {
           assertThat(verbs).as(noun.getCommandName()).containsAll(group);
         }
       }
-      assertThat(CommandTree.verbs(noun)).extracting(CommandLine::getCommandName).doesNotContain("list", "delete", "remove");
+      assertThat(CommandTree.verbs(noun))
+          .extracting(CommandLine::getCommandName)
+          .doesNotContain("list", "delete", "remove");
     }
     assertThat(CliRun.of("model", "list", "--help")).isEqualTo(CliRun.of("model", "ls", "--help"));
   }
 
   @Test
   void everyCommandAndFlagIsDescribedAndSpelledAlike() {
-    assertThat(commands()).allSatisfy(spec -> {
-      String name = spec.qualifiedName(" ");
-      assertThat(spec.name()).matches("[a-z]+(-[a-z]+)?");
-      assertThat(spec.usageMessage().description()).as(name).isNotEmpty();
-      assertThat(spec.optionsMap()).as(name).containsKeys("-h", "--help", "--debug");
-      assertThat(spec.options()).extracting(OptionSpec::longestName).as(name).allMatch(flag -> flag.matches("--[a-z0-9]+(-[a-z0-9]+)*"));
-      assertThat(spec.args()).filteredOn(argument -> !argument.hidden()).as(name).allMatch(argument -> argument.description().length > 0);
-    });
+    assertThat(commands())
+        .allSatisfy(
+            spec -> {
+              String name = spec.qualifiedName(" ");
+              assertThat(spec.name()).matches("[a-z]+(-[a-z]+)?");
+              assertThat(spec.usageMessage().description()).as(name).isNotEmpty();
+              assertThat(spec.optionsMap()).as(name).containsKeys("-h", "--help", "--debug");
+              assertThat(spec.options())
+                  .extracting(OptionSpec::longestName)
+                  .as(name)
+                  .allMatch(flag -> flag.matches("--[a-z0-9]+(-[a-z0-9]+)*"));
+              assertThat(spec.args())
+                  .filteredOn(argument -> !argument.hidden())
+                  .as(name)
+                  .allMatch(argument -> argument.description().length > 0);
+            });
   }
 
   @Test
   void everyCommandThatCallsANodeTakesTheSameCredentials() {
-    assertThat(commands()).filteredOn(spec -> spec.optionsMap().containsKey("--node")).isNotEmpty()
-        .allSatisfy(spec -> assertThat(spec.optionsMap()).as(spec.qualifiedName(" ")).containsKeys("--ca", "--api-key", "--api-key-file", "--client-key", "--operator-key"));
+    assertThat(commands())
+        .filteredOn(spec -> spec.optionsMap().containsKey("--node"))
+        .isNotEmpty()
+        .allSatisfy(
+            spec ->
+                assertThat(spec.optionsMap())
+                    .as(spec.qualifiedName(" "))
+                    .containsKeys(
+                        "--ca", "--api-key", "--api-key-file", "--client-key", "--operator-key"));
   }
 
   @Test
   void everyCommandThatListsOrShowsPrintsJsonOnRequest() {
-    assertThat(commands()).filteredOn(spec -> List.of("ls", "show", "status").contains(spec.name()))
-        .filteredOn(spec -> !spec.optionsMap().containsKey("--json")).extracting(spec -> spec.qualifiedName(" ")).isEmpty();
+    assertThat(commands())
+        .filteredOn(spec -> List.of("ls", "show", "status").contains(spec.name()))
+        .filteredOn(spec -> !spec.optionsMap().containsKey("--json"))
+        .extracting(spec -> spec.qualifiedName(" "))
+        .isEmpty();
   }
 
   @Test
   void everyEarlierSpellingStillWorks() {
-    assertThat(CommandTree.earlierSpellings()).hasSize(24).allSatisfy((word, words) -> {
-      CliRun run = CliRun.of(word, "--help");
-      assertThat(run.status()).isZero();
-      assertThat(run.out()).startsWith("Usage: rhizome " + word + " ");
-      assertThat(CliRun.of("help", word).out()).startsWith("Usage: rhizome " + String.join(" ", words));
-    });
+    assertThat(CommandTree.earlierSpellings())
+        .hasSize(24)
+        .allSatisfy(
+            (word, words) -> {
+              CliRun run = CliRun.of(word, "--help");
+              assertThat(run.status()).isZero();
+              assertThat(run.out()).startsWith("Usage: rhizome " + word + " ");
+              assertThat(CliRun.of("help", word).out())
+                  .startsWith("Usage: rhizome " + String.join(" ", words));
+            });
   }
 
   @Test
   void aTypoGetsTheNearestCommand() {
     assertThat(CliRun.of("stauts").err()).contains("did you mean: rhizome status\n");
     assertThat(CliRun.of("retier", "node-2").err()).contains("did you mean: rhizome node retire\n");
-    assertThat(CliRun.of("push", "digits.onnx").err()).contains("did you mean: rhizome model push\n");
+    assertThat(CliRun.of("push", "digits.onnx").err())
+        .contains("did you mean: rhizome model push\n");
     assertThat(CliRun.of("key", "lsit").err()).contains("did you mean: rhizome key ls\n");
   }
 }

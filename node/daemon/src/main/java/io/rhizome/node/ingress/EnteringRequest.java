@@ -19,24 +19,27 @@ import io.rhizome.node.serving.TraceContext;
 import io.rhizome.node.serving.names.ModelNames;
 import io.rhizome.node.serving.names.ModelNames.Target;
 import io.rhizome.node.serving.names.OtherVersions;
+import io.rhizome.node.serving.names.TrialRequest;
 import io.rhizome.node.serving.reply.ErrorCode;
 import io.rhizome.node.serving.reply.ServingError;
+import io.rhizome.node.serving.reply.StreamReply;
 import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.prompts.Prompt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request on its way through the guards, until {@link Serving} takes it over or it is refused.
- * Its steps run one at a time, on any thread.
+ * The guards that all requests pass, and what they find out, until {@link Serving} takes the
+ * request over or it is refused. Its methods run one at a time, on any thread.
  */
 final class EnteringRequest {
   /** The handle of the sender, which exists before the request runs. */
   final DeferredCall call = new DeferredCall();
 
   private final Ingress.Dependencies parts;
+  private final SampledReplies sampled;
   private final Sender sender;
   private final IngressBody body;
   private final Consumer<ServingError> onRefused;
@@ -52,50 +55,22 @@ final class EnteringRequest {
   private long serverVersion;
   private Permit permit = () -> {};
 
-  /** A step whose failure refuses the request. */
-  interface Step<T> {
-    void run(T value) throws MalformedException, RefusedException, AccessException;
-  }
-
   EnteringRequest(
       Ingress.Dependencies parts,
+      SampledReplies sampled,
       Sender sender,
       IngressBody body,
       Consumer<ServingError> onRefused) {
     this.parts = parts;
+    this.sampled = sampled;
     this.sender = sender;
     this.body = body;
     this.onRefused = onRefused;
     this.timers = parts.threads().loops().timers();
   }
 
-  /**
-   * Checks the key, then resolves the name, then checks the tenant's models and limits. Runs {@code
-   * next} if the request passes, on a thread that may parse the body.
-   */
-  void admit(boolean usesTokens, Step<Target> next) {
-    try {
-      identify();
-    } catch (AccessException | MalformedException e) {
-      refuse(e);
-      return;
-    }
-    parse(
-        body.isLarge(),
-        body,
-        unparsed -> {
-          resolve(unparsed.name());
-          if (usesTokens) {
-            parts.access().requireTokens(caller.tenant());
-          }
-          if (!(sender instanceof Sender.JobItem) && calledAs().isEmpty()) {
-            permit = parts.access().admit(caller);
-          }
-          next.run(target);
-        });
-  }
-
-  private void identify() throws AccessException, MalformedException {
+  /** Checks the key against the current policy. */
+  void identify() throws AccessException, MalformedException {
     if (sender instanceof Sender.Client client) {
       caller = client.credentials().require(Permission.INFER);
       hints = RequestHints.of(client.priority(), client.affinity());
@@ -123,7 +98,9 @@ final class EnteringRequest {
     return sender instanceof Sender.Step step ? target.orAlias(step.pipeline()) : target;
   }
 
-  private void resolve(IngressBody.Name asked) throws RefusedException, AccessException {
+  /** Resolves the name, and checks that the tenant may use the model. */
+  void resolve() throws MalformedException, RefusedException, AccessException {
+    IngressBody.Name asked = body.name();
     // Such a server counts its own versions. The mesh knows its model only as version 1.
     boolean ofServer =
         asked.version() > EngineResidency.VERSION
@@ -147,42 +124,36 @@ final class EnteringRequest {
     }
   }
 
-  /** Runs the next step when a lookup completes, on a thread that may parse the body. */
-  <T> void after(CompletableFuture<T> lookup, Step<T> next) {
-    var unused =
-        lookup.whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                parse(body.isLarge(), value, next);
-              } else {
-                refuse(failure);
-              }
-            });
-  }
-
-  /** Runs a step, off the event loops if it parses something large. */
-  <T> void parse(boolean large, T value, Step<T> step) {
-    try {
-      parts
-          .threads()
-          .execute(
-              large,
-              () -> {
-                try {
-                  step.run(value);
-                } catch (MalformedException
-                    | RefusedException
-                    | AccessException
-                    | RuntimeException e) {
-                  refuse(e);
-                }
-              });
-    } catch (RejectedExecutionException e) {
-      refuse(e);
+  /**
+   * Counts the request against its tenant's limits, unless a job or a called pipeline already
+   * counts.
+   */
+  void admit() throws AccessException {
+    if (!(sender instanceof Sender.JobItem) && calledAs().isEmpty()) {
+      permit = parts.access().admit(caller);
     }
   }
 
-  private void refuse(Throwable failure) {
+  CompletableFuture<Boolean> takesTensors() {
+    return parts.served().takesTensors(target.model(), target.version());
+  }
+
+  /** Passes the request on to an engine, and accounts for its answer. */
+  void stream(InboundStream inbound, boolean usesTokens, TrialRequest trial, StreamReply reply) {
+    Prompt prompt = parts.serving().promptReader().read(inbound.message(), caller.tenant());
+    call.set(
+        parts.serving().stream(
+            inbound.withPrompt(prompt),
+            new AccountedStream(
+                parts,
+                inbound,
+                usesTokens,
+                handOver(),
+                trial,
+                usesTokens ? sampled.around(reply, inbound) : reply)));
+  }
+
+  void refuse(Throwable failure) {
     handOver().end();
     ServingError error = ApiErrors.of(failure);
     parts.serving().counters().reportFailure(target.model(), error.code());

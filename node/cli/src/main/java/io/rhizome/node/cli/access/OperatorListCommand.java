@@ -24,9 +24,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /** {@code rhizome operator ls}: lists the admitted operators. */
-@Command(
-    name = "ls",
-    description = "List the operators. A * marks the key in use.")
+@Command(name = "ls", description = "List the operators. A * marks the key in use.")
 final class OperatorListCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.options;
 
-import picocli.CommandLine;
 import java.util.List;
+import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
@@ -13,7 +13,8 @@ public abstract class CommandGroup implements Runnable {
 
   @Override
   public void run() {
-    List<String> names = spec.subcommands().values().stream().map(CommandLine::getCommandName).distinct().toList();
+    List<String> names =
+        spec.subcommands().values().stream().map(CommandLine::getCommandName).distinct().toList();
     int last = names.size() - 1;
     throw new ParameterException(
         spec.commandLine(),
