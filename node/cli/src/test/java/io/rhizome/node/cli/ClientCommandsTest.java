@@ -217,6 +217,12 @@ class ClientCommandsTest {
   }
 
   @Test
+  void aTypoInAModelsNameGetsTheNearestOne() throws Exception {
+    assertThat(run("infer", "digts", "--input", request("[1, 2, 3]")).err()).endsWith("did you mean the model 'digits'?\n");
+    assertThat(run("model", "where", "Digits").err()).contains("did you mean the model 'digits'?");
+  }
+
+  @Test
   void inferOfAnUnknownModelSaysSo() throws Exception {
     assertThat(run("infer", "cats", "--input", request("[1, 2, 3]")).err())
         .isEqualTo("rhizome: unknown model 'cats' (NOT_FOUND)\n");
