@@ -18,6 +18,7 @@ install_packages() {
   command -v javac >/dev/null || packages+=(default-jdk-headless)
   command -v mvn >/dev/null || packages+=(maven)
   command -v pgrep >/dev/null || packages+=(procps)
+  command -v xz >/dev/null || packages+=(xz-utils)
   command -v curl >/dev/null || packages+=(curl)
   python3 -c 'import ensurepip' 2>/dev/null || packages+=(python3-venv) # linters and stock clients
   command -v npm >/dev/null || packages+=(nodejs npm)                   # linters and stock clients

@@ -18,7 +18,7 @@ public final class Directories {
 
   /** Unpacks a compressed tar file, with its files' modes, into a directory that exists. */
   public static void unpack(Path archive, Path directory) throws IOException, InterruptedException {
-    Command.run(directory, UNPACK_LIMIT, List.of("tar", "-xzf", archive.toString())).orThrow();
+    Command.run(directory, UNPACK_LIMIT, List.of("tar", "-xf", archive.toString())).orThrow();
   }
 
   /** Deletes a directory recursively, or throws {@link UncheckedIOException}. */

@@ -27,6 +27,9 @@ record Release(Checkout checkout, String commit) {
   /** Release 0.2. Node 2 of its stored mesh has an engine attached: see {@link #startEngine}. */
   static final String SECOND = "e69fea3";
 
+  /** Release 0.3. Its stored mesh has the engine too, and 20 results that wait for a webhook. */
+  static final String THIRD = "bc837b1";
+
   private static final String STORED_ENGINE_URL = "http://127.0.0.1:25090";
 
   /** The size of the stored mesh, whose nodes are all at site a. */
@@ -53,7 +56,7 @@ record Release(Checkout checkout, String commit) {
   }
 
   /**
-   * Starts the engine that the stored mesh of {@link #SECOND} serves as model {@code talk}, and
+   * Starts the engine that the stored meshes since {@link #SECOND} serve as model {@code talk}, and
    * writes its free port into the stored address. Call it before the nodes start.
    */
   static MockEngine startEngine(LocalMesh mesh) throws IOException, InterruptedException {
@@ -67,7 +70,8 @@ record Release(Checkout checkout, String commit) {
   /** Puts its distribution into a new directory, and returns its launcher. */
   Path unpackInto(Path directory) throws IOException, InterruptedException {
     Files.createDirectory(directory);
-    Directories.unpack(file("distribution.tar.gz"), directory);
+    Path gzip = file("distribution.tar.gz");
+    Directories.unpack(Files.exists(gzip) ? gzip : file("distribution.tar.xz"), directory);
     for (String library : Files.readAllLines(file("libraries.txt"))) {
       Path jar = jar(library);
       Files.createSymbolicLink(directory.resolve("lib").resolve(jar.getFileName()), jar);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.upgrade;
 
+import io.rhizome.it.sources.WebhookReceiver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.it.Checkout;
@@ -24,6 +25,18 @@ final class RollingUpgradeIT {
   private static final String NUMBER =
       "{\"inputs\":[{\"name\":\"x\",\"datatype\":\"FP32\",\"shape\":[1],\"data\":[1]}]}";
 
+  /** The pipeline of the third release's stored mesh, with a webhook that answers. */
+  private static final String DOOR =
+      """
+      kind: Pipeline
+      name: door
+      spec:
+        site: a
+        source: {mqtt: "mqtt://127.0.0.1:26091", topic: door}
+        steps: [{model: digits}]
+        sinks: [{webhook: "%s", tokenSecret: hook}]
+      """;
+
   private final HttpClient http = HttpClient.newHttpClient();
   private final Checkout checkout = Checkout.find();
 
@@ -43,6 +56,23 @@ final class RollingUpgradeIT {
         MockEngine engine = Release.startEngine(mesh)) {
       upgrade(release, mesh, () -> assertThat(rest(mesh, 1).chat("talk")).isNotEmpty());
       assertThat(engine.lastRequest().uri()).isEqualTo("/v1/chat/completions");
+    }
+  }
+
+  @Test
+  void losesNothingFromTheThirdRelease() throws Throwable {
+    Release release = new Release(checkout, Release.THIRD);
+    try (LocalMesh mesh = release.storedMesh();
+        MockEngine engine = Release.startEngine(mesh);
+        WebhookReceiver hook = new WebhookReceiver()) {
+      mesh.nodes().forEach(node -> node.setEnvironment("RHIZOME_SECRET_HOOK", WebhookReceiver.TOKEN));
+      upgrade(release, mesh, () -> assertThat(rest(mesh, 1).chat("talk")).isNotEmpty());
+      assertThat(engine.lastRequest().uri()).isEqualTo("/v1/chat/completions");
+
+      Path door = Files.writeString(mesh.directory().resolve("door.yaml"), DOOR.formatted(hook.url()));
+      mesh.operate(1, "apply", "-f", door.toString());
+      StoredMeshIT.await("the stored results")
+          .until(() -> hook.results().stream().map(result -> result.path("id")).distinct().count() == 20);
     }
   }
 
