@@ -18,7 +18,7 @@ final class RecentRejections {
   private static final int QUEUE_SHARE = 4;
   private static final long MAX_NANOS = 100_000_000L;
 
-  private final Map<Kind, Backoff> backoffs = new LinkedHashMap<>();
+  private final Map<Kind, Rejection> backoffs = new LinkedHashMap<>();
 
   private record Kind(String model, String tenant, Priority priority) {
     static Kind of(Request request) {
@@ -26,7 +26,7 @@ final class RecentRejections {
     }
   }
 
-  private record Backoff(long untilNanos, long retryNanos) {}
+  private record Rejection(long untilNanos, long retryNanos) {}
 
   /**
    * Records a rejection.
@@ -41,14 +41,14 @@ final class RecentRejections {
     }
     backoffs.values().removeIf(old -> old.untilNanos() - nowNanos <= 0);
     if (backoffs.size() < MAX_KINDS) {
-      backoffs.put(Kind.of(request), new Backoff(nowNanos + length, retryNanos));
+      backoffs.put(Kind.of(request), new Rejection(nowNanos + length, retryNanos));
     }
     return nowNanos + length;
   }
 
   /** Returns the peer's retry delay for similar requests; 0 if the request may be sent now. */
   synchronized long retryNanos(long nowNanos, Request request) {
-    Backoff last = backoffs.get(Kind.of(request));
+    Rejection last = backoffs.get(Kind.of(request));
     return last == null || last.untilNanos() - nowNanos <= 0 ? 0 : last.retryNanos();
   }
 }

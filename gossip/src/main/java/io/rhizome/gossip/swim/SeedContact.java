@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.swim;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.Endpoint;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -106,7 +107,8 @@ final class SeedContact {
       boolean previousFailed = unanswered;
       unanswered = true;
       long pause = pauseNanos + random.nextLong(pauseNanos / 4 + 1);
-      pauseNanos = Math.min(pauseNanos * 2, config.joinBackoffMaxNanos());
+      pauseNanos =
+          new Backoff(config.joinBackoffMinNanos(), config.joinBackoffMaxNanos()).next(pauseNanos);
       nextNanos = now + pause;
       Collections.shuffle(chosen, random);
       return new Attempt(first(chosen, MAX_SEEDS_AT_ONCE), previousFailed, pause);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.upgrade;
 
-import io.rhizome.it.sources.WebhookReceiver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.engine.MockEngine;
+import io.rhizome.it.sources.WebhookReceiver;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
@@ -65,14 +65,19 @@ final class RollingUpgradeIT {
     try (LocalMesh mesh = release.storedMesh();
         MockEngine engine = Release.startEngine(mesh);
         WebhookReceiver hook = new WebhookReceiver()) {
-      mesh.nodes().forEach(node -> node.setEnvironment("RHIZOME_SECRET_HOOK", WebhookReceiver.TOKEN));
+      mesh.nodes()
+          .forEach(node -> node.setEnvironment("RHIZOME_SECRET_HOOK", WebhookReceiver.TOKEN));
       upgrade(release, mesh, () -> assertThat(rest(mesh, 1).chat("talk")).isNotEmpty());
       assertThat(engine.lastRequest().uri()).isEqualTo("/v1/chat/completions");
 
-      Path door = Files.writeString(mesh.directory().resolve("door.yaml"), DOOR.formatted(hook.url()));
+      Path door =
+          Files.writeString(mesh.directory().resolve("door.yaml"), DOOR.formatted(hook.url()));
       mesh.operate(1, "apply", "-f", door.toString());
       StoredMeshIT.await("the stored results")
-          .until(() -> hook.results().stream().map(result -> result.path("id")).distinct().count() == 20);
+          .until(
+              () ->
+                  hook.results().stream().map(result -> result.path("id")).distinct().count()
+                      == 20);
     }
   }
 

@@ -4,7 +4,7 @@ package io.rhizome.client;
 import io.grpc.Channel;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
-import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.Credentials;
 import io.rhizome.client.calls.JobDownload;
 import io.rhizome.client.calls.JobFollower;
@@ -232,7 +232,7 @@ public final class RhizomeClient implements AutoCloseable {
     return mesh.atOneNode(
         node -> {
           try {
-            return new JobUpload(node, UploadProgress.NONE, backOff())
+            return new JobUpload(node, UploadProgress.NONE, retries())
                 .send(named, new IteratedItems(items), fresh);
           } catch (StatusException e) {
             throw unchecked(e);
@@ -250,7 +250,7 @@ public final class RhizomeClient implements AutoCloseable {
   /** Waits until a job is done or cancelled, and returns its last state. */
   public JobInfo awaitJob(String id) throws IOException, InterruptedException {
     try {
-      return new JobFollower(channel(), backOff(), state -> {}).awaitEnd(id);
+      return new JobFollower(channel(), retries(), state -> {}).awaitEnd(id);
     } catch (StatusException e) {
       throw unchecked(e);
     }
@@ -262,7 +262,7 @@ public final class RhizomeClient implements AutoCloseable {
   public void readResults(String id, Consumer<JobResult> consumer)
       throws IOException, InterruptedException {
     try {
-      new JobDownload(channel(), backOff())
+      new JobDownload(channel(), retries())
           .read(ReadResultsRequest.newBuilder().setId(id).build(), consumer::accept);
     } catch (StatusException e) {
       throw unchecked(e);
@@ -283,8 +283,8 @@ public final class RhizomeClient implements AutoCloseable {
     mesh.close();
   }
 
-  private static BackOff backOff() {
-    return BackOff.sleeping(log::info);
+  private static CallRetries retries() {
+    return CallRetries.sleeping(log::info);
   }
 
   private static StatusRuntimeException unchecked(StatusException e) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.placement;
 
+import io.rhizome.gossip.Backoff;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -23,12 +24,11 @@ public final class IntentRunner {
   private static final double TOLERANCE = 0.125;
 
   private static final int MAX_FAILURES = 256;
-  private static final int MIN_BACKOFF_ROUNDS = 10;
-  private static final int MAX_BACKOFF_ROUNDS = 600;
+  private static final Backoff PAUSE_ROUNDS = new Backoff(10, 600);
 
   private final Host host;
   private final Map<VersionKey, Move> running = new LinkedHashMap<>();
-  private final Map<VersionKey, Backoff> failures = new LinkedHashMap<>();
+  private final Map<VersionKey, FailedIntent> failures = new LinkedHashMap<>();
   private long round;
   private long progressRound;
 
@@ -41,7 +41,7 @@ public final class IntentRunner {
     void begin(Move intent);
   }
 
-  private record Backoff(Move intent, String error, long sinceRound, int rounds) {}
+  private record FailedIntent(Move intent, String error, long sinceRound, int rounds) {}
 
   /** A runner without intents. */
   public IntentRunner(Host host) {
@@ -51,7 +51,7 @@ public final class IntentRunner {
   /** The node's state, including the intents that run or have failed. */
   public NodeReport report() {
     NodeReport report = host.measure();
-    for (Backoff failure : failures.values()) {
+    for (FailedIntent failure : failures.values()) {
       if (round - failure.sinceRound() < failure.rounds()) {
         report = withFailure(report, failure.intent(), failure.error());
       }
@@ -118,11 +118,10 @@ public final class IntentRunner {
   public void onEnded(Move intent, @Nullable String error) {
     onProgress();
     running.remove(intent.key());
-    Backoff last = failures.remove(intent.key());
+    FailedIntent last = failures.remove(intent.key());
     if (error != null) {
-      int rounds =
-          last == null ? MIN_BACKOFF_ROUNDS : Math.min(MAX_BACKOFF_ROUNDS, 2 * last.rounds());
-      failures.put(intent.key(), new Backoff(intent, error, round, rounds));
+      int rounds = (int) PAUSE_ROUNDS.next(last == null ? 0 : last.rounds());
+      failures.put(intent.key(), new FailedIntent(intent, error, round, rounds));
       if (failures.size() > MAX_FAILURES) {
         failures.remove(failures.keySet().iterator().next());
       }

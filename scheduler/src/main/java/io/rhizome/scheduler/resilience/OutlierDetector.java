@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.resilience;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.NodeId;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,17 +23,15 @@ import java.util.TreeMap;
  * </pre>
  *
  * <p>A rejection counts as a response, because an overloaded node is not faulty. {@link
- * #dueForAsking} schedules load probes with exponential back-off, from {@value #FIRST_ASK_NANOS} ns
- * to {@value #MAX_ASK_NANOS} ns. The back-off continues if a peer fails on trial, since a node can
- * answer probes while its executor hangs.
+ * #dueForAsking} schedules load probes with exponential back-off ({@link #ASK_NANOS}). The back-off
+ * continues if a peer fails on trial, since a node can answer probes while its executor hangs.
  *
  * <p>Thread-safe.
  */
 public final class OutlierDetector {
   private static final int FAILURES = 3;
   private static final int SHARE = 10;
-  private static final long FIRST_ASK_NANOS = 250_000_000L;
-  private static final long MAX_ASK_NANOS = 4_000_000_000L;
+  private static final Backoff ASK_NANOS = new Backoff(250_000_000L, 4_000_000_000L);
 
   private final SortedMap<NodeId, Peer> failing = new TreeMap<>();
   private long ejections;
@@ -81,7 +80,7 @@ public final class OutlierDetector {
       return false;
     }
     known.isEjected = true;
-    known.pauseNanos = Math.max(FIRST_ASK_NANOS, known.pauseNanos);
+    known.pauseNanos = Math.max(ASK_NANOS.first(), known.pauseNanos);
     known.askNanos = nowNanos + known.pauseNanos;
     ejected++;
     ejections++;
@@ -109,7 +108,7 @@ public final class OutlierDetector {
         (id, peer) -> {
           if (peer.isEjected && nowNanos - peer.askNanos >= 0) {
             due.add(id);
-            peer.pauseNanos = Math.min(MAX_ASK_NANOS, 2 * peer.pauseNanos);
+            peer.pauseNanos = ASK_NANOS.next(peer.pauseNanos);
             peer.askNanos = nowNanos + peer.pauseNanos;
           }
         });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.rollout;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.scheduler.rollout.RolloutProgress.Phase;
 import io.rhizome.scheduler.rollout.RolloutView.Host;
 import java.util.Optional;
@@ -15,8 +16,7 @@ public final class RolloutCopies {
   /** The time for other nodes to learn of the verdict and of the copy that replaces another. */
   private static final long DRAIN_NANOS = 10_000_000_000L;
 
-  private static final long MIN_RETRY_NANOS = 2_000_000_000L;
-  private static final long MAX_RETRY_NANOS = 300_000_000_000L;
+  private static final Backoff RETRY_NANOS = new Backoff(2_000_000_000L, 300_000_000_000L);
 
   private final RolloutPlan plan;
   private @Nullable Operation running;
@@ -60,10 +60,7 @@ public final class RolloutCopies {
     fetchedAhead |= wasFetch;
     running = null;
     endedNanos = nowNanos;
-    retryNanos =
-        succeeded || wasFetch
-            ? 0
-            : Math.min(MAX_RETRY_NANOS, Math.max(MIN_RETRY_NANOS, 2 * retryNanos));
+    retryNanos = succeeded || wasFetch ? 0 : RETRY_NANOS.next(retryNanos);
   }
 
   private Optional<Operation> prepareTrial(RolloutProgress progress, RolloutView view) {

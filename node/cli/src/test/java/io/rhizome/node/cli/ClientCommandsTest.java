@@ -218,7 +218,8 @@ class ClientCommandsTest {
 
   @Test
   void aTypoInAModelsNameGetsTheNearestOne() throws Exception {
-    assertThat(run("infer", "digts", "--input", request("[1, 2, 3]")).err()).endsWith("did you mean the model 'digits'?\n");
+    assertThat(run("infer", "digts", "--input", request("[1, 2, 3]")).err())
+        .endsWith("did you mean the model 'digits'?\n");
     assertThat(run("model", "where", "Digits").err()).contains("did you mean the model 'digits'?");
   }
 

@@ -12,7 +12,7 @@ import java.io.IOException;
 /** Reads a job's results. After a broken connection, resumes behind the last result. */
 public final class JobDownload {
   private final Channel channel;
-  private final BackOff backOff;
+  private final CallRetries retries;
 
   /** Receives results one at a time. */
   @FunctionalInterface
@@ -20,9 +20,9 @@ public final class JobDownload {
     void accept(JobResult result) throws IOException;
   }
 
-  public JobDownload(Channel channel, BackOff backOff) {
+  public JobDownload(Channel channel, CallRetries retries) {
     this.channel = channel;
-    this.backOff = backOff;
+    this.retries = retries;
   }
 
   /**
@@ -39,11 +39,11 @@ public final class JobDownload {
         for (JobResult result = results.read(); result != null; result = results.read()) {
           sink.accept(result);
           next = result.getItem() + 1;
-          backOff.progressed();
+          retries.progressed();
         }
         return;
       } catch (StatusException e) {
-        if (!backOff.awaitRetry(e.getStatus())) {
+        if (!retries.awaitRetry(e.getStatus())) {
           throw e;
         }
       } catch (IOException | InterruptedException | RuntimeException e) {

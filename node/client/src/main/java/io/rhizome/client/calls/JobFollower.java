@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 /** Watches a job until it ends, reconnecting if the connection breaks. */
 public final class JobFollower {
   private final Channel channel;
-  private final BackOff backOff;
+  private final CallRetries retries;
   private final Consumer<JobInfo> listener;
 
   /** Passes each job state received to {@code listener}. */
-  public JobFollower(Channel channel, BackOff backOff, Consumer<JobInfo> listener) {
+  public JobFollower(Channel channel, CallRetries retries, Consumer<JobInfo> listener) {
     this.channel = channel;
-    this.backOff = backOff;
+    this.retries = retries;
     this.listener = listener;
   }
 
@@ -33,7 +33,7 @@ public final class JobFollower {
         }
         return last;
       } catch (StatusException e) {
-        if (!backOff.awaitRetry(e.getStatus())) {
+        if (!retries.awaitRetry(e.getStatus())) {
           throw e;
         }
       }
@@ -46,7 +46,7 @@ public final class JobFollower {
     JobInfo last = null;
     try {
       for (JobInfo now = states.read(); now != null; now = states.read()) {
-        backOff.progressed();
+        retries.progressed();
         listener.accept(now);
         last = now;
       }

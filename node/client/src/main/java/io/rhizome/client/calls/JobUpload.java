@@ -20,14 +20,14 @@ import java.util.HexFormat;
 public final class JobUpload {
   private final NodeClient client;
   private final UploadProgress progress;
-  private final BackOff backOff;
+  private final CallRetries retries;
   private boolean resuming;
   private int arrived;
 
-  public JobUpload(NodeClient client, UploadProgress progress, BackOff backOff) {
+  public JobUpload(NodeClient client, UploadProgress progress, CallRetries retries) {
     this.client = client;
     this.progress = progress;
-    this.backOff = backOff;
+    this.retries = retries;
   }
 
   /** Returns a random job id. */
@@ -51,11 +51,11 @@ public final class JobUpload {
         JobSpec now = spec.toBuilder().setFirstItem(resuming ? arrived(spec.getId()) : 0).build();
         return sendOnce(now, input);
       } catch (StatusException e) {
-        if (!backOff.awaitRetry(e.getStatus())) {
+        if (!retries.awaitRetry(e.getStatus())) {
           throw e;
         }
       } catch (StatusRuntimeException e) {
-        if (!backOff.awaitRetry(e.getStatus())) {
+        if (!retries.awaitRetry(e.getStatus())) {
           throw e;
         }
       }
@@ -74,7 +74,7 @@ public final class JobUpload {
       items = 0;
     }
     if (items > arrived) {
-      backOff.progressed();
+      retries.progressed();
     }
     arrived = items;
     return items;

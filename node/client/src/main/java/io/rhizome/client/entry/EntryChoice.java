@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import io.rhizome.gossip.Backoff;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -258,7 +259,7 @@ final class EntryChoice {
   }
 
   private static long doubled(int times, long limitNanos) {
-    return Math.min(limitNanos, FIRST_PAUSE_NANOS << Math.min(times, 20));
+    return new Backoff(FIRST_PAUSE_NANOS, limitNanos).after(times);
   }
 
   /** Notes that this machine's addresses have changed, and with them maybe all distances. */

@@ -7,6 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.StreamTransport;
@@ -43,8 +44,8 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   private static final Logger log = LoggerFactory.getLogger(GossipStreams.class);
   private static final int MAX_PACKET_BYTES = 1_200;
   private static final int MAX_BACKOFFS = 256;
-  private static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final Backoff PAUSE_NANOS =
+      new Backoff(TimeUnit.SECONDS.toNanos(1), TimeUnit.SECONDS.toNanos(30));
   private static final long SWEEP_SECONDS = 10;
   private static final Receiver NO_RECEIVER = (peer, from, packet) -> {};
 
@@ -54,14 +55,14 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   private final GossipDialler dialler;
   private final java.util.concurrent.Future<?> sweep;
   private final List<GossipStream> streams = new ArrayList<>();
-  private final Map<Endpoint, Backoff> backoffs = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Endpoint, Pause> backoffs = new LinkedHashMap<>(16, 0.75f, true);
   private volatile Receiver receiver = NO_RECEIVER;
   private volatile BiConsumer<NodeId, RelayTicket> tickets = (relay, ticket) -> {};
   private volatile Predicate<NodeId> dependants = node -> false;
   private boolean closed;
 
   /** The backoff of an address: its end and its length. */
-  private record Backoff(long untilNanos, long nanos) {}
+  private record Pause(long untilNanos, long nanos) {}
 
   /** Creates the transport. Throws {@link SSLException} if TLS cannot be set up. */
   public GossipStreams(
@@ -157,7 +158,7 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   }
 
   private Optional<GossipStream> dial(Endpoint at, @Nullable NodeId wanted) {
-    Backoff backoff = backoffs.get(at);
+    Pause backoff = backoffs.get(at);
     long now = nanoClock.getAsLong();
     if (closed || (backoff != null && now - backoff.untilNanos() < 0)) {
       return Optional.empty();
@@ -231,10 +232,9 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   }
 
   private void backOff(Endpoint at) {
-    Backoff before = backoffs.get(at);
-    long nanos =
-        before == null ? MIN_BACKOFF_NANOS : Math.min(MAX_BACKOFF_NANOS, 2 * before.nanos());
-    backoffs.put(at, new Backoff(nanoClock.getAsLong() + nanos, nanos));
+    Pause before = backoffs.get(at);
+    long nanos = PAUSE_NANOS.next(before == null ? 0 : before.nanos());
+    backoffs.put(at, new Pause(nanoClock.getAsLong() + nanos, nanos));
     if (backoffs.size() > MAX_BACKOFFS) {
       backoffs.remove(backoffs.keySet().iterator().next());
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.mesh;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
@@ -240,7 +241,7 @@ final class PathChecks {
     int factor = metered.test(peer) ? METERED_FACTOR : 1;
     state.pauseNanos =
         Objects.equals(before, working)
-            ? Math.min(2 * state.pauseNanos, factor * MAX_PAUSE_NANOS)
+            ? new Backoff(MIN_PAUSE_NANOS, factor * MAX_PAUSE_NANOS).next(state.pauseNanos)
             : MIN_PAUSE_NANOS;
     state.restUntilNanos = nowNanos + factor * REST_NANOS;
     state.nextNanos = state.failed.isEmpty() ? state.restUntilNanos : nowNanos + state.pauseNanos;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.pipelines;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.node.api.ApiErrors;
 import io.rhizome.node.api.RefusedException;
 import io.rhizome.node.pipelines.PipelineStats.Outcome;
@@ -43,8 +44,7 @@ final class PipelineRun implements AutoCloseable {
   /** An input is given up after this many such errors in a row, if another runs after each. */
   static final int MAX_LONE_FAILURES = 5;
 
-  private static final long FIRST_RETRY_MILLIS = 50;
-  private static final long MAX_RETRY_MILLIS = 2_000;
+  private static final Backoff RETRY_MILLIS = new Backoff(50, 2_000);
 
   private final boolean live;
   private final @Nullable StillFrames still;
@@ -184,9 +184,7 @@ final class PipelineRun implements AutoCloseable {
   private void publish(Task task, CompletableFuture<StepResult> first) throws InterruptedException {
     CompletableFuture<StepResult> attempt = first;
     int loneFailures = 0;
-    for (long retryMillis = FIRST_RETRY_MILLIS;
-        ;
-        retryMillis = Math.min(MAX_RETRY_MILLIS, 2 * retryMillis)) {
+    for (long retryMillis = RETRY_MILLIS.first(); ; retryMillis = RETRY_MILLIS.next(retryMillis)) {
       try {
         StepResult result = attempt.get();
         stats.onResult(result, System.nanoTime());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.queue;
 
+import io.rhizome.gossip.Backoff;
 import java.time.Duration;
 import java.util.OptionalLong;
 
@@ -39,8 +40,7 @@ final class SendSchedule {
     GIVE_UP
   }
 
-  private final long firstRetryNanos;
-  private final long maxRetryNanos;
+  private final Backoff backoffNanos;
   private long retryNanos;
   private long receiptNanos;
   private long pauseNanos;
@@ -57,8 +57,7 @@ final class SendSchedule {
 
   /** Creates a schedule whose pause doubles with each failure in a row, between these limits. */
   SendSchedule(Duration firstRetry, Duration maxRetry) {
-    firstRetryNanos = firstRetry.toNanos();
-    maxRetryNanos = maxRetry.toNanos();
+    backoffNanos = new Backoff(firstRetry.toNanos(), maxRetry.toNanos());
   }
 
   /** The time until the next message may leave. */
@@ -159,7 +158,7 @@ final class SendSchedule {
 
   private void backOff() {
     probesLeft = 0;
-    retryNanos = Math.min(maxRetryNanos, Math.max(firstRetryNanos, 2 * retryNanos));
+    retryNanos = backoffNanos.next(retryNanos);
     pauseNanos = retryNanos;
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.quorum;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.EpochStatement;
 import java.util.ArrayList;
@@ -43,8 +44,7 @@ import org.jspecify.annotations.Nullable;
  * starts again from what is on disk. Any other event that a state does not list changes nothing.
  */
 final class QuorumState {
-  static final long MIN_RETRY_NANOS = 1_000_000_000L;
-  static final long MAX_RETRY_NANOS = 60_000_000_000L;
+  static final Backoff RETRY_NANOS = new Backoff(1_000_000_000L, 60_000_000_000L);
 
   private final NodeId self;
   private final NodeId founder;
@@ -56,7 +56,7 @@ final class QuorumState {
   /** The epoch label of the voter on disk. */
   private String voteEpoch = "";
 
-  private long pauseNanos = MIN_RETRY_NANOS;
+  private long pauseNanos = RETRY_NANOS.first();
   private long retryNanos;
 
   /** The states; see the table above. */
@@ -204,7 +204,7 @@ final class QuorumState {
     if (state != State.JOINING) {
       return List.of();
     }
-    pauseNanos = MIN_RETRY_NANOS;
+    pauseNanos = RETRY_NANOS.first();
     return enter(State.VOTER, new Action.Serve());
   }
 
@@ -251,7 +251,7 @@ final class QuorumState {
     require(State.RECOVERING);
     state = State.VOTER;
     voteEpoch = recoveredEpoch;
-    pauseNanos = MIN_RETRY_NANOS;
+    pauseNanos = RETRY_NANOS.first();
     return resignIfOutdated();
   }
 
@@ -264,7 +264,7 @@ final class QuorumState {
     state = State.FAILED;
     long pause = pauseNanos;
     retryNanos = nowNanos + pause;
-    pauseNanos = Math.min(2 * pause, MAX_RETRY_NANOS);
+    pauseNanos = RETRY_NANOS.next(pause);
     return pause;
   }
 

@@ -142,17 +142,17 @@ class QuorumStateTest {
   @Test
   void failedToLoadingAfterAPauseThatDoublesUpToAMinute() {
     long now = 0;
-    long pause = QuorumState.MIN_RETRY_NANOS;
+    long pause = QuorumState.RETRY_NANOS.first();
     for (int failure = 0; failure < 10; failure++) {
       assertThat(state.onFailure(now)).isEqualTo(pause);
       assertThat(state.canRecover()).isTrue();
       assertThat(state.onTick(now + pause - 1, THREE)).isEmpty();
       now += pause;
       assertThat(state.onTick(now, THREE)).containsExactly(new Action.Load());
-      pause = Math.min(2 * pause, QuorumState.MAX_RETRY_NANOS);
+      pause = Math.min(2 * pause, QuorumState.RETRY_NANOS.longest());
     }
     votes();
-    assertThat(state.onFailure(now)).isEqualTo(QuorumState.MIN_RETRY_NANOS);
+    assertThat(state.onFailure(now)).isEqualTo(QuorumState.RETRY_NANOS.first());
   }
 
   /** At most one disk action is in progress, for any order of events. */
@@ -168,7 +168,7 @@ class QuorumStateTest {
             switch (random.nextInt(9)) {
               case 0 -> walked.onInvited(OTHERS);
               case 1 -> walked.onFounding();
-              case 2 -> walked.onTick(step * QuorumState.MAX_RETRY_NANOS, THREE);
+              case 2 -> walked.onTick(step * QuorumState.RETRY_NANOS.longest(), THREE);
               case 3 -> walked.onEpoch(epoch(++epochs, 1 + random.nextInt(3)));
               case 4 -> walked.onLostVote(OTHERS);
               case 5 ->
@@ -185,7 +185,7 @@ class QuorumStateTest {
 
   private static List<Action> end(QuorumState walked, Random random, int step) {
     if (random.nextInt(10) == 0) {
-      walked.onFailure(step * QuorumState.MAX_RETRY_NANOS);
+      walked.onFailure(step * QuorumState.RETRY_NANOS.longest());
       return List.of();
     }
     return switch (walked.state()) {

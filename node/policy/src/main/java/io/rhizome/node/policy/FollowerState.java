@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.NodeId;
 import java.util.List;
 import java.util.Optional;
@@ -23,13 +24,11 @@ import java.util.stream.Stream;
  * <p>Not thread-safe.
  */
 final class FollowerState {
-  static final long MIN_WAIT_NANOS = 100_000_000L;
-  static final long MAX_WAIT_NANOS = 5_000_000_000L;
+  static final Backoff WAIT_NANOS = new Backoff(100_000_000L, 5_000_000_000L);
 
   /** The wait for a voter without a majority, which may never learn that it lost its vote. */
-  static final long MIN_PATIENCE_NANOS = 2_000_000_000L;
+  static final Backoff PATIENCE_NANOS = new Backoff(2_000_000_000L, 60_000_000_000L);
 
-  static final long MAX_PATIENCE_NANOS = 60_000_000_000L;
   private static final int MAX_VOTERS = 16;
 
   private final RandomGenerator random;
@@ -37,8 +36,8 @@ final class FollowerState {
   private int turn;
   private boolean following;
   private long dueNanos;
-  private long waitNanos = MIN_WAIT_NANOS;
-  private long patienceNanos = MIN_PATIENCE_NANOS;
+  private long waitNanos = WAIT_NANOS.first();
+  private long patienceNanos = PATIENCE_NANOS.first();
   private OptionalLong leaveNanos = OptionalLong.empty();
 
   /** Starts without delay at a random voter. */
@@ -60,7 +59,7 @@ final class FollowerState {
   void onReport(PolicySource.Voting report, long nowNanos) {
     if (report.current()) {
       voters = report.voters();
-      patienceNanos = MIN_PATIENCE_NANOS;
+      patienceNanos = PATIENCE_NANOS.first();
       leaveNanos = OptionalLong.empty();
       return;
     }
@@ -72,7 +71,7 @@ final class FollowerState {
             .toList();
     if (leaveNanos.isEmpty()) {
       leaveNanos = OptionalLong.of(nowNanos + patienceNanos);
-      patienceNanos = Math.min(2 * patienceNanos, MAX_PATIENCE_NANOS);
+      patienceNanos = PATIENCE_NANOS.next(patienceNanos);
     }
   }
 
@@ -83,7 +82,7 @@ final class FollowerState {
 
   /** Resets the backoff after a message from the voter. */
   void onProgress() {
-    waitNanos = MIN_WAIT_NANOS;
+    waitNanos = WAIT_NANOS.first();
   }
 
   /** Schedules the next voter after a stream ended. */
@@ -92,7 +91,7 @@ final class FollowerState {
     leaveNanos = OptionalLong.empty();
     turn = (turn + 1) & Integer.MAX_VALUE;
     dueNanos = nowNanos + waitNanos / 2 + random.nextLong(waitNanos / 2 + 1);
-    waitNanos = Math.min(2 * waitNanos, MAX_WAIT_NANOS);
+    waitNanos = WAIT_NANOS.next(waitNanos);
   }
 
   /** Returns the voter to connect to, if a connection is due. */

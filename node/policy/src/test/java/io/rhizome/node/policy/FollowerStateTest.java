@@ -38,8 +38,8 @@ class FollowerStateTest {
     following.onVoters(List.of(A, B));
     Optional<NodeId> first = following.onTick(0);
     following.onEnd(0);
-    assertThat(following.onTick(FollowerState.MIN_WAIT_NANOS / 2 - 1)).isEmpty();
-    assertThat(following.onTick(FollowerState.MIN_WAIT_NANOS)).isPresent().isNotEqualTo(first);
+    assertThat(following.onTick(FollowerState.WAIT_NANOS.first() / 2 - 1)).isEmpty();
+    assertThat(following.onTick(FollowerState.WAIT_NANOS.first())).isPresent().isNotEqualTo(first);
   }
 
   @Test
@@ -55,16 +55,16 @@ class FollowerStateTest {
       assertThat(following.shouldLeave(now)).isTrue();
       following.onEnd(now);
       assertThat(following.shouldLeave(now)).isFalse();
-      now += FollowerState.MAX_WAIT_NANOS;
+      now += FollowerState.WAIT_NANOS.longest();
     }
   }
 
   @Test
   void staysWithAVoterThatRegainsItsMajorityOrIsTheOnlyOne() {
     following.onReport(report(false, A), 0);
-    assertThat(following.shouldLeave(FollowerState.MAX_PATIENCE_NANOS)).isFalse();
+    assertThat(following.shouldLeave(FollowerState.PATIENCE_NANOS.longest())).isFalse();
     following.onReport(report(true, A, B), 1);
-    assertThat(following.shouldLeave(FollowerState.MAX_PATIENCE_NANOS)).isFalse();
+    assertThat(following.shouldLeave(FollowerState.PATIENCE_NANOS.longest())).isFalse();
   }
 
   @Test
@@ -73,7 +73,7 @@ class FollowerStateTest {
     Optional<NodeId> first = following.onTick(0);
     following.onReport(report(false, first.orElseThrow()), 0);
     following.onEnd(0);
-    assertThat(following.onTick(FollowerState.MIN_WAIT_NANOS)).isPresent().isNotEqualTo(first);
+    assertThat(following.onTick(FollowerState.WAIT_NANOS.first())).isPresent().isNotEqualTo(first);
   }
 
   private static PolicySource.Voting report(boolean current, NodeId... voters) {
@@ -87,14 +87,14 @@ class FollowerStateTest {
     for (int i = 0; i < 10; i++) {
       assertThat(following.onTick(now)).contains(A);
       following.onEnd(now);
-      now += FollowerState.MAX_WAIT_NANOS;
+      now += FollowerState.WAIT_NANOS.longest();
     }
     assertThat(following.onTick(now)).contains(A);
     following.onEnd(now);
-    assertThat(following.onTick(now + FollowerState.MAX_WAIT_NANOS / 2 - 1)).isEmpty();
-    assertThat(following.onTick(now + FollowerState.MAX_WAIT_NANOS)).contains(A);
+    assertThat(following.onTick(now + FollowerState.WAIT_NANOS.longest() / 2 - 1)).isEmpty();
+    assertThat(following.onTick(now + FollowerState.WAIT_NANOS.longest())).contains(A);
     following.onProgress();
     following.onEnd(now);
-    assertThat(following.onTick(now + FollowerState.MIN_WAIT_NANOS)).contains(A);
+    assertThat(following.onTick(now + FollowerState.WAIT_NANOS.first())).contains(A);
   }
 }

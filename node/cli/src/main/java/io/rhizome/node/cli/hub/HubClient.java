@@ -3,7 +3,7 @@ package io.rhizome.node.cli.hub;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.CallRetries;
 import io.rhizome.node.outbound.HttpTarget;
 import io.rhizome.node.outbound.IncomingResponse;
 import io.rhizome.node.outbound.OutboundException;
@@ -67,7 +67,7 @@ public final class HubClient {
       String ca,
       OutboundHttp http,
       InstantSource clock,
-      BackOff.Pause pause,
+      CallRetries.Pause pause,
       Consumer<String> report) {
     String endpoint = environment.getOrDefault("HF_ENDPOINT", "");
     URI hub =

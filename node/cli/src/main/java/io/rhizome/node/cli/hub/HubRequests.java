@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
-import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.CallRetries;
+import io.rhizome.gossip.Backoff;
 import io.rhizome.node.outbound.HttpTarget;
 import io.rhizome.node.outbound.IncomingResponse;
 import io.rhizome.node.outbound.OutboundException;
@@ -30,7 +31,7 @@ record HubRequests(
     URI hub,
     String ca,
     HubToken token,
-    BackOff.Pause pause,
+    CallRetries.Pause pause,
     Consumer<String> report) {
   static final Duration SILENCE_LIMIT = Duration.ofSeconds(30);
   static final int TOO_MANY_REQUESTS = 429;
@@ -41,7 +42,7 @@ record HubRequests(
   // The retries of huggingface_hub 2.8.
   private static final Set<Integer> RETRIED = Set.of(408, TOO_MANY_REQUESTS, 500, 502, 503, 504);
   private static final int MAX_RETRIES = 5;
-  private static final long MAX_BACK_OFF_SECONDS = 8;
+  private static final Backoff PAUSE_SECONDS = new Backoff(1, 8);
 
   /** The hub counts requests in windows of five minutes. A longer wait is left to the user. */
   private static final long MAX_WAIT_SECONDS = 600;
@@ -61,7 +62,7 @@ record HubRequests(
   private IncomingResponse retry(URI address, long offset)
       throws IOException, InterruptedException {
     for (int retries = 0; ; retries++) {
-      long seconds = Math.min(1L << retries, MAX_BACK_OFF_SECONDS);
+      long seconds = PAUSE_SECONDS.after(retries);
       String failure;
       try {
         IncomingResponse response = follow(address, offset);

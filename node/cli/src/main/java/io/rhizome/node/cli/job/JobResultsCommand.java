@@ -2,7 +2,7 @@
 package io.rhizome.node.cli.job;
 
 import io.grpc.StatusException;
-import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.JobDownload;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.api.json.JobResultWriter;
@@ -128,7 +128,7 @@ final class JobResultsCommand implements Callable<Integer> {
             .setFirstItem(first)
             .setFailedOnly(failedOnly)
             .build();
-    new JobDownload(client.channel(), BackOff.sleeping(spec.commandLine().getErr()::println))
+    new JobDownload(client.channel(), CallRetries.sleeping(spec.commandLine().getErr()::println))
         .read(request, sink);
   }
 }

@@ -4,7 +4,7 @@ package io.rhizome.node.cli.job;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
-import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.JobInput;
 import io.rhizome.client.calls.JobUpload;
 import io.rhizome.client.calls.MediaRequest;
@@ -130,7 +130,7 @@ final class JobSubmitCommand implements Callable<Integer> {
             JobInputs.open(input, column, System.in, () -> metadata(client), err::println)) {
       warnIfUnknown(client, err);
       JobInfo accepted =
-          new JobUpload(client, ProgressBar.on(err), BackOff.sleeping(err::println))
+          new JobUpload(client, ProgressBar.on(err), CallRetries.sleeping(err::println))
               .send(wanted, items, fresh);
       PrintWriter out = spec.commandLine().getOut();
       if (json) {

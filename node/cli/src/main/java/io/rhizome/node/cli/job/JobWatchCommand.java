@@ -2,7 +2,7 @@
 package io.rhizome.node.cli.job;
 
 import io.grpc.StatusException;
-import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.JobFollower;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.output.Json;
@@ -39,7 +39,7 @@ final class JobWatchCommand implements Callable<Integer> {
     JobInfo last =
         new JobFollower(
                 client.channel(),
-                BackOff.sleeping(spec.commandLine().getErr()::println),
+                CallRetries.sleeping(spec.commandLine().getErr()::println),
                 job -> {
                   if (json) {
                     out.println(Json.of(job));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.CallRetries;
 import io.rhizome.node.cli.options.NodeOption;
 import java.io.IOException;
 import picocli.CommandLine.Mixin;
@@ -22,6 +22,6 @@ public final class PolicyOption {
   /** Connects and reads policy; the caller closes. */
   public PolicyView open() throws IOException {
     return PolicyView.read(
-        node, node.operator.load(), BackOff.sleeping(spec.commandLine().getErr()::println));
+        node, node.operator.load(), CallRetries.sleeping(spec.commandLine().getErr()::println));
   }
 }

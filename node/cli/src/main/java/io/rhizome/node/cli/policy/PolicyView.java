@@ -5,7 +5,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
-import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
@@ -49,14 +49,14 @@ public final class PolicyView implements AutoCloseable {
   private final Identity operator;
   private final PolicyStatusResponse status;
   private final PolicyImage image;
-  private final BackOff founding;
+  private final CallRetries founding;
 
   private PolicyView(
       NodeClient client,
       Identity operator,
       PolicyStatusResponse status,
       PolicyImage image,
-      BackOff founding) {
+      CallRetries founding) {
     this.client = client;
     this.operator = operator;
     this.status = status;
@@ -69,7 +69,7 @@ public final class PolicyView implements AutoCloseable {
    *
    * @param founding waits while a new mesh has no policy yet
    */
-  static PolicyView read(NodeOption node, Identity operator, BackOff founding) {
+  static PolicyView read(NodeOption node, Identity operator, CallRetries founding) {
     NodeClient client = node.connect();
     try {
       PolicyStatusResponse status =

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
-import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.Credentials;
 import io.rhizome.client.calls.JobInput;
 import io.rhizome.client.calls.JobUpload;
@@ -50,7 +50,7 @@ class JobUploadTest {
         new JobUpload(
             client,
             new ProgressBar(new PrintWriter(err), true),
-            new BackOff(waits::add, new PrintWriter(err)::println));
+            new CallRetries(waits::add, new PrintWriter(err)::println));
   }
 
   @AfterEach
@@ -83,14 +83,14 @@ class JobUploadTest {
 
   @Test
   void reportsAndWaitsForAStartingJobStore() throws Exception {
-    BackOff backOff = new BackOff(waits::add, new PrintWriter(err)::println);
+    CallRetries retries = new CallRetries(waits::add, new PrintWriter(err)::println);
     Status starting = Status.UNAVAILABLE.withDescription(JobException.STARTING);
 
     for (int i = 0; i < 30; i++) {
-      assertThat(backOff.awaitRetry(starting)).isTrue();
+      assertThat(retries.awaitRetry(starting)).isTrue();
     }
     assertThat(err.toString()).isEqualTo("waiting: the job store is starting\n");
-    assertThat(backOff.awaitRetry(Status.UNAVAILABLE.withDescription("no majority"))).isFalse();
+    assertThat(retries.awaitRetry(Status.UNAVAILABLE.withDescription("no majority"))).isFalse();
   }
 
   @Test

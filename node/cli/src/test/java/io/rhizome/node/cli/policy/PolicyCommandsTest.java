@@ -3,7 +3,7 @@ package io.rhizome.node.cli.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.client.calls.BackOff;
+import io.rhizome.client.calls.CallRetries;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.cli.FakeNode;
@@ -183,7 +183,7 @@ class PolicyCommandsTest {
   private void commit(Change... changes) throws IOException {
     NodeOption asked = new NodeOption();
     asked.address = node.address;
-    BackOff never = new BackOff(millis -> {}, line -> {});
+    CallRetries never = new CallRetries(millis -> {}, line -> {});
     try (PolicyView view =
         PolicyView.read(asked, Identity.load(dir.resolve("operator.key")), never)) {
       view.propose(List.of(changes));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.ignite;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobException.Code;
 import io.rhizome.node.jobs.JobStore;
@@ -36,8 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class IgniteSite implements JobStores, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(IgniteSite.class);
   private static final long TICK_MILLIS = 250;
-  private static final long MAX_PAUSE_NANOS = 30_000_000_000L;
-  private static final long MIN_PAUSE_NANOS = 1_000_000_000L;
+  private static final Backoff PAUSE_NANOS = new Backoff(1_000_000_000L, 30_000_000_000L);
   private static final long STOP_SECONDS = 30;
 
   /** A transient fault, such as a held lock, does not occur this many times in a row. */
@@ -60,7 +60,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   private @Nullable Cluster cluster;
   private long generation;
   private boolean importPending;
-  private long pauseNanos = MIN_PAUSE_NANOS;
+  private long pauseNanos = PAUSE_NANOS.first();
   private long pausedUntilNanos;
 
   /** Counts starts in a row at which the store could not be read. */
@@ -197,7 +197,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     if (store == null && status.group().writes()) {
       store = now.store(() -> current.site());
       importPending = true;
-      pauseNanos = MIN_PAUSE_NANOS;
+      pauseNanos = PAUSE_NANOS.first();
       unreadable = 0;
       log.info("jobs: the store is open, with {}", status.present());
       if (now.storesAnEnvironment()) {
@@ -221,7 +221,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     Optional<String> fault = files.probe();
     if (fault.isPresent()) {
       // The probe is instant, whereas a failed Ignite start costs seconds of CPU.
-      pause("the job store cannot be written: " + fault.get(), MIN_PAUSE_NANOS);
+      pause("the job store cannot be written: " + fault.get(), PAUSE_NANOS.first());
       opening = false;
       return;
     }
@@ -316,7 +316,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
 
   private void pause(String reason) {
     pause(reason, pauseNanos);
-    pauseNanos = Math.min(MAX_PAUSE_NANOS, 2 * pauseNanos);
+    pauseNanos = PAUSE_NANOS.next(pauseNanos);
   }
 
   /** Schedules a retry. Logs the reason if it has changed. */

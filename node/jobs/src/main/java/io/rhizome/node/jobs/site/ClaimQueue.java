@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.site;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
@@ -34,8 +35,7 @@ final class ClaimQueue {
   private static final long IDLE_NANOS = 200_000_000L;
   private static final long BUSY_NANOS = 50_000_000L;
   private static final long STALE_NANOS = 1_000_000_000L;
-  private static final long MIN_BACKOFF_NANOS = 500_000_000L;
-  private static final long MAX_BACKOFF_NANOS = 10_000_000_000L;
+  private static final Backoff PAUSE_NANOS = new Backoff(500_000_000L, 10_000_000_000L);
   private static final int MAX_CANDIDATES = 256;
 
   private final String self;
@@ -43,7 +43,7 @@ final class ClaimQueue {
   private final StartConditions conditions;
   private final Leases leases;
   private final Deque<Candidate> candidates = new ArrayDeque<>();
-  private final Map<JobId, Backoff> backoffs = new TreeMap<>();
+  private final Map<JobId, Pause> backoffs = new TreeMap<>();
   private final Set<Slice> running = new HashSet<>();
 
   private long generation = -1;
@@ -55,7 +55,7 @@ final class ClaimQueue {
   private record Candidate(JournalEntry entry, Slice slice, SliceState state) {}
 
   /** The reason and duration of a job's backoff. */
-  private record Backoff(String why, long untilNanos, long lengthNanos) {}
+  private record Pause(String why, long untilNanos, long lengthNanos) {}
 
   /** A slice that this node has claimed. */
   record Claim(JournalEntry entry, Slice slice, SliceState state) {}
@@ -183,7 +183,7 @@ final class ClaimQueue {
   }
 
   private boolean isBackingOff(JobId job, long nowNanos) {
-    Backoff backoff = backoffs.get(job);
+    Pause backoff = backoffs.get(job);
     return backoff != null && nowNanos - backoff.untilNanos() < 0;
   }
 
@@ -194,10 +194,9 @@ final class ClaimQueue {
 
   /** Backs off exponentially from a job whose items could not run. */
   synchronized void onLater(JobId job, String why, long nowNanos) {
-    Backoff before = backoffs.get(job);
-    long length =
-        before == null ? MIN_BACKOFF_NANOS : Math.min(MAX_BACKOFF_NANOS, 2 * before.lengthNanos());
-    backoffs.put(job, new Backoff(why, nowNanos + length, length));
+    Pause before = backoffs.get(job);
+    long length = PAUSE_NANOS.next(before == null ? 0 : before.lengthNanos());
+    backoffs.put(job, new Pause(why, nowNanos + length, length));
     candidates.removeIf(candidate -> candidate.slice().job().equals(job));
   }
 
@@ -205,7 +204,7 @@ final class ClaimQueue {
   synchronized List<String> waiting(Job job) {
     List<String> reasons = new ArrayList<>();
     conditions.whyNot(job).ifPresent(reasons::add);
-    Backoff backoff = backoffs.get(job.id());
+    Pause backoff = backoffs.get(job.id());
     if (backoff != null) {
       reasons.add(backoff.why());
     }

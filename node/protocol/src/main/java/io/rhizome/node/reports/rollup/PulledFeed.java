@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.reports.rollup;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.mesh.v1.FeedPage;
 import io.rhizome.mesh.v1.PullRequest;
 import io.rhizome.node.reports.Minutes;
@@ -122,8 +123,7 @@ final class PulledFeed {
   void onFailure(long nowMillis) {
     inFlight = false;
     dueMillis =
-        nowMillis
-            + Math.min(RETRY_MILLIS << Math.min(failures, 8), intervalMinutes() * Minutes.MILLIS);
+        nowMillis + new Backoff(RETRY_MILLIS, intervalMinutes() * Minutes.MILLIS).after(failures);
     failures++;
   }
 

@@ -2,6 +2,7 @@
 package io.rhizome.client.calls;
 
 import io.grpc.Status;
+import io.rhizome.gossip.Backoff;
 import java.util.function.Consumer;
 
 /**
@@ -9,12 +10,10 @@ import java.util.function.Consumer;
  * waiting. Gives up after {@value #MAX_TRIES} retries without progress, or {@value
  * #MAX_STARTING_TRIES} while the site's job store is starting. Not thread-safe.
  */
-public final class BackOff {
+public final class CallRetries {
   private static final int MAX_TRIES = 8;
   private static final int MAX_STARTING_TRIES = 40;
-  private static final long FIRST_MILLIS = 250;
-  private static final long LONGEST_MILLIS = 8_000;
-  private static final int DOUBLINGS = 5;
+  private static final Backoff PAUSE_MILLIS = new Backoff(250, 8_000);
 
   /** The words with which a node reports that the job store of its site is not open yet. */
   private static final String STORE_STARTING = "the job store is starting";
@@ -29,14 +28,14 @@ public final class BackOff {
     void millis(long millis) throws InterruptedException;
   }
 
-  public BackOff(Pause pause, Consumer<String> report) {
+  public CallRetries(Pause pause, Consumer<String> report) {
     this.pause = pause;
     this.report = report;
   }
 
   /** Returns a backoff that sleeps in real time. */
-  public static BackOff sleeping(Consumer<String> report) {
-    return new BackOff(Thread::sleep, report);
+  public static CallRetries sleeping(Consumer<String> report) {
+    return new CallRetries(Thread::sleep, report);
   }
 
   /** Resets the retry count. */
@@ -55,7 +54,7 @@ public final class BackOff {
       report.accept("waiting: " + reason);
       lastReason = reason;
     }
-    pause.millis(Math.min(FIRST_MILLIS << Math.min(tries, DOUBLINGS), LONGEST_MILLIS));
+    pause.millis(PAUSE_MILLIS.after(tries));
     tries++;
     return true;
   }
