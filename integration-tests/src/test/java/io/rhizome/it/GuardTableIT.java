@@ -13,10 +13,14 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import com.google.protobuf.TextFormat;
 import io.rhizome.it.GuardedNode.Answer;
+import io.rhizome.it.GuardedSources.Pipeline;
 import io.rhizome.it.engine.MockEngine;
+import io.rhizome.it.sources.Mosquitto;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.ListRolloutsRequest;
 import io.rhizome.v1.RolloutServiceGrpc;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -36,6 +40,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicNode;
@@ -76,6 +81,8 @@ final class GuardTableIT {
       Map.of(Guard.TRIAL, "the models of attached engines have no versions to roll out");
 
   private static final String PIPELINE = "steps";
+  private static final byte[] READING = "[7]".getBytes(StandardCharsets.UTF_8);
+  private static final String WRONG_PASSWORD = "wr0ng-pa55";
   private static final String CHAT_BODY =
       "{\"model\":\"chat\",\"max_tokens\":2,\"messages\":[{\"role\":\"user\",\"content\":\"Hi\"}]}";
   private static final WayIn CHATTING =
@@ -93,6 +100,7 @@ final class GuardTableIT {
 
   private SpanCollector spans;
   private GuardedNode node;
+  private @Nullable GuardedSources sources;
 
   /** The columns. {@code TRIAL} is last, because it counts all requests once it has begun. */
   private enum Guard {
@@ -120,11 +128,19 @@ final class GuardTableIT {
     }
   }
 
-  private static List<Row> table() throws TextFormat.ParseException {
+  private List<Row> table() throws TextFormat.ParseException {
     List<Row> rows = new ArrayList<>(tensorRows());
     rows.addAll(engineRows());
     rows.add(
         new Row(WayIn.frigate(), OF_TENSORS).except(Guard.PRIORITY, "Frigate cannot name a class"));
+    String noKey = "a pipeline has no key; an operator's document names its tenant";
+    rows.add(
+        new Row(
+                new WayIn(WayIn.SOURCE, "", TENSORS, (any, key, headers) -> publish(key)),
+                OF_TENSORS)
+            .except(Guard.NO_KEY, noKey)
+            .except(Guard.DELETED_KEY, noKey)
+            .except(Guard.VIEWER_KEY, noKey));
     String texts = "{\"model\":\"embedding\",\"input\":\"the cat\"}";
     rows.add(
         new Row(
@@ -135,6 +151,30 @@ final class GuardTableIT {
         new Row(
             WayIn.restJob("batch line", EMBEDDER, batchLine("/v1/embeddings", texts)), Map.of()));
     return rows;
+  }
+
+  /** Sends a message through the pipeline of the key's tenant. */
+  private Answer publish(String key) throws Exception {
+    String tenant =
+        keysByTenant.keySet().stream().filter(one -> key(one).equals(key)).findAny().orElseThrow();
+    return sources().send("of-" + tenant, READING);
+  }
+
+  /** Starts the broker on first use, so that only these rows need it. */
+  private GuardedSources sources() throws Exception {
+    if (sources == null) {
+      List<Pipeline> all = new ArrayList<>();
+      for (String tenant : keysByTenant.keySet()) {
+        all.add(Pipeline.of("of-" + tenant, TENSORS, "tenant: " + tenant, "priority: interactive"));
+      }
+      all.add(Pipeline.of("ward-model", TENSORS));
+      all.add(Pipeline.of("ward-alias", "nickname"));
+      all.add(Pipeline.of("ward-pipeline", PIPELINE));
+      all.add(Pipeline.of("locked-out", TENSORS).reading("passwordSecret: wrong"));
+      node.setSecret("wrong", WRONG_PASSWORD);
+      sources = new GuardedSources(node, all);
+    }
+    return sources;
   }
 
   private static List<Row> tensorRows() throws TextFormat.ParseException {
@@ -261,6 +301,14 @@ final class GuardTableIT {
         kind: Route
         name: abroad
         spec: {models: '*', tenants: [abroad], residencyZones: [us]}
+        ---
+        kind: Route
+        name: ward
+        spec: {models: ward-*, residencyZones: [us]}
+        ---
+        kind: Model
+        name: nickname
+        spec: {model: echo, versions: [1]}
         """);
     node.deleteKey(key("deleted"));
     node.runFirstJob(
@@ -274,6 +322,9 @@ final class GuardTableIT {
   @AfterAll
   void stop() {
     background.shutdownNow();
+    if (sources != null) {
+      sources.close();
+    }
     node.close();
     spans.close();
   }
@@ -283,10 +334,33 @@ final class GuardTableIT {
     Set<String> entries = new TreeSet<>(node.routes());
     entries.addAll(node.methods());
     entries.add(WayIn.FRIGATE);
+    entries.add(WayIn.SOURCE);
     entries.removeIf(NO_INFERENCE.asMatchPredicate());
 
     assertThat(new TreeSet<>(table().stream().map(row -> row.way().entry()).toList()))
         .isEqualTo(entries);
+  }
+
+  @Test
+  void aRouteOnAPipelinesNameBindsTheInputsOfItsSource() throws Exception {
+    assertRefused(sources().send("ward-model", READING), 403, "residency");
+    assertRefused(sources().send("ward-alias", READING), 403, "more than its step 'nickname'");
+    assertRefused(
+        sources().send("ward-pipeline", READING), 403, "restricts pipeline 'ward-pipeline'");
+  }
+
+  @Test
+  void aSourceShowsItsPasswordNeitherToViewersNorInTheLog() throws Exception {
+    GuardedSources started = sources();
+    await().until(() -> started.faults("locked-out").contains("not authorized"));
+
+    for (String path :
+        List.of("/admin/v1/pipelines", "/admin/v1/policy", "/admin/v1/problems", "/metrics")) {
+      assertThat(node.get(path, node.viewerKey()).text())
+          .doesNotContain(WRONG_PASSWORD, Mosquitto.PASSWORD);
+    }
+    assertThat(Files.readString(node.process().log()))
+        .doesNotContain(WRONG_PASSWORD, Mosquitto.PASSWORD);
   }
 
   @TestFactory

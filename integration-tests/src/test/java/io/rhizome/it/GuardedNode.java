@@ -150,14 +150,18 @@ final class GuardedNode implements AutoCloseable {
 
   /** Gives the node the key for Frigate's requests, or none, and returns its ZeroMQ endpoint. */
   String frigateEndpoint(String key) throws IOException {
-    Path secret =
-        Files.createDirectories(process().directory().resolve("secrets")).resolve("frigate-key");
-    Files.deleteIfExists(secret);
-    if (!key.isEmpty()) {
-      Files.setPosixFilePermissions(
-          Files.writeString(secret, key), PosixFilePermissions.fromString("rw-------"));
-    }
+    setSecret("frigate-key", key);
     return "tcp://127.0.0.1:" + frigatePort;
+  }
+
+  /** Gives the node a secret; an empty text removes it. */
+  void setSecret(String name, String text) throws IOException {
+    Path secret = Files.createDirectories(process().directory().resolve("secrets")).resolve(name);
+    Files.deleteIfExists(secret);
+    if (!text.isEmpty()) {
+      Files.setPosixFilePermissions(
+          Files.writeString(secret, text), PosixFilePermissions.fromString("rw-------"));
+    }
   }
 
   String viewerKey() {

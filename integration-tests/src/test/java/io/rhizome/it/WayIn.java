@@ -36,6 +36,9 @@ record WayIn(String entry, String form, String model, Sender sender) {
   /** The entry of Frigate's port, which is neither a route nor a method. */
   static final String FRIGATE = "ZeroMQ";
 
+  /** The entry of a pipeline that reads its inputs itself. */
+  static final String SOURCE = "a pipeline's source";
+
   private static final String SUBMIT = "POST /v1/jobs";
 
   /** Sends one request and waits for its end. A gRPC status is returned as its HTTP status. */
