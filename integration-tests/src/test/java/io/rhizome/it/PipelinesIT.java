@@ -380,6 +380,7 @@ final class PipelinesIT {
   void keepsQueuedResultsThroughARenameADeletionAndARetirement() throws Exception {
     mesh.node(CLOUD).kill();
     mesh.restart(CLOUD);
+    mesh.awaitMembers();
     try (WebhookReceiver ledger = new WebhookReceiver()) {
       ledger.setAway(true);
       String sink = "webhook: %s, tokenSecret: hook".formatted(quoted(ledger.url()));
@@ -390,6 +391,7 @@ final class PipelinesIT {
               "{name: bus, mqtt: %s, topic: out/l}, {name: books, %s}"
                   .formatted(quoted(broker.url()), sink));
       mesh.operate(1, "apply", "-f", unnamed);
+      await().until(() -> mesh.tryToOperate(CLOUD, "pipeline", "status", "ledger").exit() == 0);
       awaitRunning("ledger");
       broker.publish("ledger", readings(0).subList(0, 20));
       JsonNode queue =
@@ -402,9 +404,10 @@ final class PipelinesIT {
       await()
           .until(
               () ->
-                  mesh.operate(1, "revoke", holder, "--dry-run")
+                  mesh.operate(CLOUD, "revoke", holder, "--dry-run")
                       .out()
                       .contains("20 queued result(s) for sink books"));
+      await().until(() -> mesh.tryToOperate(CLOUD, "diff", "-f", named).exit() == 0);
       assertThat(mesh.tryToOperate(CLOUD, "delete", "Pipeline/ledger").err())
           .contains(holder + " has 20 queued result(s) for sink books", "--force");
       mesh.operate(1, "delete", "Pipeline/ledger", "--force");
