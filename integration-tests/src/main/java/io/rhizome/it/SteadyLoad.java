@@ -4,7 +4,6 @@ package io.rhizome.it;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +14,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 
 /**
@@ -29,11 +27,10 @@ public final class SteadyLoad implements AutoCloseable {
 
   private static final Duration DEADLINE = Duration.ofSeconds(10);
   private static final int FAILURES_KEPT = 20;
-  private static final long PAUSE_NANOS = 5_000_000;
+  private static final Duration PAUSE = Duration.ofMillis(5);
 
   private final Digits digits;
-  private final List<Thread> threads = new ArrayList<>();
-  private volatile boolean stopping;
+  private final Load load = new Load();
 
   /** Creates a load with no clients. */
   public SteadyLoad(Digits digits) {
@@ -47,12 +44,9 @@ public final class SteadyLoad implements AutoCloseable {
    *     killed
    */
   public Entry enter(PublicPortClient client, int clients, boolean endAtFailure) {
-    Entry entry = new Entry(client, endAtFailure);
+    Entry entry = new Entry(client);
     for (int i = 0; i < clients; i++) {
-      Thread thread = new Thread(() -> run(entry), "steady-load");
-      thread.setDaemon(true);
-      threads.add(thread);
-      thread.start();
+      load.add(PAUSE, number -> entry.ask(digits, number % digits.size()) || !endAtFailure);
     }
     return entry;
   }
@@ -75,41 +69,23 @@ public final class SteadyLoad implements AutoCloseable {
                                 || goal.getKey().failed() > 0));
   }
 
-  private void run(Entry entry) {
-    for (int i = 0; !stopping; i = (i + 1) % digits.size()) {
-      if (!entry.ask(digits, i) && entry.endAtFailure) {
-        return;
-      }
-      LockSupport.parkNanos(PAUSE_NANOS);
-    }
-  }
-
   /** Stops the clients and waits for their last responses. Returns early if interrupted. */
   @Override
   public void close() {
-    stopping = true;
-    try {
-      for (Thread thread : threads) {
-        thread.join();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    load.close();
   }
 
   /** The request statistics of one entry node. Thread-safe. */
   public static final class Entry {
     private final PublicPortClient client;
-    private final boolean endAtFailure;
     private final AtomicLong answered = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
     private final LongAccumulator slowestNanos = new LongAccumulator(Math::max, 0);
     private final ConcurrentSkipListMap<String, LongAdder> paths = new ConcurrentSkipListMap<>();
     private final ConcurrentLinkedQueue<String> failures = new ConcurrentLinkedQueue<>();
 
-    private Entry(PublicPortClient client, boolean endAtFailure) {
+    private Entry(PublicPortClient client) {
       this.client = client;
-      this.endAtFailure = endAtFailure;
     }
 
     private boolean ask(Digits digits, int i) {

@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.images;
 
+import io.rhizome.it.Load;
 import io.rhizome.it.wan.WanNode;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /** Sends requests at fixed rates until it is closed. The mesh's reports count the outcomes. */
 final class SteadyClients implements AutoCloseable {
-  private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+  private final Load load = new Load();
   private final String clientKey;
 
   SteadyClients(String clientKey) {
@@ -23,19 +21,17 @@ final class SteadyClients implements AutoCloseable {
             .request("/v2/models/" + model + "/infer", clientKey)
             .POST(HttpRequest.BodyPublishers.ofByteArray(body))
             .build();
-    var unused =
-        timer.scheduleAtFixedRate(
-            () -> {
-              var unusedResponse =
-                  entry.http().sendAsync(request, HttpResponse.BodyHandlers.discarding());
-            },
-            0,
-            1000 / perSecond,
-            TimeUnit.MILLISECONDS);
+    load.addAtRate(
+        System.nanoTime(),
+        1_000_000_000L / perSecond,
+        number -> {
+          var unused = entry.http().sendAsync(request, HttpResponse.BodyHandlers.discarding());
+          return true;
+        });
   }
 
   @Override
   public void close() {
-    timer.shutdownNow();
+    load.close();
   }
 }

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.upgrade;
 
+import io.rhizome.it.Load;
 import io.rhizome.it.LocalMesh;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
@@ -18,10 +19,10 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
  * node that is about to stop.
  */
 final class UpgradeTraffic implements AutoCloseable {
-  private static final long REQUEST_PAUSE_NANOS = 20_000_000;
+  private static final Duration REQUEST_PAUSE = Duration.ofMillis(20);
 
   /** A write runs the CLI, so a shorter pause would take a core from the restarting nodes. */
-  private static final long WRITE_PAUSE_NANOS = 250_000_000;
+  private static final Duration WRITE_PAUSE = Duration.ofMillis(250);
 
   private final LocalMesh mesh;
   private final byte[] image;
@@ -29,10 +30,8 @@ final class UpgradeTraffic implements AutoCloseable {
   private final ReadWriteLock entries = new ReentrantReadWriteLock();
   private final List<String> failures = new CopyOnWriteArrayList<>();
   private final List<String> written = new CopyOnWriteArrayList<>();
-  private final List<Thread> threads =
-      List.of(new Thread(this::ask, "asks"), new Thread(this::write, "writes"));
+  private final Load load = new Load();
   private int avoided;
-  private volatile boolean stopping;
 
   private UpgradeTraffic(LocalMesh mesh, byte[] image) {
     this.mesh = mesh;
@@ -41,7 +40,8 @@ final class UpgradeTraffic implements AutoCloseable {
 
   static UpgradeTraffic start(LocalMesh mesh, byte[] image) {
     UpgradeTraffic traffic = new UpgradeTraffic(mesh, image);
-    traffic.threads.forEach(Thread::start);
+    traffic.ask();
+    traffic.write();
     return traffic;
   }
 
@@ -69,25 +69,28 @@ final class UpgradeTraffic implements AutoCloseable {
     void at(int node) throws IOException, InterruptedException;
   }
 
-  private void repeat(long pauseNanos, Call call) {
-    for (int i = 0; !stopping; i = (i + 1) % mesh.nodes().size()) {
-      entries.readLock().lock();
-      try {
-        if (i + 1 != avoided) {
-          call.at(i + 1);
-        }
-      } catch (IOException | InterruptedException e) {
-        failures.add("node " + (i + 1) + ": " + e);
-      } finally {
-        entries.readLock().unlock();
-      }
-      LockSupport.parkNanos(pauseNanos);
-    }
+  private void repeat(Duration pause, Call call) {
+    load.add(
+        pause,
+        number -> {
+          int i = number % mesh.nodes().size();
+          entries.readLock().lock();
+          try {
+            if (i + 1 != avoided) {
+              call.at(i + 1);
+            }
+          } catch (IOException | InterruptedException e) {
+            failures.add("node " + (i + 1) + ": " + e);
+          } finally {
+            entries.readLock().unlock();
+          }
+          return true;
+        });
   }
 
   private void ask() {
     repeat(
-        REQUEST_PAUSE_NANOS,
+        REQUEST_PAUSE,
         node -> {
           String answer = new RestClient(http, mesh.node(node)).infer("digits", image);
           if (!answer.endsWith(":7")) {
@@ -98,7 +101,7 @@ final class UpgradeTraffic implements AutoCloseable {
 
   private void write() {
     repeat(
-        WRITE_PAUSE_NANOS,
+        WRITE_PAUSE,
         node -> {
           String site = "written-" + written.size();
           Path file = mesh.directory().resolve("written.yaml");
@@ -113,13 +116,6 @@ final class UpgradeTraffic implements AutoCloseable {
   /** Returns when both clients have had their last answer, or at once if interrupted. */
   @Override
   public void close() {
-    stopping = true;
-    try {
-      for (Thread thread : threads) {
-        thread.join();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    load.close();
   }
 }

@@ -8,7 +8,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.epoll.EpollSocketChannel;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import org.awaitility.Awaitility;
 
 /** Creates the load clients' channels to public ports on loopback. Thread-safe. */
@@ -40,12 +39,5 @@ public final class ClientChannels {
             () ->
                 channels.stream()
                     .allMatch(channel -> channel.getState(true) == ConnectivityState.READY));
-  }
-
-  /** Waits until {@link System#nanoTime} reaches {@code atNanos}. */
-  public static void awaitTime(long atNanos) {
-    for (long left = atNanos - System.nanoTime(); left > 0; left = atNanos - System.nanoTime()) {
-      LockSupport.parkNanos(left);
-    }
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
+import io.rhizome.it.Load;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,7 +30,6 @@ final class HttpLoadClient {
   private final int port;
   private final byte[] request;
   private volatile boolean recording;
-  private volatile boolean stopping;
   private volatile @Nullable String failure;
 
   /**
@@ -67,18 +67,17 @@ final class HttpLoadClient {
       int concurrency, Duration leadIn, Duration window, LoadClient.Counter counter)
       throws IOException, InterruptedException {
     recording = false;
-    stopping = false;
     List<Samples> latencies = new ArrayList<>();
-    List<Thread> threads = new ArrayList<>();
-    for (int i = 0; i < concurrency; i++) {
-      Samples own = new Samples();
-      latencies.add(own);
-      Thread thread = new Thread(() -> loop(own), "http-load-" + i);
-      thread.setDaemon(true);
-      threads.add(thread);
-      thread.start();
-    }
+    List<Connection> connections = new ArrayList<>();
+    Load load = new Load();
     try {
+      for (int i = 0; i < concurrency; i++) {
+        Samples own = new Samples();
+        latencies.add(own);
+        Connection connection = new Connection();
+        connections.add(connection);
+        load.add(Duration.ZERO, number -> send(connection, own));
+      }
       Thread.sleep(leadIn.toMillis());
       double countedBefore = counter.read();
       long start = System.nanoTime();
@@ -87,39 +86,31 @@ final class HttpLoadClient {
       recording = false;
       long end = System.nanoTime();
       double counted = counter.read() - countedBefore;
-      stop(threads);
+      load.finish(DRAIN_LIMIT);
+      if (failure != null) {
+        throw new IOException("a call failed: " + failure);
+      }
       return new LoadClient.Window(Samples.merged(latencies), (end - start) / 1e9, counted);
     } finally {
-      stopping = true;
+      load.stop();
+      for (Connection connection : connections) {
+        connection.close();
+      }
     }
   }
 
-  private void stop(List<Thread> threads) throws IOException, InterruptedException {
-    stopping = true;
-    for (Thread thread : threads) {
-      thread.join(DRAIN_LIMIT.toMillis());
-      if (thread.isAlive()) {
-        throw new IOException("a call did not end within " + DRAIN_LIMIT);
-      }
-    }
-    String failed = failure;
-    if (failed != null) {
-      throw new IOException("a call failed: " + failed);
-    }
-  }
-
-  private void loop(Samples latencies) {
-    try (Connection connection = new Connection()) {
-      while (!stopping) {
-        long start = System.nanoTime();
-        connection.call();
-        if (recording) {
-          latencies.add(System.nanoTime() - start);
-        }
-      }
+  private boolean send(Connection connection, Samples latencies) {
+    long start = System.nanoTime();
+    try {
+      connection.call();
     } catch (IOException e) {
       failure = e.toString();
+      return false;
     }
+    if (recording) {
+      latencies.add(System.nanoTime() - start);
+    }
+    return true;
   }
 
   private final class Connection implements AutoCloseable {

@@ -7,6 +7,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.netty.channel.EventLoopGroup;
+import io.rhizome.it.Load;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
@@ -16,7 +17,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -108,7 +109,7 @@ public final class LoadClient implements AutoCloseable {
       double counted = counter.read() - countedBefore;
       return new Window(loop.end(), (end - start) / 1e9, counted);
     } finally {
-      loop.stopping = true;
+      loop.load.stop();
     }
   }
 
@@ -122,54 +123,55 @@ public final class LoadClient implements AutoCloseable {
     private final byte[] request;
     private final int answerBytes;
     private final List<Slot> slots = new ArrayList<>();
-    private final CountDownLatch ended;
+    private final Load load = new Load();
     private volatile boolean recording;
-    private volatile boolean stopping;
     private volatile @Nullable String failure;
 
     Loop(byte[] request, int answerBytes, int concurrency) {
       this.request = request;
       this.answerBytes = answerBytes;
-      this.ended = new CountDownLatch(concurrency);
       for (int i = 0; i < concurrency; i++) {
         slots.add(new Slot(this, channels.get(i % channels.size())));
       }
     }
 
     void start() {
-      slots.forEach(Slot::next);
+      slots.forEach(load::add);
     }
 
     /** Stops, waits for the calls in flight and returns the latencies. */
     Samples end() throws IOException, InterruptedException {
-      stopping = true;
-      boolean drained = ended.await(DRAIN_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+      load.stop();
+      int left = load.awaitEnd(DRAIN_LIMIT);
       String failed = failure;
       if (failed != null) {
         throw new IOException("a call failed: " + failed);
       }
-      if (!drained) {
-        throw new IOException(ended.getCount() + " calls did not end within " + DRAIN_LIMIT);
+      if (left > 0) {
+        throw new IOException(left + " calls did not end within " + DRAIN_LIMIT);
       }
       return Samples.merged(slots.stream().map(slot -> slot.latencies).toList());
     }
   }
 
   /** Keeps one call in flight. Runs on its channel's event loop, except for the first start. */
-  private static final class Slot extends ClientCall.Listener<InputStream> {
+  private static final class Slot extends ClientCall.Listener<InputStream> implements Load.Client {
     private final Loop loop;
     private final ManagedChannel channel;
     private final Samples latencies = new Samples();
     private final Samples endNanos = new Samples();
     private long startNanos;
     private int received;
+    private Load.@Nullable Turn turn;
 
     Slot(Loop loop, ManagedChannel channel) {
       this.loop = loop;
       this.channel = channel;
     }
 
-    void next() {
+    @Override
+    public void send(Load.Turn given) {
+      turn = given;
       received = 0;
       startNanos = System.nanoTime();
       ClientCall<byte[], InputStream> call =
@@ -201,10 +203,11 @@ public final class LoadClient implements AutoCloseable {
       } else if (received < loop.answerBytes) {
         loop.failure = "the response has only " + received + " bytes";
       }
-      if (loop.stopping || loop.failure != null) {
-        loop.ended.countDown();
+      Load.Turn ended = Objects.requireNonNull(turn);
+      if (loop.failure != null) {
+        ended.leave();
       } else {
-        next();
+        ended.next();
       }
     }
   }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.faults;
 
+import io.rhizome.it.Load;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 public final class ClosedLoop implements AutoCloseable {
   private static final long FAILURE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final long STOP_MILLIS = TimerRequest.DEADLINE_MILLIS + 3_000;
+  private static final Duration STOP_LIMIT =
+      Duration.ofMillis(TimerRequest.DEADLINE_MILLIS + 3_000);
   private static final int CLIENTS_PER_CONNECTION = 256;
   private static final int FEWEST_CONNECTIONS = 2;
 
@@ -30,10 +32,9 @@ public final class ClosedLoop implements AutoCloseable {
   private final ErrorCounts errors;
   private final List<Connection> connections;
   private final List<Client> clients = new ArrayList<>();
-  private final CountDownLatch stopped;
+  private final Load load = new Load();
   private final AtomicLongArray answeredBy;
   private final AtomicLong ended = new AtomicLong();
-  private volatile boolean stopping;
 
   /**
    * Starts the clients.
@@ -54,14 +55,13 @@ public final class ClosedLoop implements AutoCloseable {
     this.priority = priority;
     this.nodes = nodes;
     this.errors = errors;
-    this.stopped = new CountDownLatch(clients);
     this.answeredBy = new AtomicLongArray(nodes.size() + 1);
     int wanted = Math.max(FEWEST_CONNECTIONS, clients / CLIENTS_PER_CONNECTION);
     this.connections = Connection.open(port, Math.min(clients, wanted));
     for (int i = 0; i < clients; i++) {
       Client client = new Client(connections.get(i % connections.size()), i);
       this.clients.add(client);
-      client.connection.execute(client::next);
+      client.connection.execute(() -> load.add(client));
     }
     for (Connection connection : connections) {
       List<Client> assigned =
@@ -82,52 +82,52 @@ public final class ClosedLoop implements AutoCloseable {
 
   /** Waits for the requests in flight and returns all outcomes. */
   public RequestWindow stop() throws InterruptedException {
-    stopping = true;
-    if (!stopped.await(STOP_MILLIS, TimeUnit.MILLISECONDS)) {
-      throw new IllegalStateException(stopped.getCount() + " clients did not stop");
-    }
+    load.finish(STOP_LIMIT);
     return RequestWindow.of(clients.stream().map(client -> client.log).toList());
   }
 
   @Override
   public void close() {
-    stopping = true;
+    load.stop();
     connections.forEach(Connection::close);
   }
 
-  private final class Client {
+  private final class Client implements Load.Client {
     private final Connection connection;
     private final RequestLog log = new RequestLog();
     private final int number;
     private @Nullable PendingRequest current;
-    private boolean finished;
 
     Client(Connection connection, int number) {
       this.connection = connection;
       this.number = number;
     }
 
-    void next() {
-      if (stopping) {
-        finish();
-        return;
-      }
-      current = PendingRequest.start(connection, request, priority, System.nanoTime(), this::onEnd);
+    @Override
+    public void send(Load.Turn turn) {
+      current =
+          PendingRequest.start(
+              connection, request, priority, System.nanoTime(), call -> onEnd(call, turn));
     }
 
-    private void onEnd(PendingRequest call) {
+    @Override
+    public void schedule(Runnable task, long delayNanos) {
+      connection.schedule(task, delayNanos);
+    }
+
+    private void onEnd(PendingRequest call, Load.Turn turn) {
       current = null;
       int server = nodes.indexOf(call.servedBy()) + 1;
       log.add(call.startNanos(), System.nanoTime(), call.outcome(), server);
       ended.incrementAndGet();
       if (call.outcome() == RequestOutcome.ANSWERED) {
         answeredBy.incrementAndGet(server);
-        next();
+        turn.next();
       } else if (call.outcome() == RequestOutcome.REJECTED) {
-        connection.schedule(this::next, jitteredNanos(call.hintMillis()));
+        turn.nextAfter(jitteredNanos(call.hintMillis()));
       } else {
         errors.add(call.error());
-        connection.schedule(this::next, FAILURE_PAUSE_NANOS);
+        turn.nextAfter(FAILURE_PAUSE_NANOS);
       }
     }
 
@@ -138,20 +138,11 @@ public final class ClosedLoop implements AutoCloseable {
       return nanos + (long) (nanos * (turn - Math.floor(turn)));
     }
 
-    /** Abandons a late request. Also ends a pause, because a retry hint may outlast a stop. */
+    /** Abandons a late request. */
     private void sweep() {
       PendingRequest call = current;
       if (call != null) {
         var unused = call.abandonIfLate(System.nanoTime());
-      } else if (stopping) {
-        finish();
-      }
-    }
-
-    private void finish() {
-      if (!finished) {
-        finished = true;
-        stopped.countDown();
       }
     }
   }

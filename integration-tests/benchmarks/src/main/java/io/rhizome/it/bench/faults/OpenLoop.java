@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.faults;
 
-import io.rhizome.it.bench.ClientChannels;
+import io.rhizome.it.Load;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -16,7 +16,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class OpenLoop implements AutoCloseable {
   private static final int CONNECTIONS = 4;
-  private static final long END_MILLIS = TimerRequest.DEADLINE_MILLIS + 10_000;
+  private static final Duration END_LIMIT =
+      Duration.ofMillis(TimerRequest.DEADLINE_MILLIS + 10_000);
   private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final List<Connection> connections;
@@ -38,19 +39,17 @@ final class OpenLoop implements AutoCloseable {
 
   /** Sends all requests, waits for them and returns the outcomes for each kind. */
   List<RequestWindow> run(ArrivalSchedule arrivals) throws InterruptedException {
-    CountDownLatch open = new CountDownLatch(arrivals.count());
-    List<Sender> senders = connections.stream().map(c -> new Sender(c, open)).toList();
+    Load load = new Load();
+    List<Sender> senders = connections.stream().map(Sender::new).toList();
     long start = System.nanoTime();
     for (int i = 0; i < arrivals.count(); i++) {
       long at = start + arrivals.nanos(i);
       int kind = arrivals.kind(i);
       Sender sender = senders.get(i % CONNECTIONS);
-      ClientChannels.awaitTime(at);
-      sender.connection.execute(() -> sender.send(kind, at));
+      Runnable ended = load.beginAt(at);
+      sender.connection.execute(() -> sender.send(kind, at, ended));
     }
-    if (!open.await(END_MILLIS, TimeUnit.MILLISECONDS)) {
-      throw new IllegalStateException(open.getCount() + " requests did not complete");
-    }
+    load.finish(END_LIMIT);
     List<RequestWindow> windows = new ArrayList<>();
     for (int i = 0; i < kinds.size(); i++) {
       int kind = i;
@@ -62,29 +61,31 @@ final class OpenLoop implements AutoCloseable {
   /** Sends on one connection. Confined to its event loop after construction. */
   private final class Sender {
     private final Connection connection;
-    private final CountDownLatch open;
     private final List<RequestLog> logs = kinds.stream().map(kind -> new RequestLog()).toList();
     private final Set<PendingRequest> inFlight = new LinkedHashSet<>();
 
-    Sender(Connection connection, CountDownLatch open) {
+    Sender(Connection connection) {
       this.connection = connection;
-      this.open = open;
       connection.repeat(this::abandonLate, SWEEP_NANOS);
     }
 
-    void send(int kind, long at) {
+    void send(int kind, long at, Runnable ended) {
       inFlight.add(
           PendingRequest.start(
-              connection, request, kinds.get(kind), at, call -> onEnd(call, logs.get(kind))));
+              connection,
+              request,
+              kinds.get(kind),
+              at,
+              call -> onEnd(call, logs.get(kind), ended)));
     }
 
-    private void onEnd(PendingRequest call, RequestLog log) {
+    private void onEnd(PendingRequest call, RequestLog log, Runnable ended) {
       inFlight.remove(call);
       log.add(call.startNanos(), System.nanoTime(), call.outcome(), 0);
       if (call.outcome() == RequestOutcome.FAILED) {
         errors.add(call.error());
       }
-      open.countDown();
+      ended.run();
     }
 
     /** Requests are ordered oldest first, so the scan stops at the first that is not late. */

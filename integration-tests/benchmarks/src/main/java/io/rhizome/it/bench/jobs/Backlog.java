@@ -2,6 +2,7 @@
 package io.rhizome.it.bench.jobs;
 
 import io.grpc.StatusRuntimeException;
+import io.rhizome.it.Load;
 import io.rhizome.it.bench.faults.ErrorCounts;
 import io.rhizome.v1.JobInfo;
 import java.time.Duration;
@@ -25,8 +26,7 @@ final class Backlog implements AutoCloseable {
   private final int items;
   private final ErrorCounts errors = new ErrorCounts();
   private final List<String> accepted = new ArrayList<>();
-  private final Thread thread = new Thread(this::submitJobs, "jobs-backlog");
-  private volatile boolean stopping;
+  private final Load load = new Load();
 
   private Backlog(JobClient client, String prefix, int items) {
     this.client = client;
@@ -42,30 +42,22 @@ final class Backlog implements AutoCloseable {
    */
   static Backlog of(JobClient client, String prefix, int items) {
     Backlog backlog = new Backlog(client, prefix, items);
-    backlog.thread.setDaemon(true);
-    backlog.thread.start();
+    backlog.load.add(POLL_INTERVAL, number -> backlog.refill());
     return backlog;
   }
 
-  private void submitJobs() {
+  private boolean refill() throws InterruptedException {
     try {
-      while (!stopping) {
-        try {
-          if (remainingItems() < items) {
-            String id = prefix + "-" + (accepted.size() + 1);
-            var unused = client.submit(id, items);
-            accepted.add(id);
-          } else {
-            Thread.sleep(POLL_INTERVAL.toMillis());
-          }
-        } catch (StatusRuntimeException e) {
-          errors.add(String.valueOf(e.getMessage()));
-          Thread.sleep(PAUSE.toMillis());
-        }
+      if (remainingItems() < items) {
+        String id = prefix + "-" + (accepted.size() + 1);
+        var unused = client.submit(id, items);
+        accepted.add(id);
       }
-    } catch (InterruptedException e) {
-      // Only close() interrupts this thread, to end it.
+    } catch (StatusRuntimeException e) {
+      errors.add(String.valueOf(e.getMessage()));
+      Thread.sleep(PAUSE.toMillis());
     }
+    return true;
   }
 
   private long remainingItems() {
@@ -74,11 +66,7 @@ final class Backlog implements AutoCloseable {
 
   /** Stops submitting, waits for all jobs and returns the ids of the accepted ones. */
   List<String> finish() throws InterruptedException {
-    stopping = true;
-    thread.join(STOP_LIMIT.toMillis());
-    if (thread.isAlive()) {
-      throw new IllegalStateException("a submission did not complete within " + STOP_LIMIT);
-    }
+    load.finish(STOP_LIMIT);
     errors.lines().forEach(line -> System.out.println("  not accepted: " + line));
     Awaitility.await("the end of all jobs")
         .atMost(END_LIMIT)
@@ -100,7 +88,6 @@ final class Backlog implements AutoCloseable {
 
   @Override
   public void close() {
-    stopping = true;
-    thread.interrupt();
+    load.stop();
   }
 }

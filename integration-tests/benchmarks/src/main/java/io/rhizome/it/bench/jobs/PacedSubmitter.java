@@ -2,17 +2,16 @@
 package io.rhizome.it.bench.jobs;
 
 import io.grpc.StatusRuntimeException;
+import io.rhizome.it.Load;
 import io.rhizome.it.bench.Samples;
 import io.rhizome.it.bench.faults.ErrorCounts;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 /** Submits small jobs at a fixed rate, with at most eight submissions in flight. */
 final class PacedSubmitter implements AutoCloseable {
   private static final int SENDERS = 8;
-  private static final long END_SECONDS = 20;
+  private static final Duration END_LIMIT = Duration.ofSeconds(20);
 
   private final List<JobClient> clients;
   private final String prefix;
@@ -21,7 +20,7 @@ final class PacedSubmitter implements AutoCloseable {
   private final long beginNanos = System.nanoTime();
   private final Samples samples = new Samples();
   private final ErrorCounts errors = new ErrorCounts();
-  private final ScheduledThreadPoolExecutor senders = new ScheduledThreadPoolExecutor(SENDERS);
+  private final Load load = new Load();
 
   private PacedSubmitter(List<JobClient> clients, String prefix, int items, double perSecond) {
     this.clients = clients;
@@ -42,15 +41,15 @@ final class PacedSubmitter implements AutoCloseable {
     PacedSubmitter submitter = new PacedSubmitter(clients, prefix, items, perSecond);
     for (int i = 0; i < SENDERS; i++) {
       int sender = i;
-      var unused =
-          submitter.senders.schedule(
-              () -> submitter.submit(sender), sender * submitter.periodNanos, TimeUnit.NANOSECONDS);
+      submitter.load.addAtRate(
+          submitter.beginNanos + sender * submitter.periodNanos,
+          SENDERS * submitter.periodNanos,
+          round -> submitter.submit(round * SENDERS + sender));
     }
     return submitter;
   }
 
-  /** Submits a job and schedules the same sender's next one. */
-  private void submit(int number) {
+  private boolean submit(int number) throws InterruptedException {
     long due = beginNanos + number * periodNanos;
     try {
       var unused = clients.get(number % clients.size()).submit(prefix + "-" + number, items);
@@ -59,16 +58,8 @@ final class PacedSubmitter implements AutoCloseable {
       }
     } catch (StatusRuntimeException e) {
       errors.add(String.valueOf(e.getMessage()));
-    } catch (InterruptedException e) {
-      return; // Only close() interrupts senders, and no more jobs are wanted then.
     }
-    int next = number + SENDERS;
-    long wait = Math.max(0, beginNanos + next * periodNanos - System.nanoTime());
-    try {
-      var unused = senders.schedule(() -> submit(next), wait, TimeUnit.NANOSECONDS);
-    } catch (RejectedExecutionException e) {
-      // Senders that were shut down take no more jobs: stop() or close() was called.
-    }
+    return true;
   }
 
   /** Returns the latencies from scheduled send time to acceptance. */
@@ -80,16 +71,12 @@ final class PacedSubmitter implements AutoCloseable {
 
   /** Stops, waits for the submissions in flight and prints the errors. */
   void stop() throws InterruptedException {
-    senders.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    senders.shutdown();
-    if (!senders.awaitTermination(END_SECONDS, TimeUnit.SECONDS)) {
-      throw new IllegalStateException("submissions did not complete within " + END_SECONDS + " s");
-    }
+    load.finish(END_LIMIT);
     errors.lines().forEach(line -> System.out.println("  not accepted: " + line));
   }
 
   @Override
   public void close() {
-    var unused = senders.shutdownNow();
+    load.stop();
   }
 }

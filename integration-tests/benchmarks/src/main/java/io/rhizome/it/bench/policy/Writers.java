@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.policy;
 
+import io.rhizome.it.Load;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.ProposalId;
 import java.security.SecureRandom;
-import java.util.ArrayList;
-import java.util.List;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 
 /**
@@ -21,10 +20,8 @@ final class Writers implements AutoCloseable {
 
   private final PolicyMesh mesh;
   private final RandomGenerator random = new SecureRandom();
-  private final long pauseNanos;
   private final AtomicInteger unanswered = new AtomicInteger();
-  private final List<Thread> threads = new ArrayList<>();
-  private volatile boolean stopping;
+  private final Load load = new Load();
 
   /**
    * Starts the writers.
@@ -33,13 +30,10 @@ final class Writers implements AutoCloseable {
    */
   Writers(PolicyMesh mesh, int count, long pauseNanos) {
     this.mesh = mesh;
-    this.pauseNanos = pauseNanos;
     for (int i = 0; i < count; i++) {
       int writer = i;
-      Thread thread = new Thread(() -> write(writer), "writer-" + i);
-      thread.setDaemon(true);
-      thread.start();
-      threads.add(thread);
+      AtomicInteger node = new AtomicInteger(writer % mesh.size() + 1);
+      load.add(Duration.ofNanos(pauseNanos), number -> write(writer, number, node));
     }
   }
 
@@ -48,32 +42,30 @@ final class Writers implements AutoCloseable {
     return unanswered.get();
   }
 
-  private void write(int writer) {
+  /** Writes at a node, which becomes the one that acknowledged the write. */
+  private boolean write(int writer, int i, AtomicInteger node) {
     Acks acks = mesh.acks();
-    int node = writer % mesh.size() + 1;
-    for (int i = 0; !stopping; i++) {
-      ProposalId id = ProposalId.random(random);
-      Change change =
-          Change.put(
-              ProposalSigner.key("writer-%d-%d".formatted(writer, i % NAMES)),
-              ProposalSigner.body("mark-" + i),
-              Change.ANY);
-      ProposalOutcome outcome =
-          mesh.nodes()
-              .propose(
-                  node,
-                  mesh.author().request(id, acks.newest(), change),
-                  System.nanoTime() + LIMIT_NANOS);
-      if (outcome instanceof ProposalOutcome.Acknowledged acknowledged) {
-        acks.add(id, acknowledged.version());
-        node = acknowledged.node();
-      } else if (outcome instanceof ProposalOutcome.Refused refused) {
-        mesh.observed().contradiction("a write was refused: " + refused);
-      } else {
-        unanswered.incrementAndGet();
-      }
-      LockSupport.parkNanos(pauseNanos);
+    ProposalId id = ProposalId.random(random);
+    Change change =
+        Change.put(
+            ProposalSigner.key("writer-%d-%d".formatted(writer, i % NAMES)),
+            ProposalSigner.body("mark-" + i),
+            Change.ANY);
+    ProposalOutcome outcome =
+        mesh.nodes()
+            .propose(
+                node.get(),
+                mesh.author().request(id, acks.newest(), change),
+                System.nanoTime() + LIMIT_NANOS);
+    if (outcome instanceof ProposalOutcome.Acknowledged acknowledged) {
+      acks.add(id, acknowledged.version());
+      node.set(acknowledged.node());
+    } else if (outcome instanceof ProposalOutcome.Refused refused) {
+      mesh.observed().contradiction("a write was refused: " + refused);
+    } else {
+      unanswered.incrementAndGet();
     }
+    return true;
   }
 
   /** Waits for {@code more} additional acknowledged writes. */
@@ -85,13 +77,6 @@ final class Writers implements AutoCloseable {
   /** Stops the writers and waits for their last writes. */
   @Override
   public void close() {
-    stopping = true;
-    try {
-      for (Thread thread : threads) {
-        thread.join();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    load.close();
   }
 }

@@ -7,6 +7,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.netty.channel.EventLoopGroup;
+import io.rhizome.it.Load;
 import io.rhizome.it.bench.BenchEventLoops;
 import io.rhizome.it.bench.ClientChannels;
 import io.rhizome.node.protocol.RawMessages;
@@ -18,11 +19,10 @@ import io.rhizome.simulator.routing.RequestStatistics;
 import io.rhizome.simulator.routing.Trial;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Phaser;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /**
  * Replays a simulated workload against real nodes in an open loop. Latency counts from the
@@ -61,7 +61,7 @@ final class LiveLoad implements AutoCloseable {
     RequestGenerator.Plan plan = trial.plan();
     Demand demand = new Demand(seed, plan, trial.setup().serviceNanos(), 0);
     RequestStatistics statistics = trial.newStatistics();
-    Phaser open = new Phaser(1);
+    Load load = new Load();
     long start = System.nanoTime();
     for (Demand.Item item = demand.next(); item != null; item = demand.next()) {
       ClientRequest call =
@@ -74,18 +74,11 @@ final class LiveLoad implements AutoCloseable {
               item.workNanos());
       byte[] message =
           LiveMesh.request(item.workNanos() / trial.setup().serviceNanos()).toByteArray();
-      ClientChannels.awaitTime(start + item.atNanos());
-      open.register();
-      loop.execute(() -> send(new Pending(call, start, statistics, open), message));
+      Runnable ended = load.beginAt(start + item.atNanos());
+      loop.execute(() -> send(new Pending(call, start, statistics, ended), message));
     }
-    int phase = open.arrive();
     long left = start + trial.warmUpNanos() + trial.countedNanos() - System.nanoTime();
-    try {
-      open.awaitAdvanceInterruptibly(
-          phase, Math.max(0, left) + plan.deadlineNanos() + SLACK_NANOS, TimeUnit.NANOSECONDS);
-    } catch (TimeoutException e) {
-      throw new IllegalStateException(open.getUnarrivedParties() + " requests did not complete", e);
-    }
+    load.finish(Duration.ofNanos(Math.max(0, left) + plan.deadlineNanos() + SLACK_NANOS));
     return statistics;
   }
 
@@ -113,13 +106,13 @@ final class LiveLoad implements AutoCloseable {
     private final ClientRequest call;
     private final long start;
     private final RequestStatistics statistics;
-    private final Phaser open;
+    private final Runnable ended;
 
-    Pending(ClientRequest call, long start, RequestStatistics statistics, Phaser open) {
+    Pending(ClientRequest call, long start, RequestStatistics statistics, Runnable ended) {
       this.call = call;
       this.start = start;
       this.statistics = statistics;
-      this.open = open;
+      this.ended = ended;
     }
 
     @Override
@@ -138,7 +131,7 @@ final class LiveLoad implements AutoCloseable {
       }
       statistics.onEnded(
           System.nanoTime() - start, call, status.isOk() ? null : Failure.Kind.BROKEN);
-      open.arriveAndDeregister();
+      ended.run();
     }
   }
 

@@ -5,13 +5,12 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.it.InferResponses;
+import io.rhizome.it.Load;
 import io.rhizome.it.PublicPortClient;
-import io.rhizome.it.bench.ClientChannels;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import java.time.Duration;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
@@ -31,15 +30,15 @@ final class PacedRequests {
   /** Sends {@code count} requests and waits until all have ended. */
   void send(int count, double perSecond, Supplier<ModelInferRequest> requests)
       throws InterruptedException {
-    CountDownLatch open = new CountDownLatch(count);
+    Load load = new Load();
     long start = System.nanoTime();
     for (int i = 0; i < count; i++) {
-      ClientChannels.awaitTime(start + Math.round(i * 1e9 / perSecond));
+      Runnable ended = load.beginAt(start + Math.round(i * 1e9 / perSecond));
       GRPCInferenceServiceGrpc.newStub(node.channel())
           .withDeadlineAfter(deadline.toNanos(), TimeUnit.NANOSECONDS)
-          .modelInfer(requests.get(), new End(open));
+          .modelInfer(requests.get(), new End(ended));
     }
-    open.await();
+    load.close();
   }
 
   /** The number of requests that were answered before their deadline. */
@@ -53,10 +52,10 @@ final class PacedRequests {
   }
 
   private final class End implements StreamObserver<ModelInferResponse> {
-    private final CountDownLatch open;
+    private final Runnable ended;
 
-    End(CountDownLatch open) {
-      this.open = open;
+    End(Runnable ended) {
+      this.ended = ended;
     }
 
     @Override
@@ -71,12 +70,12 @@ final class PacedRequests {
       if (!explained && unexplained.getAndIncrement() == 0) {
         System.out.println("  a failure without a hint: " + failure);
       }
-      open.countDown();
+      ended.run();
     }
 
     @Override
     public void onCompleted() {
-      open.countDown();
+      ended.run();
     }
   }
 }

@@ -1,20 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.stream;
 
+import io.rhizome.it.Load;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /**
  * Clients that each ask for their next answer as soon as the last one has ended; after an error a
  * little later.
  */
 final class ChatLoop implements AutoCloseable {
-  private static final long PAUSE_MILLIS = 100;
+  private static final long PAUSE_NANOS = 100_000_000;
 
   private final ChatClient client;
   private final int port;
@@ -23,7 +20,7 @@ final class ChatLoop implements AutoCloseable {
   private final List<Chat> ended = new ArrayList<>();
   private int begun;
   private long endedTokens;
-  private boolean stopping;
+  private final Load load = new Load();
 
   /** Sends the first request of each client. */
   ChatLoop(ChatClient client, int port, int clients, ChatRequest request) {
@@ -31,30 +28,28 @@ final class ChatLoop implements AutoCloseable {
     this.port = port;
     this.request = request;
     for (int i = 0; i < clients; i++) {
-      next();
+      load.add(this::send);
     }
   }
 
-  private synchronized void next() {
-    if (!stopping) {
-      Chat chat =
-          client.open(
-              port,
-              new ChatRequest(request.model(), begun, request.promptTokens(), request.tokens()));
-      begun++;
-      open.add(chat);
-      var unused = chat.ended().thenAccept(this::onEnd);
-    }
+  private synchronized void send(Load.Turn turn) {
+    Chat chat =
+        client.open(
+            port,
+            new ChatRequest(request.model(), begun, request.promptTokens(), request.tokens()));
+    begun++;
+    open.add(chat);
+    var unused = chat.ended().thenAccept(last -> onEnd(last, turn));
   }
 
-  private synchronized void onEnd(Chat chat) {
+  private synchronized void onEnd(Chat chat, Load.Turn turn) {
     open.remove(chat);
     ended.add(chat);
     endedTokens += chat.tokens();
     if (chat.ending() == Chat.Ending.DONE) {
-      next();
+      turn.next();
     } else {
-      CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS).execute(this::next);
+      turn.nextAfter(PAUSE_NANOS);
     }
   }
 
@@ -70,18 +65,12 @@ final class ChatLoop implements AutoCloseable {
 
   /** Stops sending. Returns the number of requests that do not end within the limit. */
   int drain(Duration limit) throws InterruptedException {
-    List<Chat> left = stop();
-    CompletableFuture<?>[] ends = left.stream().map(Chat::ended).toArray(CompletableFuture[]::new);
-    try {
-      CompletableFuture.allOf(ends).get(limit.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      return (int) left.stream().filter(chat -> !chat.ended().isDone()).count();
-    }
-    return 0;
+    load.stop();
+    return load.awaitEnd(limit);
   }
 
   private synchronized List<Chat> stop() {
-    stopping = true;
+    load.stop();
     return List.copyOf(open);
   }
 

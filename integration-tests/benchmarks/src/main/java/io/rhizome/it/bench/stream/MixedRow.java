@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.stream;
 
-import io.rhizome.it.bench.ClientChannels;
+import io.rhizome.it.Load;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
 import java.io.IOException;
@@ -144,11 +144,15 @@ final class MixedRow implements StreamRow {
   /** Sends the requests on schedule and returns the mean time to first token. */
   private static double millis(List<Arrival> arrivals, Way way) throws InterruptedException {
     List<Chat> chats = new ArrayList<>();
+    Load load = new Load();
     long start = System.nanoTime();
     for (Arrival arrival : arrivals) {
-      ClientChannels.awaitTime(start + arrival.nanos());
-      chats.add(way.send(chats.size(), arrival.request()));
+      Runnable ended = load.beginAt(start + arrival.nanos());
+      Chat chat = way.send(chats.size(), arrival.request());
+      var unused = chat.ended().thenRun(ended);
+      chats.add(chat);
     }
+    load.close();
     double sum = 0;
     for (Chat chat : chats) {
       if (chat.ended().join().ending() != Chat.Ending.DONE) {

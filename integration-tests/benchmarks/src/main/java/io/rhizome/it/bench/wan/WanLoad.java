@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.wan;
 
+import io.rhizome.it.Load;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Samples;
 import java.time.Duration;
@@ -8,16 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Clients that each send a request, pause, and send the next. They never retry. Thread-safe. */
 public final class WanLoad implements AutoCloseable {
   private static final int MAX_ERRORS_SHOWN = 5;
+  private static final Duration END_LIMIT = Duration.ofHours(1);
 
-  private final List<Thread> threads = new ArrayList<>();
-  private final CountDownLatch stopped = new CountDownLatch(1);
+  private final Load load = new Load();
   private final Consumer<String> errors;
   private final Samples latencies = new Samples();
 
@@ -39,27 +38,21 @@ public final class WanLoad implements AutoCloseable {
     this.remaining = requests;
     this.errors = errors;
     for (Callable<String> client : clients) {
-      threads.add(new Thread(() -> send(client, pause), "wan-client"));
+      load.add(pause, number -> send(client));
     }
-    threads.forEach(Thread::start);
   }
 
-  private void send(Callable<String> client, Duration pause) {
-    try {
-      while (claimRequest()) {
-        long began = System.nanoTime();
-        try {
-          recordResponse(client.call(), System.nanoTime() - began);
-        } catch (Exception e) {
-          recordFailure(e);
-        }
-        if (stopped.await(pause.toNanos(), TimeUnit.NANOSECONDS)) {
-          return;
-        }
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+  private boolean send(Callable<String> client) {
+    if (!claimRequest()) {
+      return false;
     }
+    long began = System.nanoTime();
+    try {
+      recordResponse(client.call(), System.nanoTime() - began);
+    } catch (Exception e) {
+      recordFailure(e);
+    }
+    return true;
   }
 
   private synchronized boolean claimRequest() {
@@ -94,8 +87,8 @@ public final class WanLoad implements AutoCloseable {
 
   /** Waits until the clients have sent all requests, and returns the readings. */
   public Readings finish() throws InterruptedException {
-    for (Thread thread : threads) {
-      thread.join();
+    if (load.awaitEnd(END_LIMIT) > 0) {
+      throw new IllegalStateException("the clients did not end within " + END_LIMIT);
     }
     synchronized (this) {
       Samples sorted = Samples.merged(List.of(latencies));
@@ -116,6 +109,6 @@ public final class WanLoad implements AutoCloseable {
 
   @Override
   public void close() {
-    stopped.countDown();
+    load.stop();
   }
 }
