@@ -40,7 +40,7 @@ public record ProgramHost(Path directory, String address, List<String> prefix) {
    * Looks in the directory {@code RHIZOME_MEDIAMTX}, on the {@code PATH}, and among Debian's
    * daemons.
    */
-  private static Optional<Path> find(String program) {
+  static Optional<Path> find(String program) {
     String path =
         System.getenv("PATH")
             + ":/usr/sbin:"
