@@ -10,8 +10,6 @@ import com.linecorp.armeria.client.RequestOptionsBuilder;
 import com.linecorp.armeria.client.ResponseTimeoutMode;
 import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.client.proxy.ProxyConfig;
-import com.linecorp.armeria.common.CommonPools;
-import com.linecorp.armeria.common.Http1HeaderNaming;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpHeaders;
@@ -25,13 +23,17 @@ import com.linecorp.armeria.common.util.EventLoopGroups;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.core.instrument.config.MeterFilter;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.rhizome.node.outbound.OutboundException.Reason;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +55,7 @@ public final class OutboundHttp implements AutoCloseable {
 
   private static final int CHUNK_BYTES = 64 << 10;
   private static final Pattern HEADER_NAME = Pattern.compile("[\\w!#$%&'*+.^`|~-]+");
+  private static final Pattern WORD_START = Pattern.compile("\\b[a-z]");
   private static final Pattern HEADER_VALUE = Pattern.compile("[\\t -~\\x80-\\xff]*");
 
   private static final OutboundHttp SHARED =
@@ -125,7 +128,9 @@ public final class OutboundHttp implements AutoCloseable {
     String path =
         (url.getRawPath().isEmpty() ? "/" : url.getRawPath())
             + (url.getRawQuery() == null ? "" : "?" + url.getRawQuery());
-    headers.authority(server.authority()).set(HttpHeaderNames.USER_AGENT, "rhizome");
+    headers
+        .set(HttpHeaderNames.HOST, server.authority())
+        .set(HttpHeaderNames.USER_AGENT, "rhizome");
     setHeaders(headers, target.headers());
     RequestOptionsBuilder options =
         RequestOptions.builder()
@@ -191,22 +196,29 @@ public final class OutboundHttp implements AutoCloseable {
       // The library would make gauges for each trusted certificate, and warn that they collide.
       MeterRegistry noMeters = new CompositeMeterRegistry();
       noMeters.config().meterFilter(MeterFilter.deny());
+      // An idle thread ends after a minute.
+      Executor lookups =
+          Executors.newCachedThreadPool(new DefaultThreadFactory("rhizome-lookup", true));
       connections =
           ClientFactory.builder()
               .workerGroup(EventLoopGroups.newEventLoopGroup(1, "rhizome-outbound", true), true)
-              .addressResolverGroupFactory(
-                  group -> new HostResolver(CommonPools.blockingTaskExecutor()))
+              .addressResolverGroupFactory(group -> new HostResolver(lookups))
               .proxyConfig(this::tunnel)
               .option(ClientFactoryOptions.CHANNEL_PIPELINE_CUSTOMIZER, TunnelWatcher::addTo)
               .meterRegistry(noMeters)
               .connectTimeout(CONNECT_LIMIT)
               .idleTimeout(IDLE_LIMIT)
-              .http1HeaderNaming(Http1HeaderNaming.traditional())
+              .http1HeaderNaming(OutboundHttp::capitalize)
               .http1MaxHeaderSize(MAX_HEADER_BYTES)
               .http1MaxChunkSize(CHUNK_BYTES)
               .build();
     }
     return connections;
+  }
+
+  /** Writes a header's name as in {@code Idempotency-Key}, because small servers compare case. */
+  static String capitalize(CharSequence name) {
+    return WORD_START.matcher(name).replaceAll(letter -> letter.group().toUpperCase(Locale.ROOT));
   }
 
   /** Returns the proxy that a TLS connection passes through with CONNECT. */

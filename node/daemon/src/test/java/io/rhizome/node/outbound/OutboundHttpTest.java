@@ -93,6 +93,11 @@ class OutboundHttpTest {
   }
 
   @Test
+  void writesTheNamesOfHeadersInTheirUsualCase() {
+    assertThat(OutboundHttp.capitalize("idempotency-key")).isEqualTo("Idempotency-Key");
+  }
+
+  @Test
   void readsRetryAfterInBothForms() throws Exception {
     String until = "Retry-After: Tue, 01 Jan 2030 00:02:00 GMT";
     assertThat(retryAfter("Retry-After: 7")).hasSeconds(7);
