@@ -12,6 +12,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
@@ -29,6 +30,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.rhizome.it.GuardedNode.Answer;
 import io.rhizome.it.GuardedNode.Reply;
+import io.rhizome.it.GuardedSources.Pipeline;
 import io.rhizome.it.WorstBodies.Body;
 import io.rhizome.it.WorstMessages.Variant;
 import io.rhizome.it.engine.MockEngine;
@@ -55,6 +57,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -67,6 +70,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -93,6 +97,9 @@ final class WorstBodyIT {
 
   /** The limit of a camera's form that does not begin with a key. */
   private static final int FORM_WITHOUT_KEY = 8 << 20;
+
+  /** The limit of a broker's message that is read as JSON. */
+  private static final int JSON_MESSAGE = 512 << 10;
 
   private static final int PREVIEW = 1 << 20;
   private static final int MANIFEST = 257 << 10;
@@ -665,6 +672,56 @@ final class WorstBodyIT {
     assertThat(reply.status().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(Files.readAllLines(node.process().log()))
         .noneMatch(line -> line.contains("ERROR SerializingExecutor"));
+  }
+
+  /** The row of a pipeline with a source, whose bodies are a broker's messages. */
+  @Test
+  void aSourceSurvivesItsWorstMessages() throws Exception {
+    List<String> faults = new ArrayList<>();
+    Pipeline images = Pipeline.of("images", Digits.MODEL, "concurrency: 32");
+    Pipeline numbers =
+        Pipeline.of("numbers", TENSORS).reading(GuardedSources.LOGIN + ", protocol: 3.1.1");
+    byte[] seven = Files.readAllBytes(Checkout.find().sevenImage());
+    String reading = "{\"x\":[7]}";
+    try (GuardedSources sources = new GuardedSources(node, List.of(images, numbers))) {
+      for (String pipeline : List.of("images", "numbers")) {
+        watch(
+            "message of half the heap",
+            faults,
+            () -> {
+              String error = sources.sendCopies(pipeline, new byte[8 * LARGE], 1).get(0).toString();
+              return error.contains(8 * LARGE + " bytes") && error.contains("request.maxBytes")
+                  ? ""
+                  : error;
+            });
+      }
+      for (Body body : WorstBodies.json(reading, "/x")) {
+        byte[] payload = body.bytes().apply(JSON_MESSAGE);
+        watch(body.name(), faults, () -> judge(sources.sendCopies("numbers", payload, 1)));
+      }
+      watch(
+          "most pixels",
+          faults,
+          () -> judge(sources.sendCopies("images", WorstBodies.largestImage(), 1)));
+      watch("largest", faults, () -> judge(sources.sendCopies("numbers", new byte[LARGE], 1)));
+      byte[] padded = Arrays.copyOf(seven, LARGE - SMALL);
+      watch(
+          "backlog beyond the heap", faults, () -> judge(sources.sendCopies("images", padded, 17)));
+
+      assertThat(faults).isEmpty();
+      assertThat(sources.sendCopies("images", seven, 1).get(0).at("/findings/0/label").asText())
+          .isEqualTo("7");
+      assertThat(sources.sendCopies("numbers", reading.getBytes(UTF_8), 1).get(0).has("error"))
+          .isFalse();
+    }
+  }
+
+  /** Returns what is wrong with the results of messages; empty if nothing is. */
+  private static String judge(List<JsonNode> results) {
+    return results.stream()
+        .filter(result -> result.has("error"))
+        .map(result -> judgeRefusal(true, "an error", result.path("error").asText()))
+        .collect(Collectors.joining());
   }
 
   @TestFactory
