@@ -7,7 +7,6 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import io.rhizome.store.platform.DirectoryEntries;
 import io.rhizome.store.platform.FileModes;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -16,8 +15,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileAttribute;
 import java.util.EnumSet;
-import java.util.HashSet;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Writes that a power cut leaves either whole or absent: a temporary file beside the target, forced
@@ -28,8 +30,11 @@ import java.util.Set;
  * must exclude each other, as a node and the commands that change its files do.
  */
 public final class DurableFiles {
-  /** The temporary files in use. Guarded by itself. */
-  private static final Set<Path> IN_USE = new HashSet<>();
+  /** The temporary files in use. Guarded by {@link #LOCK}. */
+  private static final Set<Path> IN_USE = new TreeSet<>();
+
+  private static final Lock LOCK = new ReentrantLock();
+  private static final Condition RELEASED = LOCK.newCondition();
 
   private DurableFiles() {}
 
@@ -85,23 +90,28 @@ public final class DurableFiles {
       }
       throw e;
     } finally {
-      synchronized (IN_USE) {
-        IN_USE.remove(key);
-        IN_USE.notifyAll();
-      }
+      release(key);
     }
   }
 
-  private static void acquire(Path temporary) throws InterruptedIOException {
-    synchronized (IN_USE) {
+  private static void acquire(Path temporary) {
+    LOCK.lock();
+    try {
       while (!IN_USE.add(temporary)) {
-        try {
-          IN_USE.wait();
-        } catch (InterruptedException e) {
-          Thread.currentThread().interrupt();
-          throw new InterruptedIOException("interrupted while another thread wrote " + temporary);
-        }
+        RELEASED.awaitUninterruptibly();
       }
+    } finally {
+      LOCK.unlock();
+    }
+  }
+
+  private static void release(Path temporary) {
+    LOCK.lock();
+    try {
+      IN_USE.remove(temporary);
+      RELEASED.signalAll();
+    } finally {
+      LOCK.unlock();
     }
   }
 

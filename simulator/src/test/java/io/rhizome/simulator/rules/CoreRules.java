@@ -175,7 +175,7 @@ final class CoreRules {
             "java\\..*|org\\.jspecify\\..*|"
                 + Pattern.quote(own)
                 + "\\..*|io\\.rhizome\\.gossip\\."
-                + "(NodeId|Member|Member\\$Status|MembershipView|NodeState|Reachability.*|Residency"
+                + "(Backoff|NodeId|Member|Member\\$Status|MembershipView|NodeState|Reachability.*|Residency"
                 + "|Residency\\$State|Endpoint)|io\\.rhizome\\.gossip\\.coordinate\\.Coordinate");
     return DescribedPredicate.describe(
         "are of the JDK, of " + own + ", or value types of gossip",
