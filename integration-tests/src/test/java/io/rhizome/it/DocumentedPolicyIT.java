@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Test;
 final class DocumentedPolicyIT {
   private static final Pattern CODE = Pattern.compile("(?ms)^ *```\\w*\\n(.*?)^ *```");
   private static final Pattern HERE_DOCUMENT = Pattern.compile("(?ms)<<'END'\\n(.*?)^ *END$");
-  private static final Pattern QUOTED = Pattern.compile("['`](\\{kind: [A-Z].*?})['`]");
+
+  /** A document on one line, in quotes or inside a simulator's scenario. */
+  private static final Pattern QUOTED =
+      Pattern.compile("(?m)(?:['`]|^ +)(\\{kind: [A-Z].*?})(?:['`]|$)");
 
   /** The kinds of policy begin with a capital, unlike those of the simulator's scenarios. */
   private static final Pattern KIND = Pattern.compile("\\bkind: [A-Z]");
@@ -63,7 +66,7 @@ final class DocumentedPolicyIT {
         List<String> found = new ArrayList<>(groups(QUOTED, text));
         for (String code : groups(CODE, text)) {
           List<String> files =
-              code.stripLeading().startsWith("kind: ")
+              KIND.matcher(code.stripLeading()).lookingAt()
                   ? List.of(code)
                   : groups(HERE_DOCUMENT, code);
           files.forEach(file -> found.addAll(List.of(file.split("(?m)^ *---\\n", -1))));
