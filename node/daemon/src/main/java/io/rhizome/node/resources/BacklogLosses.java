@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Finds the queued results that a change of policy would leave without their sink. Immutable. */
 public final class BacklogLosses {
@@ -31,6 +32,9 @@ public final class BacklogLosses {
   }
 
   private final List<Removed> removed = new ArrayList<>();
+
+  /** The sinks that keep their name and queue, while another name takes their destination. */
+  private final List<Removed> redirected = new ArrayList<>();
 
   public BacklogLosses(PolicySnapshot before, List<Change> changes) {
     for (Change change : changes) {
@@ -56,6 +60,18 @@ public final class BacklogLosses {
     for (PipelineSpec.Sink sink : without(old.sinks(), after)) {
       removed.add(new Removed(old, sink.name(), added.remove(sink.destination())));
     }
+    for (PipelineSpec.Sink sink : old.sinks()) {
+      List<String> heirs =
+          after.stream()
+              .filter(now -> now.destination().equals(sink.destination()))
+              .map(PipelineSpec.Sink::name)
+              .toList();
+      if (!heirs.isEmpty()
+          && !heirs.contains(sink.name())
+          && without(List.of(sink), after).isEmpty()) {
+        redirected.add(new Removed(old, sink.name(), false));
+      }
+    }
   }
 
   private static List<PipelineSpec.Sink> without(
@@ -76,20 +92,28 @@ public final class BacklogLosses {
 
   /** False if the change removes no sink, so that no node needs to be asked. */
   public boolean arePossible() {
-    return !removed.isEmpty();
+    return !removed.isEmpty() || !redirected.isEmpty();
   }
 
   /** Names each backlog that would lose its sink, and what its node would do with it. */
   public List<String> among(Backlogs found) {
-    return found.getBacklogsList().stream()
-        .filter(backlog -> removed.stream().anyMatch(sink -> sink.strands(backlog)))
-        .map(
-            backlog ->
-                describe(backlog)
-                    + (backlog.getEarlierRelease()
-                        ? "; a node of release 0.3 deletes them with this change"
-                        : "; this change sets them aside, undelivered"))
-        .toList();
+    Stream<String> misdirected =
+        found.getBacklogsList().stream()
+            .filter(backlog -> redirected.stream().anyMatch(sink -> sink.strands(backlog)))
+            .map(
+                backlog ->
+                    describe(backlog)
+                        + "; this change sends them to that name's new destination, not to the one that they wait for");
+    Stream<String> stranded =
+        found.getBacklogsList().stream()
+            .filter(backlog -> removed.stream().anyMatch(sink -> sink.strands(backlog)))
+            .map(
+                backlog ->
+                    describe(backlog)
+                        + (backlog.getEarlierRelease()
+                            ? "; a node of release 0.3 deletes them with this change"
+                            : "; this change sets them aside, undelivered"));
+    return Stream.concat(stranded, misdirected).toList();
   }
 
   /** Names the silent nodes at the sites of the removed sinks. */

@@ -58,6 +58,15 @@ class BacklogLossesTest {
   }
 
   @Test
+  void namesTheResultsOfASinkWhoseNameGoesToAnotherDestination() {
+    BacklogLosses swap = ofChangeTo(pipeline(NAMED, "{'name':'sink','webhook':'http://b/'}"));
+
+    assertThat(swap.arePossible()).isTrue();
+    assertThat(swap.among(queued(false))).singleElement().asString().contains("new destination");
+    assertThat(ofChangeTo(pipeline("{'webhook':'http://corrected/'}")).arePossible()).isFalse();
+  }
+
+  @Test
   void aRenameLosesResultsOnlyOnANodeOfAnEarlierRelease() {
     BacklogLosses rename = ofChangeTo(pipeline(NAMED, OTHER));
 
