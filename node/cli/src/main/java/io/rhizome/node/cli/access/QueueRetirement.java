@@ -22,6 +22,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Empties the sink queues of a node that retires. Each step can be repeated. */
 final class QueueRetirement {
@@ -151,10 +152,26 @@ final class QueueRetirement {
         .toList();
   }
 
-  private static List<String> pipelinesWithSinks(PolicyView view, NodeInfo node) {
+  /** Names all pipelines with sinks, because the site of a node that was never seen is unknown. */
+  static List<String> ofUnseenNode(PolicyOption policy) throws IOException {
+    try (PolicyView view = policy.open()) {
+      return pipelinesWithSinks(view)
+          .map(
+              spec ->
+                  "the called node has never seen it, and it may have queued results of pipeline "
+                      + spec.name())
+          .toList();
+    }
+  }
+
+  private static Stream<PipelineSpec> pipelinesWithSinks(PolicyView view) {
     return view.snapshot().list(Kind.PIPELINE.text()).values().stream()
         .flatMap(pipeline -> BacklogLosses.parse(pipeline.key().name(), pipeline.body()).stream())
-        .filter(spec -> !spec.sinks().isEmpty())
+        .filter(spec -> !spec.sinks().isEmpty());
+  }
+
+  private static List<String> pipelinesWithSinks(PolicyView view, NodeInfo node) {
+    return pipelinesWithSinks(view)
         .filter(spec -> spec.site().equals(node.getLabelsOrDefault("site", "")))
         .map(PipelineSpec::name)
         .toList();

@@ -103,7 +103,8 @@ public final class RetireCommand implements Callable<Integer> {
         node == null ? null : new QueueRetirement(policy, node, limit, progress::println);
     boolean freed = false;
     try {
-      List<String> lostResults = queues == null ? List.of() : queues.moveResults();
+      List<String> lostResults =
+          queues == null ? QueueRetirement.ofUnseenNode(policy) : queues.moveResults();
       if (stopsAt(lostResults, progress)) {
         return remedyOfLoss(retirement);
       }
@@ -111,9 +112,15 @@ public final class RetireCommand implements Callable<Integer> {
         return Optional.of("the other voters would have no majority; see `rhizome policy status`");
       }
       retirement.pause();
-      // Other commands may have run meanwhile. A loss that was accepted needs no second look.
+      // Other commands may have run meanwhile. The second look at the queues also stops the node's
+      // sources again.
       if ((lostModels.isEmpty() && stopsAt(retirement.confirmModels(policy), progress))
-          || (queues != null && lostResults.isEmpty() && stopsAt(queues.moveResults(), progress))) {
+          || (queues != null
+              && stopsAt(
+                  queues.moveResults().stream()
+                      .filter(loss -> !lostResults.contains(loss))
+                      .toList(),
+                  progress))) {
         retirement.resume();
         return remedyOfLoss(retirement);
       }
