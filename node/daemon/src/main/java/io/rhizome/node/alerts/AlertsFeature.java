@@ -52,6 +52,7 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
   private final AlertService service;
   private volatile AlertPolicy policy = AlertPolicy.of(PolicySnapshot.EMPTY);
   private volatile List<Problem> failingReceivers = List.of();
+  private boolean hasPolicy;
 
   public AlertsFeature(FeatureContext node, DiagnosisFeature diagnosis, MeshReports reports) {
     this.node = node;
@@ -125,6 +126,14 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
 
   @Override
   public void runRound() {
+    if (!hasPolicy) {
+      // Without its rules, a round would resolve the alerts that fired before a restart.
+      if (node.policy().snapshot().version() == 0) {
+        return;
+      }
+      readPolicy();
+      hasPolicy = true;
+    }
     rounds.runRound();
     List<Problem> failing = new ArrayList<>();
     for (AlertReceiver receiver : policy.receivers()) {
