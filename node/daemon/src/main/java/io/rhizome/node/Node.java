@@ -259,10 +259,13 @@ public final class Node implements AutoCloseable {
 
   private List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(revocation.problems());
-    problems.addAll(cluster.certificates.problems());
-    problems.addAll(policy.first.problems());
-    problems.addAll(requests.problems());
-    features.forEach(feature -> problems.addAll(feature.problems()));
+    // A revoked node is cut off and paused, so its other problems would give wrong advice.
+    if (problems.isEmpty()) {
+      problems.addAll(cluster.certificates.problems());
+      problems.addAll(policy.first.problems());
+      problems.addAll(requests.problems());
+      features.forEach(feature -> problems.addAll(feature.problems()));
+    }
     problems.replaceAll(problem -> problem.reportedBy(name(), cluster.traffic.site()));
     return problems;
   }
