@@ -138,7 +138,7 @@ class KeyCommandsTest {
     assertThat(proven("key", "create", "not a name", "--tenant", "acme").err())
         .contains("INVALID_ARGUMENT")
         .contains("spec.name");
-    assertThat(CliRun.of("key").err()).contains("create, list or delete");
+    assertThat(CliRun.of("key").err()).contains("create, ls or rm");
     assertThat(CliRun.of("status", "--node", "tls://127.0.0.1:1#x").err()).contains("52 base32");
   }
 
