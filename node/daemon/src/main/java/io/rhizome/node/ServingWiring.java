@@ -17,6 +17,7 @@ import io.rhizome.node.mesh.Lane;
 import io.rhizome.node.mesh.RelayRule;
 import io.rhizome.node.models.AbsentHolders;
 import io.rhizome.node.models.ManifestResolver;
+import io.rhizome.node.models.ModelPorts;
 import io.rhizome.node.models.ModelSource;
 import io.rhizome.node.models.Models;
 import io.rhizome.node.models.ModelsConfig;
@@ -195,7 +196,7 @@ final class ServingWiring {
                 ModelsConfig.DEFAULT
                     .withMaxBytesPerSecond(config.transfer().maxRate())
                     .withDevice(config.executor().device()),
-                new Models.Dependencies(
+                new ModelPorts(
                     executor,
                     new GrpcModelSource(
                         cluster.channels.calls(Lane.BULK), cluster.blocking, relayRules),

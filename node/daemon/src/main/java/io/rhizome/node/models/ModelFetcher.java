@@ -57,7 +57,7 @@ final class ModelFetcher implements AutoCloseable {
 
   private final ModelsConfig config;
   private final FileModelStore store;
-  private final Models.Dependencies ports;
+  private final ModelPorts ports;
   private final TransferPeers peers;
   private final RunningFetches running;
   private final RateCap cap;
@@ -70,7 +70,7 @@ final class ModelFetcher implements AutoCloseable {
   ModelFetcher(
       ModelsConfig config,
       FileModelStore store,
-      Models.Dependencies ports,
+      ModelPorts ports,
       TransferPeers peers,
       RunningFetches running,
       TransferCounters transfers) {

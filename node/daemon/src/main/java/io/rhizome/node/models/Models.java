@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.models;
 
-import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.engines.call.EngineResidency;
-import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.manifest.ManifestJson;
@@ -18,7 +16,6 @@ import io.rhizome.store.FileModelStore;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.ModelVersion;
 import io.rhizome.store.SignedManifest;
-import io.rhizome.store.Signers;
 import io.rhizome.store.UnreferencedFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,7 +26,6 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -53,7 +49,7 @@ import org.slf4j.LoggerFactory;
 public final class Models implements ReadyModels, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Models.class);
 
-  private final Dependencies ports;
+  private final ModelPorts ports;
   private final FileModelStore store;
   private final Inventory inventory;
   private final TransferPeers peers;
@@ -75,26 +71,7 @@ public final class Models implements ReadyModels, AutoCloseable {
       BiFunction<String, Long, CompletableFuture<Integer>> unload,
       BiFunction<String, Long, CompletableFuture<Integer>> remove) {}
 
-  /**
-   * The components that model management depends on.
-   *
-   * @param executor runs models
-   * @param source fetches models from peers
-   * @param signers the keys trusted to sign models
-   * @param membership the members and their advertised models
-   * @param advertise receives this node's models after each change, on the models thread
-   * @param requestsWait true while requests are queued for the executor
-   */
-  public record Dependencies(
-      Executor executor,
-      SwarmCalls source,
-      Signers signers,
-      Supplier<MembershipView> membership,
-      Consumer<List<Residency>> advertise,
-      BooleanSupplier requestsWait) {}
-
-  private Models(
-      ModelsConfig config, Dependencies ports, FileModelStore store, Inventory inventory) {
+  private Models(ModelsConfig config, ModelPorts ports, FileModelStore store, Inventory inventory) {
     this.ports = ports;
     this.store = store;
     this.inventory = inventory;
@@ -125,7 +102,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   /** Opens the models in that directory, creating it if need be. Nothing is loaded yet. Blocks. */
-  public static Models open(Path directory, ModelsConfig config, Dependencies ports)
+  public static Models open(Path directory, ModelsConfig config, ModelPorts ports)
       throws IOException {
     FileModelStore store =
         FileModelStore.open(directory, ManifestJson::parse, config.maxFileBytes(), LOG::warn);

@@ -86,7 +86,7 @@ public final class Fakes {
         Models.open(
             directory,
             ModelsConfig.DEFAULT,
-            new Models.Dependencies(
+            new ModelPorts(
                 new Engine(),
                 new Source(),
                 Fakes::trusted,

@@ -45,7 +45,7 @@ class FileRepairTest {
         Models.open(
             directory,
             ModelsConfig.DEFAULT,
-            new Models.Dependencies(
+            new ModelPorts(
                 engine, source, Fakes::trusted, membership::view, held -> {}, () -> false));
     membership.holder(1, digits);
     source.holder(1, digits, "weights", "labels");

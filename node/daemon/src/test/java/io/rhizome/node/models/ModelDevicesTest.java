@@ -50,8 +50,7 @@ class ModelDevicesTest {
     return Models.open(
         directory,
         ModelsConfig.DEFAULT.withDevice(standard),
-        new Models.Dependencies(
-            engine, source, Fakes::trusted, membership::view, held -> {}, () -> false));
+        new ModelPorts(engine, source, Fakes::trusted, membership::view, held -> {}, () -> false));
   }
 
   private void restart(DeviceChoice standard) throws Exception {

@@ -306,7 +306,6 @@ class ModelFetcherTest {
     return Models.open(
         directory,
         config,
-        new Models.Dependencies(
-            engine, from, Fakes::trusted, membership::view, held -> {}, () -> false));
+        new ModelPorts(engine, from, Fakes::trusted, membership::view, held -> {}, () -> false));
   }
 }

@@ -615,7 +615,7 @@ class ModelsTest {
     return Models.open(
         directory,
         config,
-        new Models.Dependencies(
+        new ModelPorts(
             engine, from, Fakes::trusted, membership::view, advertised::add, () -> false));
   }
 

@@ -40,7 +40,7 @@ class NamedModelsTest {
         Models.open(
             directory,
             ModelsConfig.DEFAULT,
-            new Models.Dependencies(
+            new ModelPorts(
                 new Fakes.Engine(),
                 new Fakes.Source(),
                 Fakes::trusted,
