@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator;
 
-import io.rhizome.gossip.swim.Message;
-import io.rhizome.gossip.swim.SignedRecord;
+import io.rhizome.gossip.swim.records.Message;
+import io.rhizome.gossip.swim.records.SignedRecord;
 import java.util.LinkedHashMap;
 import java.util.Map;
 

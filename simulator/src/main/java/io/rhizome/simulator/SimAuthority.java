@@ -2,7 +2,7 @@
 package io.rhizome.simulator;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.RecordAuthority;
+import io.rhizome.gossip.swim.records.RecordAuthority;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.zip.CRC32C;

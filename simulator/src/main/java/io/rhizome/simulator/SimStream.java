@@ -3,7 +3,7 @@ package io.rhizome.simulator;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.PacketSource;
+import io.rhizome.gossip.swim.port.PacketSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;

@@ -2,8 +2,8 @@
 package io.rhizome.simulator;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.swim.Message;
-import io.rhizome.gossip.swim.PacketSource;
+import io.rhizome.gossip.swim.port.PacketSource;
+import io.rhizome.gossip.swim.records.Message;
 import io.rhizome.gossip.transport.GossipCodec;
 import io.rhizome.gossip.transport.MalformedPacketException;
 import io.rhizome.gossip.transport.PacketSeal;

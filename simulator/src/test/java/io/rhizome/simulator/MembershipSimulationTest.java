@@ -9,7 +9,7 @@ import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
-import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -12,7 +12,7 @@ import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
-import io.rhizome.gossip.swim.RelayAdvice;
+import io.rhizome.gossip.swim.port.RelayAdvice;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;

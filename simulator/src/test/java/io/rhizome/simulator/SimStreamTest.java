@@ -4,9 +4,9 @@ package io.rhizome.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.swim.GossipConfig;
-import io.rhizome.gossip.swim.Message;
-import io.rhizome.gossip.swim.PacketSource;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.PacketSource;
+import io.rhizome.gossip.swim.records.Message;
 import io.rhizome.gossip.transport.PacketSeal;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.swim;
 
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.members.RemoteTimeouts;
+import io.rhizome.gossip.swim.port.PacketSource;
+import io.rhizome.gossip.swim.records.Message;
+import io.rhizome.gossip.swim.spread.PacketPacker;
+import io.rhizome.gossip.swim.spread.PacketSink;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

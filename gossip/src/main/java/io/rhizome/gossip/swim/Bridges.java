@@ -2,6 +2,15 @@
 package io.rhizome.gossip.swim;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.members.MemberTable;
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.members.RemoteSite;
+import io.rhizome.gossip.swim.port.PacketSource;
+import io.rhizome.gossip.swim.port.SwimOutput;
+import io.rhizome.gossip.swim.records.Message;
+import io.rhizome.gossip.swim.records.OwnRecords;
+import io.rhizome.gossip.swim.records.SignedRecord;
+import io.rhizome.gossip.swim.spread.PacketSink;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

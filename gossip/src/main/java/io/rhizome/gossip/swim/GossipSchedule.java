@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.swim;
 
+import io.rhizome.gossip.swim.members.MemberTable;
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.SwimOutput;
+import io.rhizome.gossip.swim.spread.Dissemination;
 import java.util.List;
 import java.util.Random;
 

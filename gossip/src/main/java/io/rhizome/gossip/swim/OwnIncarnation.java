@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.swim;
 
+import io.rhizome.gossip.swim.members.RecordVerifier;
+import io.rhizome.gossip.swim.port.SwimEvent;
+import io.rhizome.gossip.swim.port.SwimOutput;
+import io.rhizome.gossip.swim.records.OwnRecords;
+import io.rhizome.gossip.swim.records.SignedRecord;
 import java.util.List;
 
 /**

@@ -3,6 +3,16 @@ package io.rhizome.gossip.swim;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.swim.members.MemberTable;
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.PacketSource;
+import io.rhizome.gossip.swim.port.SwimOutput;
+import io.rhizome.gossip.swim.records.Message;
+import io.rhizome.gossip.swim.records.OwnRecords;
+import io.rhizome.gossip.swim.spread.Dissemination;
+import io.rhizome.gossip.swim.spread.PacketPacker;
+import io.rhizome.gossip.swim.spread.PacketSink;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Predicate;

@@ -2,6 +2,11 @@
 package io.rhizome.gossip.swim;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.members.MemberTable;
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.members.Probe;
+import io.rhizome.gossip.swim.members.RemoteTimeouts;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;

@@ -3,6 +3,10 @@ package io.rhizome.gossip.swim;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.swim.members.MemberTable;
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.port.RelayAdvice;
+import io.rhizome.gossip.swim.records.Contact;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

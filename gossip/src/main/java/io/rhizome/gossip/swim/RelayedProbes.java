@@ -2,6 +2,8 @@
 package io.rhizome.gossip.swim;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.PacketSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

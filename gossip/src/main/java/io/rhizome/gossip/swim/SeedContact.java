@@ -3,6 +3,14 @@ package io.rhizome.gossip.swim;
 
 import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.swim.members.MemberTable;
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.members.UsableMembers;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.SwimEvent;
+import io.rhizome.gossip.swim.port.SwimOutput;
+import io.rhizome.gossip.swim.records.Message;
+import io.rhizome.gossip.swim.records.OwnRecords;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;

@@ -3,6 +3,8 @@ package io.rhizome.gossip.swim;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.members.RemoteSite;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

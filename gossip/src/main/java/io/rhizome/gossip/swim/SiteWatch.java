@@ -2,6 +2,11 @@
 package io.rhizome.gossip.swim;
 
 import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.swim.members.MemberTable;
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.members.Probe;
+import io.rhizome.gossip.swim.members.RemoteSite;
+import io.rhizome.gossip.swim.port.SwimOutput;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

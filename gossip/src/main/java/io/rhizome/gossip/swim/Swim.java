@@ -8,6 +8,26 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.swim.members.MemberTable;
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.members.RecordVerifier;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.MutableSwimCounters;
+import io.rhizome.gossip.swim.port.PacketSource;
+import io.rhizome.gossip.swim.port.RelayAdvice;
+import io.rhizome.gossip.swim.port.SiteLinks;
+import io.rhizome.gossip.swim.port.SwimCounters;
+import io.rhizome.gossip.swim.port.SwimEvent;
+import io.rhizome.gossip.swim.port.SwimOutput;
+import io.rhizome.gossip.swim.records.Message;
+import io.rhizome.gossip.swim.records.NodeIdResolver;
+import io.rhizome.gossip.swim.records.OwnRecords;
+import io.rhizome.gossip.swim.records.RecordAuthority;
+import io.rhizome.gossip.swim.records.RecordKey;
+import io.rhizome.gossip.swim.records.SignedRecord;
+import io.rhizome.gossip.swim.records.SuspectMessage;
+import io.rhizome.gossip.swim.spread.Dissemination;
+import io.rhizome.gossip.swim.spread.PacketPacker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>{@link FailureDetector} probes members.
- *   <li>{@link MemberTable} tracks their status, and {@link LinkTracker} their reachability.
+ *   <li>{@link MemberTable} tracks their status, and {@code LinkTracker} their reachability.
  *   <li>{@link OwnRecords} and {@link OwnIncarnation} maintain this node's advertised state.
  *   <li>{@link RecordVerifier} checks signatures.
  *   <li>{@link Dissemination} spreads updates, and {@link AntiEntropy} repairs losses.

@@ -2,7 +2,7 @@
 package io.rhizome.gossip.transport;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.gossip.swim.port.SwimEvent;
 import java.util.function.Function;
 import org.slf4j.Logger;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.transport;
 
-import io.rhizome.gossip.swim.SwimCounters;
+import io.rhizome.gossip.swim.port.SwimCounters;
 
 /**
  * Counts since the start, as of the last tick.

@@ -3,7 +3,7 @@ package io.rhizome.gossip.transport;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.Message;
+import io.rhizome.gossip.swim.records.Message;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;

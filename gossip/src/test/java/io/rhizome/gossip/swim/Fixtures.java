@@ -6,6 +6,14 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
+import io.rhizome.gossip.swim.port.PacketSource;
+import io.rhizome.gossip.swim.port.SwimEvent;
+import io.rhizome.gossip.swim.port.SwimOutput;
+import io.rhizome.gossip.swim.records.Message;
+import io.rhizome.gossip.swim.records.OwnRecords;
+import io.rhizome.gossip.swim.records.RecordAuthority;
+import io.rhizome.gossip.swim.records.SignedRecord;
+import io.rhizome.gossip.swim.records.SuspectMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -69,30 +77,30 @@ public final class Fixtures {
     return new byte[] {(byte) hash, (byte) (hash >> 8), (byte) (hash >> 16), (byte) (hash >> 24)};
   }
 
-  static OwnRecords own(int node, int bootEpoch) {
+  public static OwnRecords own(int node, int bootEpoch) {
     return new OwnRecords(id(node), bootEpoch, state(node, 0), authority(node));
   }
 
   /** A suspect message about a node's first incarnation. */
-  static SuspectMessage suspectMessage(int suspectedNode, int source) {
+  public static SuspectMessage suspectMessage(int suspectedNode, int source) {
     return suspectMessage(suspectedNode, 1L << 32, source);
   }
 
-  static SuspectMessage suspectMessage(int suspectedNode, long incarnation, int source) {
+  public static SuspectMessage suspectMessage(int suspectedNode, long incarnation, int source) {
     return SuspectMessage.sign(id(suspectedNode), incarnation, id(source), authority(source));
   }
 
   /** A record whose signature is wrong. */
-  static SignedRecord forged(SignedRecord record) {
+  public static SignedRecord forged(SignedRecord record) {
     return new SignedRecord(
         record.owner(), record.key(), record.version(), record.value(), Bytes.of(new byte[] {1}));
   }
 
   /** Records the output of a state machine. */
-  static final class Recorder implements SwimOutput {
+  public static final class Recorder implements SwimOutput {
     final List<Packet> packets = new ArrayList<>();
     final List<Packet> streamed = new ArrayList<>();
-    final List<SwimEvent> events = new ArrayList<>();
+    public final List<SwimEvent> events = new ArrayList<>();
 
     record Packet(Endpoint to, List<Message> messages) {}
 

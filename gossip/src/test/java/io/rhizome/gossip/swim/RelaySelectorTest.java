@@ -6,6 +6,16 @@ import static io.rhizome.gossip.swim.Fixtures.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.swim.members.MemberTable;
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.members.RecordVerifier;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.MutableSwimCounters;
+import io.rhizome.gossip.swim.port.PacketSource;
+import io.rhizome.gossip.swim.port.RelayAdvice;
+import io.rhizome.gossip.swim.records.Contact;
+import io.rhizome.gossip.swim.records.OwnRecords;
+import io.rhizome.gossip.swim.spread.Dissemination;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

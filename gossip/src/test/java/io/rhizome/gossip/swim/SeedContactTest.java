@@ -5,6 +5,11 @@ import static io.rhizome.gossip.swim.Fixtures.endpoint;
 import static io.rhizome.gossip.swim.Fixtures.own;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.gossip.swim.members.Peer;
+import io.rhizome.gossip.swim.members.UsableMembers;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.records.RecordFormat;
+import io.rhizome.gossip.swim.records.SignedRecord;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

@@ -11,6 +11,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.SwimEvent;
+import io.rhizome.gossip.swim.records.Message;
+import io.rhizome.gossip.swim.records.OwnRecords;
+import io.rhizome.gossip.swim.records.RecordKey;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.gossip.swim.port.SwimEvent;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,7 +7,7 @@ import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.swim.Fixtures;
-import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;

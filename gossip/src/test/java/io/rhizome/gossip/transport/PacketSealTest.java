@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.swim.Fixtures;
-import io.rhizome.gossip.swim.Message;
+import io.rhizome.gossip.swim.records.Message;
 import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node;
 
-import io.rhizome.node.access.PortAuthenticator;
-import io.rhizome.node.api.ModelControl;
-import io.rhizome.node.api.NamedModels;
-import io.rhizome.node.api.grpc.AdminChannels;
-import io.rhizome.node.api.grpc.ApiServer;
-import io.rhizome.node.api.grpc.CommandRelay;
-import io.rhizome.node.api.grpc.InferenceService;
-import io.rhizome.node.api.grpc.PublicService;
-import io.rhizome.node.api.grpc.RelayedCommands;
-import io.rhizome.node.api.rest.RestRoutes;
-import io.rhizome.node.api.rest.RestServer;
-import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.feature.Feature;
-import io.rhizome.node.identity.MeshTls;
-import io.rhizome.node.mesh.PeerService;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.core.access.PortAuthenticator;
+import io.rhizome.node.core.identity.MeshTls;
+import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.request.api.ModelControl;
+import io.rhizome.node.request.api.NamedModels;
+import io.rhizome.node.request.ports.grpc.AdminChannels;
+import io.rhizome.node.request.ports.grpc.ApiServer;
+import io.rhizome.node.request.ports.grpc.CommandRelay;
+import io.rhizome.node.request.ports.grpc.InferenceService;
+import io.rhizome.node.request.ports.grpc.PublicService;
+import io.rhizome.node.request.ports.grpc.RelayedCommands;
+import io.rhizome.node.request.ports.rest.RestRoutes;
+import io.rhizome.node.request.ports.rest.RestServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

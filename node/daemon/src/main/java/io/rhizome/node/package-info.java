@@ -3,8 +3,10 @@
  * The daemon's wiring. The {@code *Wiring} classes build the shared parts, and {@link
  * io.rhizome.node.Node} plugs the features into them.
  *
- * <p>Start reading at {@code Node}. Then follow a request from {@code api.grpc} through {@code
- * serving} to the executor, or over {@code mesh} to a peer's {@code serving}.
+ * <p>The daemon has four layers, each of which uses only those before it: {@code base}, {@code
+ * core}, {@code request} and {@code features}. Start reading at {@code Node}. Then follow a request
+ * from {@code request.ports.grpc} through {@code request.ingress} and {@code request.serving} to
+ * the executor, or over {@code core.mesh} to a peer.
  */
 @NullMarked
 package io.rhizome.node;

@@ -10,28 +10,20 @@ import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nam
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
-import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import io.rhizome.node.feature.Feature;
-import io.rhizome.node.serving.Serving;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.request.serving.Serving;
 import java.util.stream.Stream;
 
 @AnalyzeClasses(packages = "io.rhizome.node", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
-  /** The packages that hold a {@link Feature}. They may use each other, but no shared part may. */
-  private static final DescribedPredicate<JavaClass> IN_A_FEATURE =
-      DescribedPredicate.describe(
-          "are in the package of a feature",
-          type ->
-              type.getPackage().getClasses().stream()
-                  .anyMatch(other -> !other.isInterface() && other.isAssignableTo(Feature.class)));
-
   @ArchTest
   static final ArchRule seesTheEngineThroughItsPortOnly =
       noClasses()
@@ -55,20 +47,21 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideInAnyPackage(
-              "io.rhizome.node.serving..",
-              "io.rhizome.node.mesh..",
-              "io.rhizome.node.access..",
-              "io.rhizome.node.api..",
-              "io.rhizome.node.models..")
+              "io.rhizome.node.request.serving..",
+              "io.rhizome.node.core.mesh..",
+              "io.rhizome.node.core.access..",
+              "io.rhizome.node.request.api..",
+              "io.rhizome.node.request.ports..",
+              "io.rhizome.node.core.models..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage("io.rhizome.node.config..");
+          .resideInAnyPackage("io.rhizome.node.base.config..");
 
   @ArchTest
   static final ArchRule keepsThreadsClocksAndFilesOutOfTheQuorumsStateMachine =
       noClasses()
           .that()
-          .haveNameMatching("io.rhizome.node.quorum.QuorumState.*")
+          .haveNameMatching("io.rhizome.node.features.quorum.QuorumState.*")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
@@ -78,7 +71,8 @@ class ArchitectureTest {
   static final ArchRule letsClientsAndJobsInThroughTheIngressOnly =
       noClasses()
           .that()
-          .resideOutsideOfPackages("io.rhizome.node.ingress..", "io.rhizome.node.serving..")
+          .resideOutsideOfPackages(
+              "io.rhizome.node.request.ingress..", "io.rhizome.node.request.serving..")
           .and()
           .haveNameNotMatching(".*[.]ForwardService.*")
           .should()
@@ -89,16 +83,16 @@ class ArchitectureTest {
   static final ArchRule keepsFeaturesOutOfTheMeshTransport =
       classes()
           .that()
-          .resideInAPackage("io.rhizome.node.mesh..")
+          .resideInAPackage("io.rhizome.node.core.mesh..")
           .should()
           .onlyDependOnClassesThat(
               resideOutsideOfPackage("io.rhizome.node..")
                   .or(
                       resideInAnyPackage(
-                          "io.rhizome.node.mesh..",
-                          "io.rhizome.node.identity",
-                          "io.rhizome.node.memory",
-                          "io.rhizome.node.runtime",
+                          "io.rhizome.node.core.mesh..",
+                          "io.rhizome.node.core.identity",
+                          "io.rhizome.node.base.memory",
+                          "io.rhizome.node.base.runtime",
                           "io.rhizome.node.keys")));
 
   @ArchTest
@@ -122,71 +116,76 @@ class ArchitectureTest {
               resideInAPackage("io.rhizome.node.executor.."), DescribedPredicate.alwaysTrue());
 
   @ArchTest
-  static final ArchRule keepsFeaturesOutOfTheSharedParts =
-      noClasses()
-          .that(DescribedPredicate.not(IN_A_FEATURE))
-          .and()
-          .resideOutsideOfPackage("io.rhizome.node")
+  static final ArchRule letsEachLayerUseOnlyThoseBelowIt =
+      layeredArchitecture()
+          .consideringOnlyDependenciesInLayers()
+          .layer("base")
+          .definedBy("io.rhizome.node.base..")
+          .layer("core")
+          .definedBy("io.rhizome.node.core..")
+          .layer("request")
+          .definedBy("io.rhizome.node.request..")
+          .layer("features")
+          .definedBy("io.rhizome.node.features..")
+          .layer("wiring")
+          .definedBy("io.rhizome.node")
+          .whereLayer("base")
+          .mayNotAccessAnyLayer()
+          .whereLayer("core")
+          .mayOnlyAccessLayers("base")
+          .whereLayer("request")
+          .mayOnlyAccessLayers("base", "core")
+          .whereLayer("features")
+          .mayOnlyAccessLayers("base", "core", "request");
+
+  /** Counts each folder of a layer together with its subpackages. */
+  @ArchTest
+  static final ArchRule hasNoCyclesBetweenFolders =
+      slices()
+          .matching("io.rhizome.node.[base|core|request|features].(*)..")
           .should()
-          .dependOnClassesThat(resideInAnyPackage("io.rhizome.node..").and(IN_A_FEATURE));
+          .beFreeOfCycles();
+
+  @ArchTest
+  static final ArchRule keepsFeaturesInTheirLayer =
+      classes()
+          .that()
+          .areAssignableTo(Feature.class)
+          .should()
+          .resideInAPackage("io.rhizome.node.features..");
 
   @ArchTest
   static final ArchRule usesRolloutsThroughNodeOnly =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.rhizome.node.rollout")
+          .resideOutsideOfPackage("io.rhizome.node.features.rollout")
           .and()
           .doNotHaveSimpleName("Node")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("io.rhizome.node.rollout");
+          .resideInAPackage("io.rhizome.node.features.rollout");
 
   @ArchTest
   static final ArchRule leavesTelemetryToTheWiring =
       noClasses()
           .that()
-          .resideOutsideOfPackages("io.rhizome.node", "io.rhizome.node.telemetry")
+          .resideOutsideOfPackages("io.rhizome.node", "io.rhizome.node.request.telemetry")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("io.rhizome.node.telemetry");
+          .resideInAPackage("io.rhizome.node.request.telemetry");
 
   @ArchTest
   static final ArchRule keepsThePublicPortsOutOfTheRequestPath =
       noClasses()
           .that()
-          .resideInAnyPackage(
-              below(
-                  "serving..",
-                  "routing",
-                  "models",
-                  "engines.*",
-                  "access",
-                  "cluster..",
-                  "identity..",
-                  "telemetry"))
+          .resideInAnyPackage(below("serving..", "routing", "telemetry"))
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage(below("api..", "ingress", "feature"));
-
-  @ArchTest
-  static final ArchRule keepsTheRequestPathOutOfWhatItUses =
-      noClasses()
-          .that()
-          .resideInAnyPackage(
-              below(
-                  "models",
-                  "engines.*",
-                  "access",
-                  "cluster..",
-                  "identity..",
-                  "config",
-                  "memory",
-                  "runtime"))
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(below("serving..", "routing"));
+          .resideInAnyPackage(below("api..", "ports..", "ingress"));
 
   private static String[] below(String... packages) {
-    return Stream.of(packages).map(name -> "io.rhizome.node." + name).toArray(String[]::new);
+    return Stream.of(packages)
+        .map(name -> "io.rhizome.node.request." + name)
+        .toArray(String[]::new);
   }
 }

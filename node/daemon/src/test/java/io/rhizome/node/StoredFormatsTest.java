@@ -4,9 +4,9 @@ package io.rhizome.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.MeshKey;
-import io.rhizome.node.identity.enrollment.EnrollmentFile;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.core.identity.MeshKey;
+import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.manifest.ManifestJson;

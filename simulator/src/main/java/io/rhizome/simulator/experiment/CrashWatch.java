@@ -3,7 +3,7 @@ package io.rhizome.simulator.experiment;
 
 import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.Reachability;
-import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.simulator.SimNode;
 import java.util.ArrayList;
 import java.util.BitSet;

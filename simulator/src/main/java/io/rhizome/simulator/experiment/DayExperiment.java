@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.experiment;
 
-import io.rhizome.gossip.swim.GossipConfig;
-import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.SwimEvent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.experiment;
 
-import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.simulator.SimNode;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,9 +3,9 @@ package io.rhizome.simulator.experiment;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
-import io.rhizome.gossip.swim.GossipConfig;
-import io.rhizome.gossip.swim.Message;
-import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.SwimEvent;
+import io.rhizome.gossip.swim.records.Message;
 import io.rhizome.simulator.SimNetwork;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,8 +3,8 @@ package io.rhizome.simulator.experiment;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeState;
-import io.rhizome.gossip.swim.GossipConfig;
-import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.simulator.SimNode;
 import java.time.Duration;
 import java.util.ArrayList;

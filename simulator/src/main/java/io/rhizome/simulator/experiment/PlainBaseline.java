@@ -2,7 +2,7 @@
 package io.rhizome.simulator.experiment;
 
 import io.rhizome.gossip.Member.Status;
-import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.simulator.Simulation;
 import io.rhizome.simulator.Topology;
 import io.rhizome.simulator.experiment.plain.PlainConfig;

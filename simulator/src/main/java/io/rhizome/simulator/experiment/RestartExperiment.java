@@ -3,7 +3,7 @@ package io.rhizome.simulator.experiment;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.Member.Status;
-import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.simulator.SimNode;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@
 package io.rhizome.simulator.invariant;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.simulator.SimNode;
 import io.rhizome.simulator.Simulation;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.invariant;
 
-import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.simulator.SimNode;
 import io.rhizome.simulator.Simulation;
 import java.util.Optional;

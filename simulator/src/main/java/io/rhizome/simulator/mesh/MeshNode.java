@@ -7,7 +7,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
-import io.rhizome.gossip.swim.SiteLinks;
+import io.rhizome.gossip.swim.port.SiteLinks;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.placement.ModelProfile;
 import io.rhizome.scheduler.placement.Move;

@@ -4,7 +4,7 @@ package io.rhizome.simulator.placement;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
-import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.scheduler.placement.Move;
 import io.rhizome.simulator.Simulation;
 import java.time.Duration;

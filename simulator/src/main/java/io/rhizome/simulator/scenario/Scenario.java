@@ -2,7 +2,7 @@
 package io.rhizome.simulator.scenario;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

@@ -15,7 +15,7 @@ import com.fasterxml.jackson.databind.deser.std.StdDeserializer;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.text.Durations;
 import java.io.IOException;
 import java.math.BigDecimal;

@@ -4,7 +4,7 @@ package io.rhizome.simulator.experiment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.simulator.Simulation;
 import io.rhizome.simulator.experiment.plain.PlainConfig;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import io.rhizome.gossip.Member.Status;
-import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

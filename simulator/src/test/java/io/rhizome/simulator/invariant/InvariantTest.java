@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.gossip.swim.GossipConfig;
-import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.simulator.SimNode;
 import io.rhizome.simulator.Simulation;
 import io.rhizome.simulator.invariant.InvariantViolation.Origin;

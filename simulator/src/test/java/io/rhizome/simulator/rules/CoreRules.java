@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 final class CoreRules {
   private static final String[] CORE = {
     "io.rhizome.gossip",
-    "io.rhizome.gossip.swim",
+    "io.rhizome.gossip.swim..",
     "io.rhizome.gossip.coordinate..",
     "io.rhizome.scheduler..",
     "io.rhizome.store..",
@@ -50,7 +50,7 @@ final class CoreRules {
       classes()
           .that()
           .resideInAnyPackage(
-              "io.rhizome.gossip", "io.rhizome.gossip.swim", "io.rhizome.gossip.coordinate..")
+              "io.rhizome.gossip", "io.rhizome.gossip.swim..", "io.rhizome.gossip.coordinate..")
           .should()
           .onlyDependOnClassesThat()
           .resideInAnyPackage(
@@ -58,7 +58,7 @@ final class CoreRules {
               "org.jspecify..",
               "io.netty.util.collection",
               "io.rhizome.gossip",
-              "io.rhizome.gossip.swim",
+              "io.rhizome.gossip.swim..",
               "io.rhizome.gossip.coordinate..");
 
   static final ArchRule SCHEDULER_SEES_GOSSIP_VALUES =
@@ -106,7 +106,7 @@ final class CoreRules {
               "com.fasterxml.jackson..",
               "picocli..",
               "io.rhizome.gossip",
-              "io.rhizome.gossip.swim",
+              "io.rhizome.gossip.swim..",
               "io.rhizome.plugin",
               "io.rhizome.text..",
               "io.rhizome.simulator..");

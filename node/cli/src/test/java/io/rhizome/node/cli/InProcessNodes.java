@@ -4,7 +4,7 @@ package io.rhizome.node.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.Node;
-import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.base.config.NodeConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

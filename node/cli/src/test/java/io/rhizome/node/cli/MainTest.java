@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.netty.NettyServerBuilder;
+import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.cli.output.ErrorText;
-import io.rhizome.node.config.DirectoryLock;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.node.Node;
-import io.rhizome.node.api.rest.RestServer;
+import io.rhizome.node.request.ports.rest.RestServer;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -8,9 +8,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.rhizome.node.Node;
-import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.keys.Identity;
-import io.rhizome.node.storage.NodeSealing;
 import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.net.InetAddress;

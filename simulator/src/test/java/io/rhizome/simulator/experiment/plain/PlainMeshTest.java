@@ -4,7 +4,7 @@ package io.rhizome.simulator.experiment.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Member.Status;
-import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.simulator.Simulation;
 import io.rhizome.simulator.Topology;
 import java.time.Duration;

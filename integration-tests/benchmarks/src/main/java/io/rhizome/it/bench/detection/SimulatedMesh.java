@@ -3,8 +3,8 @@ package io.rhizome.it.bench.detection;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.swim.GossipConfig;
-import io.rhizome.gossip.swim.SwimEvent;
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.it.bench.detection.GossipProcess.Kind;
 import io.rhizome.simulator.SimNode;
 import io.rhizome.simulator.Simulation;

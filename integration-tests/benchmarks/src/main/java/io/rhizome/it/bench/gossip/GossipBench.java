@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.gossip;
 
-import io.rhizome.gossip.swim.GossipConfig;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.Figure;
 import io.rhizome.it.bench.Findings;

@@ -2,9 +2,9 @@
 package io.rhizome.node.cli.access;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.NodeCertificate;
-import io.rhizome.node.identity.PortCertificate;
-import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.core.identity.PortCertificate;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
-import io.rhizome.node.access.ApiKey;
 import io.rhizome.node.cli.policy.DeleteCommand;
 import io.rhizome.node.cli.policy.PolicyOption;
+import io.rhizome.node.core.access.ApiKey;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

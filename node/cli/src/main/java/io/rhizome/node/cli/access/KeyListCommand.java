@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
-import io.rhizome.node.access.ApiKey;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.core.access.ApiKey;
 import io.rhizome.node.policy.Resource;
 import java.io.IOException;
 import java.io.PrintWriter;

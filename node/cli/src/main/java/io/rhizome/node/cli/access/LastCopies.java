@@ -3,7 +3,7 @@ package io.rhizome.node.cli.access;
 
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.cli.options.NodeChoice;
-import io.rhizome.node.engines.call.EngineResidency;
+import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.NodeInfo;
 import java.util.Comparator;

@@ -9,7 +9,7 @@ import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.policy.ResourceKey;

@@ -10,7 +10,7 @@ import io.rhizome.node.cli.policy.PolicyLines;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.policy.Resource;
 import java.io.IOException;
 import java.io.PrintWriter;

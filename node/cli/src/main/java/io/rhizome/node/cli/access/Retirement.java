@@ -10,7 +10,7 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.placement.NodeDrain;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.FetchModelRequest;
 import io.rhizome.v1.LoadModelRequest;

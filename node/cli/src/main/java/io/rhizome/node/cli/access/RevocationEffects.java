@@ -2,13 +2,13 @@
 package io.rhizome.node.cli.access;
 
 import io.grpc.StatusRuntimeException;
-import io.rhizome.node.access.ApiKey;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.policy.PolicyLines;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.resources.BacklogLosses;
+import io.rhizome.node.core.access.ApiKey;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.v1.Backlogs;
 import io.rhizome.v1.NodeInfo;
 import java.time.Duration;

@@ -8,7 +8,7 @@ import io.rhizome.node.cli.policy.CommittedLine;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Resource;

@@ -4,7 +4,7 @@ package io.rhizome.node.cli.access;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.cli.options.NodeChoice;
-import io.rhizome.node.discovery.OwnAddress;
+import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.v1.NodeInfo;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -8,9 +8,9 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.rhizome.node.api.openai.ApiRoute;
-import io.rhizome.node.api.openai.ApiStyle;
-import io.rhizome.node.serving.reply.ServingError;
+import io.rhizome.node.request.api.openai.ApiRoute;
+import io.rhizome.node.request.api.openai.ApiStyle;
+import io.rhizome.node.request.serving.reply.ServingError;
 
 /** Renders the endpoint's own errors as a node does, in the format of the API that was called. */
 final class LocalErrors {

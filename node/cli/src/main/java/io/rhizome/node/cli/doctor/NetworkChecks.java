@@ -3,7 +3,7 @@ package io.rhizome.node.cli.doctor;
 
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.base.config.NodeConfig;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;

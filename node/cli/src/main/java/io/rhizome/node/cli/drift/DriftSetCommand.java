@@ -5,7 +5,7 @@ import io.rhizome.client.calls.JobInput;
 import io.rhizome.client.calls.MediaRequest;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.job.JobInputs;
-import io.rhizome.node.drift.features.TensorFeatures;
+import io.rhizome.node.features.drift.features.TensorFeatures;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import io.rhizome.node.outbound.HttpAnswer;
+import io.rhizome.node.base.outbound.HttpAnswer;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.text.TextFiles;
 import java.io.IOException;

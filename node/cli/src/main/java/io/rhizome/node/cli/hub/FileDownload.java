@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
-import io.rhizome.node.outbound.IncomingResponse;
+import io.rhizome.node.base.outbound.IncomingResponse;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;

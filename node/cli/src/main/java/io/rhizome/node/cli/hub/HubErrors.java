@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
-import io.rhizome.node.outbound.IncomingResponse;
-import io.rhizome.node.outbound.OutboundException;
+import io.rhizome.node.base.outbound.IncomingResponse;
+import io.rhizome.node.base.outbound.OutboundException;
 import java.net.HttpURLConnection;
 import java.net.URI;
 

@@ -3,10 +3,10 @@ package io.rhizome.node.cli.hub;
 
 import io.rhizome.client.calls.CallRetries;
 import io.rhizome.gossip.Backoff;
-import io.rhizome.node.outbound.HttpTarget;
-import io.rhizome.node.outbound.IncomingResponse;
-import io.rhizome.node.outbound.OutboundException;
-import io.rhizome.node.outbound.OutboundHttp;
+import io.rhizome.node.base.outbound.HttpTarget;
+import io.rhizome.node.base.outbound.IncomingResponse;
+import io.rhizome.node.base.outbound.OutboundException;
+import io.rhizome.node.base.outbound.OutboundHttp;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URI;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
-import io.rhizome.node.models.ConversionAdvice;
+import io.rhizome.node.core.models.loading.ConversionAdvice;
 import io.rhizome.store.FileModelStore;
 import java.util.List;
 import java.util.Locale;

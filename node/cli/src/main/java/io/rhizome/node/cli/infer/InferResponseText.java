@@ -2,13 +2,13 @@
 package io.rhizome.node.cli.infer;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.rhizome.node.api.json.InferResponseWriter;
-import io.rhizome.node.api.json.OutputForms;
 import io.rhizome.node.cli.infer.AnswerLines.Scored;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.Truncation;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
+import io.rhizome.node.request.api.json.InferResponseWriter;
+import io.rhizome.node.request.api.json.OutputForms;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import java.io.IOException;

@@ -2,14 +2,14 @@
 package io.rhizome.node.cli.job;
 
 import io.rhizome.client.calls.JobInput;
-import io.rhizome.node.api.RefusedException;
-import io.rhizome.node.api.json.BatchLine;
-import io.rhizome.node.api.json.InferRequestReader;
-import io.rhizome.node.api.json.JsonLines;
-import io.rhizome.node.api.json.SizeLimit;
-import io.rhizome.node.memory.CallMemory;
+import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.api.json.BatchLine;
+import io.rhizome.node.request.api.json.InferRequestReader;
+import io.rhizome.node.request.api.json.JsonLines;
+import io.rhizome.node.request.api.json.SizeLimit;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,14 +2,14 @@
 package io.rhizome.node.cli.model;
 
 import io.rhizome.client.ModelBundle;
+import io.rhizome.node.core.models.loading.ConversionAdvice;
+import io.rhizome.node.core.models.loading.ModelFile;
+import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.tasks.TaskFiles;
 import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.node.manifest.OnnxFile;
-import io.rhizome.node.models.ConversionAdvice;
-import io.rhizome.node.models.ModelException;
-import io.rhizome.node.models.ModelFile;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;

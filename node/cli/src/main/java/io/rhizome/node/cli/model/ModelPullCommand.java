@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import io.rhizome.node.base.outbound.Authorities;
 import io.rhizome.node.cli.hub.Checksum;
 import io.rhizome.node.cli.hub.HubClient;
 import io.rhizome.node.cli.hub.HubFile;
@@ -8,9 +9,8 @@ import io.rhizome.node.cli.hub.HubReference;
 import io.rhizome.node.cli.hub.HubSnapshot;
 import io.rhizome.node.cli.hub.Progress;
 import io.rhizome.node.cli.output.ProgressBar;
+import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.manifest.OnnxFile;
-import io.rhizome.node.models.ModelException;
-import io.rhizome.node.outbound.Authorities;
 import io.rhizome.store.FileTrees;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import io.rhizome.node.core.models.loading.ModelFile;
+import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.tasks.TaskFiles;
-import io.rhizome.node.models.ModelException;
-import io.rhizome.node.models.ModelFile;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Path;

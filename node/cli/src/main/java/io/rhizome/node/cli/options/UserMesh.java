@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.options;
 
-import io.rhizome.node.config.DirectoryLock;
-import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.base.config.DirectoryLock;
+import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

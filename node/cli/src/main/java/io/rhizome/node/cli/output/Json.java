@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.Message;
-import io.rhizome.node.text.MessageJson;
+import io.rhizome.node.base.text.MessageJson;
 
 /** Formats protobuf messages as JSON. */
 public final class Json {

@@ -2,7 +2,7 @@
 package io.rhizome.node.cli.output;
 
 import io.rhizome.client.calls.UploadProgress;
-import io.rhizome.node.text.TransferPace;
+import io.rhizome.node.base.text.TransferPace;
 import java.io.PrintWriter;
 import java.util.function.LongSupplier;
 

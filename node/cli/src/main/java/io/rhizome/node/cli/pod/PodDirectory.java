@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.pod;
 
-import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.MeshKey;
-import io.rhizome.node.identity.NodeCertificate;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.core.identity.MeshKey;
+import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.core.resources.DefaultPlacement;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Roster;
-import io.rhizome.node.resources.DefaultPlacement;
 import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

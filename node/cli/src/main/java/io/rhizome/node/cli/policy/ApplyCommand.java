@@ -2,7 +2,7 @@
 package io.rhizome.node.cli.policy;
 
 import io.rhizome.node.cli.options.PluginOption;
-import io.rhizome.node.resources.ResourceDocument;
+import io.rhizome.node.core.resources.ResourceDocument;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

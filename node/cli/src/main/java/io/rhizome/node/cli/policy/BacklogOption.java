@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
+import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.node.policy.Change;
-import io.rhizome.node.resources.BacklogLosses;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Printable;
 import io.rhizome.v1.Backlogs;

@@ -3,10 +3,10 @@ package io.rhizome.node.cli.policy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.core.fleet.ApplyWarnings;
+import io.rhizome.node.core.resources.PlannedChange;
+import io.rhizome.node.core.resources.ResourceDocument;
 import io.rhizome.node.policy.Change;
-import io.rhizome.node.resources.PlannedChange;
-import io.rhizome.node.resources.ResourceDocument;
-import io.rhizome.node.resources.fleet.ApplyWarnings;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;

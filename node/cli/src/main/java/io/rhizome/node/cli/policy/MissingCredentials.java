@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySnapshot;

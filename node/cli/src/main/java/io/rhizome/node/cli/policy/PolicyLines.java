@@ -2,11 +2,11 @@
 package io.rhizome.node.cli.policy;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import io.rhizome.node.access.ApiKey;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.node.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.identity.enrollment.RevokedBody;
+import io.rhizome.node.core.access.ApiKey;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.RevokedBody;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyRecord;
 import java.io.PrintWriter;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.policy;
 
-import io.rhizome.node.access.ApiKey;
 import io.rhizome.node.cli.options.NodeChoice;
-import io.rhizome.node.identity.NodeCertificate;
-import io.rhizome.node.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.identity.enrollment.EntryBody;
-import io.rhizome.node.identity.enrollment.RevokedBody;
+import io.rhizome.node.core.access.ApiKey;
+import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.core.identity.enrollment.RevokedBody;
+import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
-import io.rhizome.node.resources.Kind;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Suggestions;
 import io.rhizome.v1.NodeInfo;

@@ -2,15 +2,15 @@
 package io.rhizome.node.cli.policy;
 
 import io.rhizome.node.cli.policy.MissingCredentials.Cause;
-import io.rhizome.node.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.identity.enrollment.EntryBody;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
-import io.rhizome.node.resources.Kind;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,10 +2,10 @@
 package io.rhizome.node.cli.rollout;
 
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.base.text.TransferPace;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.node.text.TransferPace;
 import io.rhizome.text.Printable;
 import io.rhizome.v1.ListRolloutsResponse;
 import io.rhizome.v1.RolloutFetchInfo;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
+import io.rhizome.node.base.config.ConfigReport;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
-import io.rhizome.node.config.ConfigReport;
-import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.enrollment.EnrollmentFile;
-import io.rhizome.node.identity.enrollment.InitialEnrollments;
-import io.rhizome.node.storage.NodeSealing;
+import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
+import io.rhizome.node.core.identity.enrollment.InitialEnrollments;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
-import io.rhizome.node.config.ConfigReport;
-import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.base.config.ConfigReport;
+import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;

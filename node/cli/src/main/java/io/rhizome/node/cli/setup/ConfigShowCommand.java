@@ -2,9 +2,9 @@
 package io.rhizome.node.cli.setup;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
-import io.rhizome.node.config.ConfigReport;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.concurrent.Callable;

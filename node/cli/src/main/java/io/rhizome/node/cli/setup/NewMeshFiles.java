@@ -2,14 +2,14 @@
 package io.rhizome.node.cli.setup;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.MeshKey;
-import io.rhizome.node.identity.NodeCertificate;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.core.identity.MeshKey;
+import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.core.resources.DefaultPlacement;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.PolicyLimits;
-import io.rhizome.node.resources.DefaultPlacement;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;

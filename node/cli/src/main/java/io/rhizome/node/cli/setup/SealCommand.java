@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
-import io.rhizome.node.config.DirectoryLock;
-import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.base.config.DirectoryLock;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.storage.NodeSealing;
+import io.rhizome.node.base.storage.SealKeyChange;
 import io.rhizome.node.keys.DiskSeal;
-import io.rhizome.node.storage.NodeSealing;
-import io.rhizome.node.storage.SealKeyChange;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;

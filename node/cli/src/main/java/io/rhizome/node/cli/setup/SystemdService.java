@@ -4,7 +4,7 @@ package io.rhizome.node.cli.setup;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.rhizome.client.calls.NodeClient;
-import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.store.platform.FileModes;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;

@@ -2,10 +2,10 @@
 package io.rhizome.node.cli.setup;
 
 import io.rhizome.node.Node;
+import io.rhizome.node.base.config.ConfigReport;
+import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.cli.output.ExitStatus;
-import io.rhizome.node.config.ConfigReport;
-import io.rhizome.node.config.NodeConfig;
 import io.rhizome.text.ConfigException;
 import java.io.PrintWriter;
 import java.nio.file.Files;

@@ -2,12 +2,12 @@
 package io.rhizome.node.cli.simulation;
 
 import io.rhizome.gossip.Member;
+import io.rhizome.node.features.placement.LivePlacementPolicy;
 import io.rhizome.node.jobs.site.SiteJobs.Limits;
-import io.rhizome.node.placement.LivePlacementPolicy;
 import io.rhizome.node.policy.PolicyStore;
-import io.rhizome.node.routing.PolicyRouting;
-import io.rhizome.node.serving.view.ClusterViewBuilder;
-import io.rhizome.node.serving.view.RouteLimits;
+import io.rhizome.node.request.routing.PolicyRouting;
+import io.rhizome.node.request.serving.view.ClusterViewBuilder;
+import io.rhizome.node.request.serving.view.RouteLimits;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.LinkState;
 import io.rhizome.scheduler.Load;

@@ -4,8 +4,8 @@ package io.rhizome.node.cli.access;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.identity.NodeCertificate;
-import io.rhizome.node.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.policy.PolicySnapshot;

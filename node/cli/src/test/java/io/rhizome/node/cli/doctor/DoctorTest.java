@@ -3,8 +3,8 @@ package io.rhizome.node.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.CliRun;
-import io.rhizome.node.config.NodeConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

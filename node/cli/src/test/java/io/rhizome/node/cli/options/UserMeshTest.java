@@ -3,7 +3,7 @@ package io.rhizome.node.cli.options;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.config.DirectoryLock;
+import io.rhizome.node.base.config.DirectoryLock;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.NodeCertificate;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import java.io.IOException;

@@ -3,9 +3,9 @@ package io.rhizome.node.cli.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.identity.enrollment.EntryBody;
-import io.rhizome.node.identity.enrollment.RevokedBody;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.core.identity.enrollment.RevokedBody;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;

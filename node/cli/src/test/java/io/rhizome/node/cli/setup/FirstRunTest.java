@@ -4,9 +4,9 @@ package io.rhizome.node.cli.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.rhizome.node.base.config.EngineEntry;
+import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.options.UserMesh;
-import io.rhizome.node.config.EngineEntry;
-import io.rhizome.node.config.NodeConfig;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

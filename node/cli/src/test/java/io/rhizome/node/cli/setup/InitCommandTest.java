@@ -4,9 +4,9 @@ package io.rhizome.node.cli.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.CliRun;
-import io.rhizome.node.config.NodeConfig;
-import io.rhizome.node.identity.MeshKey;
+import io.rhizome.node.core.identity.MeshKey;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import java.nio.file.Files;

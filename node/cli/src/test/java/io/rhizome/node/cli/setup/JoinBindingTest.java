@@ -4,7 +4,7 @@ package io.rhizome.node.cli.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
-import io.rhizome.node.config.NodeConfig;
+import io.rhizome.node.base.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -14,6 +14,10 @@ import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.ProposalGuard;
+import io.rhizome.node.policy.raft.disk.LogForce;
+import io.rhizome.node.policy.raft.guards.RaftDispatcher;
+import io.rhizome.node.policy.raft.guards.RaftInterceptor;
+import io.rhizome.node.policy.raft.guards.RaftRpc;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 

@@ -6,6 +6,9 @@ import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.RaftResponse;
+import io.rhizome.node.policy.raft.guards.RaftDispatcher;
+import io.rhizome.node.policy.raft.guards.RaftInterceptor;
+import io.rhizome.node.policy.raft.guards.RaftRpc;
 import java.util.ArrayList;
 import java.util.function.Supplier;
 

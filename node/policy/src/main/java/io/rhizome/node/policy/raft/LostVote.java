@@ -7,6 +7,7 @@ import io.atomix.protocols.raft.cluster.impl.DefaultRaftMember;
 import io.atomix.protocols.raft.protocol.LeaveRequest;
 import io.atomix.protocols.raft.protocol.RaftServerProtocol;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.policy.raft.disk.VoterFailure;
 import java.time.Instant;
 import java.util.SortedMap;
 import java.util.SortedSet;

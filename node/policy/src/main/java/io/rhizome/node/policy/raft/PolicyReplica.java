@@ -23,6 +23,8 @@ import io.rhizome.node.policy.PolicyFeed;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyMachine;
 import io.rhizome.node.policy.PolicyRecord;
+import io.rhizome.node.policy.raft.disk.LogForce;
+import io.rhizome.node.policy.raft.disk.VoterFailure;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 

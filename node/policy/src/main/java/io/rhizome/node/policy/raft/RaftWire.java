@@ -5,6 +5,7 @@ import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.partition.impl.RaftNamespaces;
 import io.atomix.utils.serializer.Serializer;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.policy.raft.guards.RaftDispatcher;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;

@@ -8,6 +8,8 @@ import com.esotericsoftware.kryo.io.Output;
 import io.atomix.protocols.raft.partition.impl.RaftNamespaces;
 import io.atomix.protocols.raft.storage.log.entry.CommandEntry;
 import io.atomix.utils.serializer.Namespace;
+import io.rhizome.node.policy.raft.disk.ForcedFile;
+import io.rhizome.node.policy.raft.disk.TornTail;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -4,6 +4,9 @@ package io.rhizome.node.policy.raft;
 import io.rhizome.node.policy.CatchUp;
 import io.rhizome.node.policy.PolicyFeed;
 import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.raft.guards.RaftDispatcher;
+import io.rhizome.node.policy.raft.guards.RaftInterceptor;
+import io.rhizome.node.policy.raft.guards.RaftRpc;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 

@@ -3,6 +3,7 @@ package io.rhizome.node.policy.raft;
 
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.impl.RaftContext;
+import io.rhizome.node.policy.raft.guards.EarlyVoteGuard;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

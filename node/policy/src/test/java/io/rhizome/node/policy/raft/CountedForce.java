@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy.raft;
 
+import io.rhizome.node.policy.raft.disk.LogForce;
+import io.rhizome.node.policy.raft.disk.VoterFailure;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -18,7 +20,7 @@ final class CountedForce extends LogForce {
   }
 
   @Override
-  void force() throws IOException {
+  protected void force() throws IOException {
     if (broken) {
       throw new IOException("read-only file system");
     }

@@ -24,6 +24,7 @@ import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyFeed;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyRecord;
+import io.rhizome.node.policy.raft.disk.VoterFailure;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -36,6 +36,8 @@ import io.rhizome.node.policy.PolicyFeed;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.raft.disk.LogForce;
+import io.rhizome.node.policy.raft.disk.VoterFailure;
 import java.net.ConnectException;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -5,6 +5,8 @@ import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.AppendResponse;
 import io.atomix.protocols.raft.protocol.RaftResponse;
 import io.atomix.protocols.raft.protocol.RaftServerProtocol;
+import io.rhizome.node.policy.raft.guards.RaftDispatcher;
+import io.rhizome.node.policy.raft.guards.RaftInterceptor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -12,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Replaces the wire in tests of interceptors: records outbound appends and injects inbound ones.
  */
-final class RecordedProtocol {
+public final class RecordedProtocol {
   final List<AppendRequest> appended = new ArrayList<>();
   private final RaftDispatcher dispatcher =
       new RaftDispatcher(
@@ -31,7 +33,7 @@ final class RecordedProtocol {
     return dispatcher.receive("append", request).thenApply(AppendResponse.class::cast);
   }
 
-  static AppendResponse success(AppendRequest request) {
+  public static AppendResponse success(AppendRequest request) {
     return AppendResponse.builder()
         .withStatus(RaftResponse.Status.OK)
         .withTerm(request.term())

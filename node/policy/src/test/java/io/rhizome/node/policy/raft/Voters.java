@@ -31,7 +31,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /** Some voters of one mesh in this process. */
-final class Voters implements AutoCloseable {
+public final class Voters implements AutoCloseable {
   static final Duration SOON = Duration.ofSeconds(30);
 
   final InMemoryVoterNetwork wires = new InMemoryVoterNetwork();
@@ -45,12 +45,12 @@ final class Voters implements AutoCloseable {
   private final Path directory;
   private final ProposalGuard guard;
 
-  Voters(Path directory, ProposalGuard guard) {
+  public Voters(Path directory, ProposalGuard guard) {
     this.directory = directory;
     this.guard = guard;
   }
 
-  static NodeId node(int number) {
+  public static NodeId node(int number) {
     byte[] id = new byte[NodeId.BYTES];
     id[0] = (byte) number;
     return NodeId.of(id);
@@ -61,7 +61,7 @@ final class Voters implements AutoCloseable {
     return epochs.computeIfAbsent(node, id -> SignedEpochs.none());
   }
 
-  Path directory(NodeId node) {
+  public Path directory(NodeId node) {
     return directory.resolve(node.shortName());
   }
 
@@ -90,7 +90,7 @@ final class Voters implements AutoCloseable {
   }
 
   /** Voters 1 to that number, each joined after the one before. */
-  void grow(int number) throws Exception {
+  public void grow(int number) throws Exception {
     for (int i = 1; i <= number; i++) {
       SortedSet<NodeId> seeds = new TreeSet<>(stores.keySet());
       start(node(i), seeds).ready().toCompletableFuture().get(30, TimeUnit.SECONDS);
@@ -139,7 +139,7 @@ final class Voters implements AutoCloseable {
   }
 
   /** Writes through a voter and returns the new version, which a follower may not have yet. */
-  long write(NodeId through, String name) throws Exception {
+  public long write(NodeId through, String name) throws Exception {
     AtomixPolicyStore store = store(through);
     return store
         .propose(put(name, "{}", Change.ANY, store.snapshot().version()))

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip.swim.members;
+
+import io.rhizome.gossip.coordinate.Coordinate;
+import org.jspecify.annotations.Nullable;
+
+/** The measurements of another site's link, which all its members share. */
+public final class RemoteSite {
+  public final String name;
+
+  /** The smoothed round-trip time; -1 before the first sample. */
+  public long rttNanos = -1;
+
+  /** The coordinate of the member that answered last; null before the first sample. */
+  @Nullable Coordinate coordinate;
+
+  /** The time of the last sign of life of any member. */
+  public long heardNanos = Long.MIN_VALUE / 2;
+
+  RemoteSite(String name) {
+    this.name = name;
+  }
+
+  /** Adds a sample. Samples may be minutes apart, so each has half the weight. */
+  public void onRoundTrip(long nanos, @Nullable Coordinate theirs) {
+    rttNanos = Math.max(1, rttNanos < 0 ? nanos : (rttNanos + nanos) / 2);
+    coordinate = theirs == null ? coordinate : theirs;
+  }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip.swim.port;
+
+import io.rhizome.gossip.NodeId;
+
+/**
+ * What the driver knows of the sites of nodes and of the links to them. {@code Swim} asks about
+ * each member once a second, so the methods must not block. The answers may change at any time, and
+ * the two ends of a link need not agree.
+ */
+public interface SiteLinks {
+  /** A mesh of one site. */
+  SiteLinks ONE_SITE =
+      new SiteLinks() {
+        @Override
+        public String siteOf(NodeId node) {
+          return "";
+        }
+
+        @Override
+        public boolean isMetered(NodeId peer) {
+          return false;
+        }
+      };
+
+  /** Returns the site of a node, which may be this one; empty if it has none. */
+  String siteOf(NodeId node);
+
+  /** True if gossip with a member of another site must stay within the budget of a metered link. */
+  boolean isMetered(NodeId peer);
+}

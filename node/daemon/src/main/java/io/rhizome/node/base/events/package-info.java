@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The sink in which features record events for the history of the mesh. Depends on no other package
+ * of the daemon. Start reading at {@link io.rhizome.node.base.events.EventSink}.
+ */
+@NullMarked
+package io.rhizome.node.base.events;
+
+import org.jspecify.annotations.NullMarked;

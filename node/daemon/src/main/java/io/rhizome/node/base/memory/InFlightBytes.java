@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.base.memory;
+
+import io.netty.util.internal.PlatformDependent;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The shared memory budget for requests, responses and uploads. An eighth is reserved for small
+ * messages. Thread-safe; does not block.
+ *
+ * <p>If the budget is exhausted, stalled clients are evicted first, then the newest partly received
+ * requests. Complete requests and the oldest partial one therefore make progress, however many
+ * clients are sending.
+ */
+public final class InFlightBytes {
+  /** A client is stalled if it sends less than {@link #PROGRESS_BYTES} in this time. */
+  private static final long STALL_NANOS = 2_000_000_000L;
+
+  private static final long PROGRESS_BYTES = 64 << 10;
+
+  private static final long SMALL_BYTES = 64 << 10;
+  private static final long SHARE_OF_SMALL = 8;
+
+  /** The additional time that a client gets to read each response byte: 1 MB/s. */
+  private static final long NANOS_PER_BYTE = 1_000;
+
+  private static final String FULL = "requests in flight hold all";
+
+  private final long limit;
+
+  /** The size up to which a hold is never evicted. */
+  private final long keptBytes;
+
+  private final LongSupplier clock;
+  private final BooleanSupplier scarce;
+  private final AtomicLong held = new AtomicLong();
+  private final AtomicLong arrivals = new AtomicLong();
+
+  /** Holds that can be evicted; small ones are left out. */
+  private final Set<Hold> evictable = ConcurrentHashMap.newKeySet();
+
+  /** Holds that wait for memory, in FIFO order. */
+  private final Queue<Hold> waitQueue = new ConcurrentLinkedQueue<>();
+
+  /**
+   * Creates a budget of {@code limit} bytes.
+   *
+   * @param clock monotonic time in nanoseconds
+   */
+  public InFlightBytes(long limit, LongSupplier clock) {
+    this(limit, clock, InFlightBytes::areBuffersScarce);
+  }
+
+  /**
+   * Creates a budget of {@code limit} bytes.
+   *
+   * @param scarce true while connection buffers are so scarce that all reservations must fail
+   */
+  InFlightBytes(long limit, LongSupplier clock, BooleanSupplier scarce) {
+    this(limit, clock, scarce, SMALL_BYTES);
+  }
+
+  /** Creates a budget for unknown callers, who lose even small holds if they stall. */
+  public static InFlightBytes forUnknownCallers(long limit, LongSupplier clock) {
+    return new InFlightBytes(limit, clock, InFlightBytes::areBuffersScarce, 0);
+  }
+
+  private InFlightBytes(long limit, LongSupplier clock, BooleanSupplier scarce, long keptBytes) {
+    this.keptBytes = keptBytes;
+    this.limit = limit;
+    this.clock = clock;
+    this.scarce = scarce;
+  }
+
+  /**
+   * Connection buffers can use more memory than is counted here. Small HTTP/2 frames take many
+   * times their size, and response buffers stay allocated until the client has read them.
+   */
+  private static boolean areBuffersScarce() {
+    return PlatformDependent.usedDirectMemory() > PlatformDependent.maxDirectMemory() / 4 * 3;
+  }
+
+  /** The size of the budget. */
+  public long limit() {
+    return limit;
+  }
+
+  /** The number of bytes held. */
+  public long held() {
+    return held.get();
+  }
+
+  /** Recognises the {@linkplain Hold#refusal refusal} of a node. */
+  public static boolean isRefusal(@Nullable String text) {
+    return text != null && text.startsWith(FULL);
+  }
+
+  /** Returns an empty reservation for a fully received request, which is never evicted. */
+  public Hold hold() {
+    return new Hold(0, null);
+  }
+
+  /**
+   * Returns an empty reservation for data that a client is still sending.
+   *
+   * @param onEvicted aborts the transfer on eviction; called at most once, on any thread
+   */
+  public Hold receiving(Runnable onEvicted) {
+    return new Hold(arrivals.incrementAndGet(), onEvicted);
+  }
+
+  /** Returns an empty reservation for a response, which is evicted only if the client stalls. */
+  public Hold sending(Runnable onEvicted) {
+    return new Hold(0, onEvicted);
+  }
+
+  /** Reserves {@code bytes} in addition to {@code own}. Always succeeds for the only holder. */
+  private boolean tryGrow(long own, long bytes) {
+    long most = own + bytes <= SMALL_BYTES ? limit : limit - limit / SHARE_OF_SMALL;
+    long before = held.getAndAdd(bytes);
+    if (before != own && before + bytes > most) {
+      held.addAndGet(-bytes);
+      return false;
+    }
+    return true;
+  }
+
+  private Optional<Hold> victim(Hold requester) {
+    long now = clock.getAsLong();
+    return evictable.stream()
+        .filter(hold -> hold != requester)
+        .filter(hold -> hold.isStalled(now) || hold.number > requester.number)
+        .max(Comparator.comparing((Hold hold) -> hold.isStalled(now)).thenComparing(h -> h.number));
+  }
+
+  /** The memory reserved for one request, response or upload. Thread-safe. */
+  public final class Hold {
+    private static final long CLOSED = -1;
+
+    private final AtomicLong bytes = new AtomicLong();
+
+    /** The arrival order; 0 once the request is fully received. */
+    private volatile long number;
+
+    private final @Nullable Runnable onEvicted;
+    private volatile boolean waiting;
+    private volatile long stalledNanos;
+    private long moved;
+
+    private Hold(long number, @Nullable Runnable onEvicted) {
+      this.number = number;
+      this.onEvicted = onEvicted;
+      if (number != 0) {
+        awaitClient(0);
+      }
+    }
+
+    /**
+     * Reserves more bytes. Returns false, leaving the reservation unchanged, if they do not fit.
+     */
+    public boolean grow(long more) {
+      if (scarce.getAsBoolean()) {
+        return false;
+      }
+      long own = bytes.get();
+      while (own == CLOSED || !tryGrow(own, more)) {
+        Optional<Hold> victim = own == CLOSED ? Optional.empty() : victim(this);
+        if (victim.isEmpty()) {
+          return false;
+        }
+        victim.get().evict();
+      }
+      long before = bytes.getAndUpdate(have -> have == CLOSED ? CLOSED : have + more);
+      if (before == CLOSED) {
+        held.addAndGet(-more);
+        return false;
+      }
+      if (onEvicted != null && before <= keptBytes && before + more > keptBytes) {
+        evictable.add(this);
+      }
+      return true;
+    }
+
+    /** Like {@link #grow}, but in FIFO order. After false, the caller must retry soon. */
+    public boolean growInTurn(long more) {
+      if (!waitQueue.contains(this)) {
+        waitQueue.add(this);
+      }
+      boolean grown = waitQueue.peek() == this && grow(more);
+      if (grown || bytes.get() == CLOSED) {
+        waitQueue.remove(this);
+      }
+      return grown;
+    }
+
+    /** The error message for a failed reservation. */
+    public String refusal() {
+      return FULL + " of the " + limit + " bytes that this node gives them";
+    }
+
+    /** Releases part of the reservation. */
+    public void shrink(long less) {
+      if (bytes.getAndUpdate(have -> have == CLOSED ? CLOSED : have - less) != CLOSED) {
+        held.addAndGet(-less);
+      }
+    }
+
+    /** Records bytes received from the client. Must not be called concurrently. */
+    public void received(long count) {
+      moved += count;
+      if (moved >= PROGRESS_BYTES) {
+        moved = 0;
+        awaitClient(0);
+      }
+    }
+
+    /** Restarts the stall timer, with extra time for the client to read {@code count} bytes. */
+    public void awaitClient(long count) {
+      stalledNanos = clock.getAsLong() + STALL_NANOS + NANOS_PER_BYTE * count;
+      waiting = true;
+    }
+
+    /** Stops the stall timer after the client has read all data. */
+    public void onClientRead() {
+      waiting = false;
+    }
+
+    /** Marks the request as fully received and stops the stall timer. */
+    public void arrived() {
+      number = 0;
+      waiting = false;
+    }
+
+    /** Releases all bytes and rejects further growth. Idempotent. */
+    public void close() {
+      long had = bytes.getAndSet(CLOSED);
+      if (had != CLOSED) {
+        held.addAndGet(-had);
+      }
+      evictable.remove(this);
+      waitQueue.remove(this);
+    }
+
+    /** Releases all bytes. Idempotent. */
+    public void release() {
+      evictable.remove(this);
+      long had = bytes.getAndUpdate(have -> have == CLOSED ? CLOSED : 0);
+      if (had != CLOSED) {
+        held.addAndGet(-had);
+      }
+    }
+
+    private boolean isStalled(long now) {
+      return waiting && now - stalledNanos > 0;
+    }
+
+    private void evict() {
+      boolean open = bytes.get() != CLOSED;
+      close();
+      if (open && onEvicted != null) {
+        onEvicted.run();
+      }
+    }
+  }
+}

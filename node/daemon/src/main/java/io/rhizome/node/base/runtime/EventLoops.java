@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.base.runtime;
+
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.ServerChannel;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.Future;
+import io.rhizome.node.executor.Executor.Cancellable;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLongArray;
+
+/**
+ * The event loops shared by all client and peer connections. A request is forwarded on the loop
+ * that received it, without a thread handoff. Each loop runs a heartbeat every {@value #BEAT_NANOS}
+ * ns, whose delay measures the loop's lag.
+ */
+public final class EventLoops implements AutoCloseable {
+  private static final long QUIET_MILLIS = 0;
+  private static final long CLOSE_MILLIS = 2_000;
+
+  private static final long BEAT_NANOS = 50_000_000L;
+  private static final int KEEP_ALIVE_IDLE_SECONDS = 60;
+  private static final int KEEP_ALIVE_INTERVAL_SECONDS = 15;
+  private static final int PEER_TIMEOUT_MILLIS = 120_000;
+
+  private final EventLoopGroup group;
+  private final List<EventLoop> loops = new ArrayList<>();
+  private final AtomicLongArray beats;
+  private final AtomicInteger next = new AtomicInteger();
+  private final boolean epoll = Epoll.isAvailable();
+  private final IoHandlerFactory io =
+      epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
+
+  /** Starts {@code threads} loops, on epoll if it is available. */
+  public EventLoops(int threads) {
+    group =
+        new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory("rhizome-io", true), io);
+    for (EventExecutor loop : group) {
+      loops.add((EventLoop) loop);
+    }
+    beats = new AtomicLongArray(loops.size());
+    for (int i = 0; i < loops.size(); i++) {
+      beat(i);
+    }
+  }
+
+  /** Schedules a loop's next heartbeat. */
+  private void beat(int loop) {
+    beats.set(loop, System.nanoTime() + BEAT_NANOS);
+    var unused = loops.get(loop).schedule(() -> beat(loop), BEAT_NANOS, TimeUnit.NANOSECONDS);
+  }
+
+  /** The group of all loops. */
+  public EventLoopGroup group() {
+    return group;
+  }
+
+  /** Returns the calling thread's loop, or the next in round-robin order for other threads. */
+  public EventLoop current() {
+    for (EventLoop loop : loops) {
+      if (loop.inEventLoop()) {
+        return loop;
+      }
+    }
+    return loops.get(Math.floorMod(next.getAndIncrement(), loops.size()));
+  }
+
+  /** Returns the same loop for equal keys. */
+  public EventLoop of(Object key) {
+    return loops.get(Math.floorMod(key.hashCode(), loops.size()));
+  }
+
+  /** Returns whether the calling thread is one of the loops. */
+  public boolean isCurrentThread() {
+    return loops.stream().anyMatch(EventLoop::inEventLoop);
+  }
+
+  /** Returns timers that run on the {@linkplain #current current} loop. */
+  public Timers timers() {
+    EventLoop loop = current();
+    return new Timers() {
+      @Override
+      public Cancellable schedule(Runnable task, long delayNanos) {
+        Future<?> timer = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+        return () -> timer.cancel(false);
+      }
+
+      @Override
+      public long lagNanos() {
+        return Math.max(0, System.nanoTime() - beats.get(loops.indexOf(loop)));
+      }
+    };
+  }
+
+  /** Runs a task periodically until the loops close. The task must not block or throw. */
+  public void every(Duration period, Runnable task) {
+    var unused =
+        loops
+            .get(0)
+            .scheduleWithFixedDelay(task, period.toNanos(), period.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  /** Creates an acceptor loop that the caller shuts down. Shutdown skips the quiet period. */
+  public EventLoopGroup acceptor(String name) {
+    return new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory(name, true), io) {
+      @Override
+      public Future<?> shutdownGracefully(long quietPeriod, long timeout, TimeUnit unit) {
+        return super.shutdownGracefully(0, timeout, unit);
+      }
+    };
+  }
+
+  /** Creates an unbound server channel for these loops. */
+  public ServerChannel newServerChannel() {
+    return epoll ? new EpollServerSocketChannel() : new NioServerSocketChannel();
+  }
+
+  /** Returns the client channel type for these loops. */
+  public Class<? extends SocketChannel> clientChannel() {
+    return epoll ? EpollSocketChannel.class : NioSocketChannel.class;
+  }
+
+  /**
+   * Returns options that close a connection within two minutes of losing its peer; empty without
+   * epoll.
+   */
+  public Map<ChannelOption<Integer>, Integer> keepAliveOptions() {
+    return epoll
+        ? Map.of(
+            EpollChannelOption.TCP_KEEPIDLE, KEEP_ALIVE_IDLE_SECONDS,
+            EpollChannelOption.TCP_KEEPINTVL, KEEP_ALIVE_INTERVAL_SECONDS,
+            EpollChannelOption.TCP_USER_TIMEOUT, PEER_TIMEOUT_MILLIS)
+        : Map.of();
+  }
+
+  @Override
+  public void close() {
+    group
+        .shutdownGracefully(QUIET_MILLIS, CLOSE_MILLIS, TimeUnit.MILLISECONDS)
+        .awaitUninterruptibly(CLOSE_MILLIS);
+  }
+}

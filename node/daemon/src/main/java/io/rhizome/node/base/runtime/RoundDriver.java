@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.base.runtime;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the rounds of a protocol, and the steps between them, on one thread. The thread starts with
+ * the first task, so an unused feature costs nothing. A task that throws is logged, and the rounds
+ * go on. Thread-safe; does not block.
+ */
+public final class RoundDriver implements Executor, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(RoundDriver.class);
+
+  /** The most tasks of {@link #submit} that wait for the thread. */
+  private static final int MAX_WAITING = 1_024;
+
+  private final String name;
+  private final Rounds rounds;
+  private final ScheduledThreadPoolExecutor thread;
+  private final Semaphore waiting = new Semaphore(MAX_WAITING);
+  private boolean running;
+
+  /** The work of a driver. Only {@link #runRound} may block; the others run under its lock. */
+  public interface Rounds {
+    /** True while rounds are needed. Call {@link RoundDriver#wake} when it becomes true. */
+    boolean hasWork();
+
+    void runRound();
+
+    /** The time from the end of a round to the start of the next. */
+    long intervalNanos();
+
+    /** Called before the first round of a series, and after its last. */
+    default void onRunning(boolean running) {}
+  }
+
+  /** Creates an idle driver, whose thread is called {@code rhizome-NAME}. */
+  public RoundDriver(String name, Rounds rounds) {
+    this.name = name;
+    this.rounds = rounds;
+    thread =
+        new ScheduledThreadPoolExecutor(
+            1, work -> new Thread(work, "rhizome-" + name), new ThreadPoolExecutor.DiscardPolicy());
+  }
+
+  /** Begins the rounds if there is work and they do not run yet. Returns whether it began them. */
+  public synchronized boolean wake() {
+    if (running || thread.isShutdown() || !rounds.hasWork()) {
+      return false;
+    }
+    running = true;
+    rounds.onRunning(true);
+    thread.execute(this::runRound);
+    return true;
+  }
+
+  public synchronized boolean isRunning() {
+    return running;
+  }
+
+  private void runRound() {
+    try {
+      runLogged(rounds::runRound);
+    } finally {
+      scheduleRound();
+    }
+  }
+
+  private synchronized void scheduleRound() {
+    if (rounds.hasWork()) {
+      var unused = thread.schedule(this::runRound, rounds.intervalNanos(), TimeUnit.NANOSECONDS);
+    } else {
+      running = false;
+      rounds.onRunning(false);
+    }
+  }
+
+  /** Runs a step between two rounds. The caller bounds the number of its steps. */
+  @Override
+  public void execute(Runnable step) {
+    thread.execute(() -> runLogged(step));
+  }
+
+  /**
+   * Answers a peer's or an operator's call between two rounds. Fails if too many calls wait, and
+   * never completes if the driver closes first.
+   */
+  public <T> CompletableFuture<T> submit(Supplier<T> work) {
+    if (!waiting.tryAcquire()) {
+      return CompletableFuture.failedFuture(
+          new RejectedExecutionException(MAX_WAITING + " " + name + " calls wait already"));
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          waiting.release();
+          return work.get();
+        },
+        thread);
+  }
+
+  private void runLogged(Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException e) {
+      log.error("a step of {} failed", name, e);
+    }
+  }
+
+  /** Interrupts the running task, and drops waiting and later ones. */
+  @Override
+  public synchronized void close() {
+    running = false;
+    thread.shutdownNow();
+  }
+}

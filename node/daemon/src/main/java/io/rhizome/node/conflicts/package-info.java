@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/**
- * Resolves and reports version numbers that two models have. Depends on the models of the node.
- * Start at {@link io.rhizome.node.conflicts.ConflictsFeature}.
- */
-@NullMarked
-package io.rhizome.node.conflicts;
-
-import org.jspecify.annotations.NullMarked;

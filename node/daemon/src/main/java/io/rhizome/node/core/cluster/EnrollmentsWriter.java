@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.cluster;
+
+import io.rhizome.node.base.runtime.BackgroundTask;
+import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Persists the mesh's enrollments, one write at a time. Thread-safe. */
+public final class EnrollmentsWriter {
+  private static final Logger log = LoggerFactory.getLogger(EnrollmentsWriter.class);
+
+  private final EnrollmentFile file;
+  private final Supplier<Enrollments> newest;
+  private final BackgroundTask writing;
+  private volatile Enrollments saved;
+  private volatile boolean failed;
+
+  /** Creates a writer for a file that is currently up to date. */
+  public EnrollmentsWriter(EnrollmentFile file, Supplier<Enrollments> newest, Executor blocking) {
+    this.file = file;
+    this.newest = newest;
+    this.writing = new BackgroundTask(blocking, this::write);
+    this.saved = newest.get();
+  }
+
+  /**
+   * Writes the latest enrollments if they changed. Does not block. Call periodically to retry
+   * failed writes.
+   */
+  public void update() {
+    if (saved != newest.get()) {
+      writing.start();
+    }
+  }
+
+  private void write() {
+    Enrollments next = newest.get();
+    try {
+      file.save(next);
+      saved = next;
+      failed = false;
+    } catch (IOException e) {
+      if (!failed) {
+        log.error("cannot save the mesh's enrollments, will retry: {}", e.getMessage());
+      }
+      failed = true;
+    }
+  }
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.cluster;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.transport.GossipLoop;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The gossip membership, restricted to admitted nodes. Labels from a node's enrollment override the
+ * labels that it advertises. Empty until gossip starts. Thread-safe.
+ */
+public final class Membership implements Supplier<MembershipView> {
+  private final MembershipView emptyView;
+  private final PolicyEnrolledMembers enrolled;
+  private volatile @Nullable GossipLoop gossip;
+  private volatile @Nullable Latest latest;
+
+  private record Latest(long gossiped, long enrolled, MembershipView view) {}
+
+  public Membership(NodeId self, PolicyEnrolledMembers enrolled) {
+    this.emptyView = new MembershipView(self, 0, new TreeMap<>());
+    this.enrolled = enrolled;
+  }
+
+  public void attachGossip(GossipLoop started) {
+    gossip = started;
+  }
+
+  /** Reports to gossip that a request could not reach the member. */
+  public void doubt(NodeId id) {
+    GossipLoop running = gossip;
+    if (running != null) {
+      running.probeNow(id);
+    }
+  }
+
+  /** Registers a listener, which runs on the thread that changed the view and must not block. */
+  public void onChange(GossipLoop started, Consumer<MembershipView> listener) {
+    started.onChange(view -> listener.accept(get()));
+    enrolled.onChange(enrollments -> listener.accept(get()));
+  }
+
+  @Override
+  public MembershipView get() {
+    GossipLoop running = gossip;
+    if (running == null) {
+      return emptyView;
+    }
+    MembershipView gossiped = running.view();
+    Enrollments now = enrolled.current();
+    Latest known = latest;
+    if (known != null
+        && known.gossiped() == gossiped.version()
+        && known.enrolled() == now.policy().version()) {
+      return known.view();
+    }
+    Latest made =
+        new Latest(gossiped.version(), now.policy().version(), admittedOnly(gossiped, now));
+    latest = made;
+    return made.view();
+  }
+
+  /** The gossip and policy versions only increase, so their sum identifies the view. */
+  static MembershipView admittedOnly(MembershipView gossiped, Enrollments now) {
+    SortedMap<NodeId, Member> members = new TreeMap<>();
+    gossiped
+        .members()
+        .forEach(
+            (id, member) -> {
+              if (now.isNode(id)) {
+                members.put(id, labelled(member, now.labels(id)));
+              }
+            });
+    return new MembershipView(
+        gossiped.self(), gossiped.version() + now.policy().version(), members);
+  }
+
+  private static Member labelled(Member member, SortedMap<String, String> enrollment) {
+    NodeState state = member.state();
+    SortedMap<String, String> labels = new TreeMap<>(state.labels());
+    labels.keySet().removeAll(EntryBody.LABELS);
+    labels.putAll(enrollment);
+    return labels.equals(state.labels()) ? member : member.withState(state.withLabels(labels));
+  }
+}

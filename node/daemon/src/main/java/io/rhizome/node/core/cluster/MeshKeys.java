@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.cluster;
+
+import io.rhizome.gossip.Bytes;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.transport.PacketSeal;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.policy.PolicyStatus;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Selects the mesh key that seals gossip. The policy's key takes precedence.
+ *
+ * <p>A node that missed a key rotation cannot read gossip and so cannot reach a voter. Only while
+ * its policy is stale, it tries a newer key offered by another admitted node. The offer may be
+ * false, so the key is discarded if the node stays isolated. Thread-safe.
+ */
+public final class MeshKeys {
+  private static final Logger log = LoggerFactory.getLogger(MeshKeys.class);
+  private static final int CALLS_BETWEEN_SEEKS = 10;
+  private static final int MAX_DISCARDED = 16;
+  private static final long STALE_NANOS = 4_000_000_000L;
+
+  /** The number of {@link #seek} calls in isolation after which an offered key is discarded. */
+  static final int CALLS_ALONE = 5;
+
+  private final Consumer<Bytes> rekey;
+  private final Supplier<MembershipView> gossip;
+  private final List<Endpoint> seeds;
+  private final Deque<Bytes> discarded = new ArrayDeque<>();
+  private Key policy;
+  private Key used;
+  private boolean stale;
+  private int calls;
+  private int callsAlone;
+
+  /** A key and its policy version. */
+  private record Key(long version, Bytes bytes) {}
+
+  /**
+   * Starts with gossip's initial key.
+   *
+   * @param rekey switches gossip to another key
+   * @param gossip the gossip membership, including this node
+   * @param seeds addresses to query in addition to the members' last known addresses
+   */
+  public MeshKeys(
+      Consumer<Bytes> rekey,
+      Supplier<MembershipView> gossip,
+      Enrollments known,
+      List<Endpoint> seeds) {
+    this.rekey = rekey;
+    this.gossip = gossip;
+    this.seeds = List.copyOf(seeds);
+    this.policy = new Key(known.meshKeyVersion(), known.meshKey().orElse(Bytes.EMPTY));
+    this.used = policy;
+  }
+
+  /** Applies the key of a new policy version. */
+  public void onEnrollments(Enrollments now) {
+    now.meshKey().ifPresent(key -> onPolicyKey(now.meshKeyVersion(), key));
+  }
+
+  synchronized void onPolicyKey(long version, Bytes key) {
+    Key latest = new Key(version, key);
+    if (!latest.equals(policy)) {
+      policy = latest;
+      use(latest);
+    }
+  }
+
+  /** Considers a key that another admitted node reports for a policy version. */
+  public synchronized void offer(long version, Bytes key) {
+    if (key.size() != PacketSeal.KEY_BYTES) {
+      log.warn("a node offered a mesh key of {} bytes: it is ignored", key.size());
+      return;
+    }
+    if (stale
+        && version > used.version()
+        && !key.equals(used.bytes())
+        && !discarded.contains(key)) {
+      use(new Key(version, key));
+    }
+  }
+
+  private void use(Key next) {
+    boolean changed = !next.bytes().equals(used.bytes());
+    used = next;
+    callsAlone = 0;
+    if (changed) { // At bootstrap only the version changes, which needs no rekeying.
+      rekey.accept(next.bytes());
+      log.info("gossip is sealed with another mesh key, of policy version {}", next.version());
+    }
+  }
+
+  /**
+   * Requests the mesh key from seeds and unreachable members while the policy is stale. An isolated
+   * node asks on every call. Other nodes ask on every tenth, because all their reachable peers may
+   * lack the key too. Call from one thread, every few seconds.
+   */
+  public void seek(PolicyStatus status, Consumer<Set<Endpoint>> ask) {
+    Set<Endpoint> addresses = new LinkedHashSet<>(seeds);
+    Set<Endpoint> reachable = new LinkedHashSet<>(); // Includes this node.
+    for (Member member : gossip.get().members().values()) {
+      (member.status().usable() ? reachable : addresses).add(member.state().mesh());
+    }
+    addresses.removeAll(reachable);
+    if (isDue(status.overdueNanos() >= STALE_NANOS, reachable.size() == 1)) {
+      ask.accept(addresses);
+    }
+  }
+
+  private synchronized boolean isDue(boolean policyStale, boolean alone) {
+    stale = policyStale;
+    if (!stale) {
+      calls = 0;
+      if (!used.equals(policy)) {
+        use(policy);
+      }
+      return false;
+    }
+    if (alone && !used.equals(policy) && ++callsAlone >= CALLS_ALONE) {
+      discardOfferedKey();
+    }
+    return alone || ++calls % CALLS_BETWEEN_SEEKS == 0;
+  }
+
+  private void discardOfferedKey() {
+    log.warn("discarding the mesh key that another node offered: no peer responds to it");
+    discarded.add(used.bytes());
+    if (discarded.size() > MAX_DISCARDED) {
+      discarded.remove();
+    }
+    use(policy);
+  }
+}

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.cluster;
+
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.Residency;
+import io.rhizome.gossip.transport.GossipLoop;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.storage.EncryptedDevices;
+import io.rhizome.node.core.discovery.LanDiscovery;
+import io.rhizome.node.core.discovery.OwnAddress;
+import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.resources.Places;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state that this node advertises: its addresses, which may change at runtime, and its cell,
+ * labels and models. Thread-safe.
+ */
+public final class NodeAdvertisement {
+  private static final String DRAINED = "drained";
+  private static final String RETIRING = "retiring";
+
+  private final NodeConfig config;
+  private final OwnAddress address;
+  private final SortedMap<String, String> labels;
+  private @Nullable GossipLoop gossip;
+  private @Nullable LanDiscovery lan;
+  private List<Residency> held = List.of();
+  private List<Residency> attached = List.of();
+  private boolean paused;
+  private final SortedMap<String, String> measured = new TreeMap<>();
+
+  public NodeAdvertisement(
+      NodeConfig config, OwnAddress address, SortedMap<String, String> labels) {
+    this.config = config;
+    this.address = address;
+    this.labels = labels;
+  }
+
+  /** Merges the configured labels, the enrollment's labels, which override them, and the name. */
+  public static SortedMap<String, String> labels(
+      NodeConfig config, NodeId id, PolicyEnrolledMembers enrolled) {
+    SortedMap<String, String> all = new TreeMap<>(config.labels());
+    all.putAll(enrolled.labels(id));
+    String name =
+        config.name().isEmpty() ? enrolled.name(id).orElse(id.shortName()) : config.name();
+    all.put("name", name);
+    all.compute(
+        Places.ENCRYPTED_LABEL,
+        (label, configured) -> EncryptedDevices.holdDataOf(config) ? "true" : null);
+    return all;
+  }
+
+  public SortedMap<String, String> labels() {
+    return labels;
+  }
+
+  /** The address for peers. */
+  public Endpoint mesh() {
+    return config.mesh().advertised(address.host());
+  }
+
+  /** The address for clients. */
+  public Endpoint api() {
+    return config.api().advertised(address.host());
+  }
+
+  /** The configured seeds, excluding this node. */
+  public List<Endpoint> otherSeeds() {
+    return config.seeds().stream().filter(seed -> !seed.equals(mesh())).toList();
+  }
+
+  public synchronized NodeState state() {
+    SortedMap<String, String> marked = new TreeMap<>(labels);
+    marked.putAll(measured);
+    if (!paused) {
+      List<Residency> all = Stream.of(held, attached).flatMap(List::stream).toList();
+      return new NodeState(mesh(), api(), config.cell(), marked, all);
+    }
+    marked.put("paused", "true");
+    List<Residency> stored =
+        Stream.concat(
+                held.stream().map(model -> model.in(Residency.State.STORED)),
+                attached.stream().map(EngineResidency::asAway))
+            .toList();
+    return new NodeState(mesh(), api(), config.cell(), marked, stored);
+  }
+
+  /** Starts publishing changes to gossip and, if enabled, to LAN discovery. */
+  public synchronized void startPublishing(GossipLoop mesh, @Nullable LanDiscovery network) {
+    gossip = mesh;
+    lan = network;
+    if (config.mesh().advertise().isEmpty() || config.api().advertise().isEmpty()) {
+      address.watch(this::publish);
+    }
+    publish();
+  }
+
+  /** Advertises the models that the node holds. */
+  public synchronized void setModels(List<Residency> loaded) {
+    held = loaded;
+    publishToGossip();
+  }
+
+  /** Advertises the models that the node's engines serve. */
+  public synchronized void setEngineModels(List<Residency> served) {
+    attached = served;
+    publishToGossip();
+  }
+
+  /** Advertises whether the node is paused. A paused node advertises no served models. */
+  public synchronized void pause(boolean now) {
+    paused = now;
+    publishToGossip();
+  }
+
+  /** Advertises whether the node is drained, and whether it is then about to be retired. */
+  public void setDrained(boolean drained, boolean retiring) {
+    String value = retiring ? RETIRING : "true";
+    setMeasured(DRAINED, drained ? value : "");
+  }
+
+  /** Returns whether a member advertises that it is about to be retired. */
+  public static boolean isRetiring(Member member) {
+    return RETIRING.equals(member.state().labels().get(DRAINED));
+  }
+
+  /** Advertises a measurement as a label. Removes it if the value is empty or does not fit. */
+  public synchronized void setMeasured(String label, String value) {
+    if (!value.equals(measured.getOrDefault(label, ""))) {
+      measured.compute(label, (same, old) -> value.isEmpty() ? null : value);
+      try {
+        publishToGossip();
+      } catch (IllegalArgumentException tooLarge) {
+        measured.remove(label);
+        publishToGossip();
+      }
+    }
+  }
+
+  private synchronized void publishToGossip() {
+    GossipLoop running = gossip;
+    if (running != null) {
+      running.publish(state());
+    }
+  }
+
+  private synchronized void publish() {
+    publishToGossip();
+    LanDiscovery network = lan;
+    if (network != null) {
+      NodeConfig.Listen listen = config.mesh();
+      // The address of the interface that listens, not a name for it.
+      String host = listen.onAny() ? address.host() : listen.bind();
+      network.announceAt(new Endpoint(host, listen.port()));
+    }
+  }
+}

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.cluster;
+
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.config.NodeConfig.PemFiles;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.BackgroundTask;
+import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.core.identity.PortCertificate;
+import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.Resource;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The certificates of a node's public ports, which may be renewed while it runs. */
+public final class PortCertificates {
+  private static final Logger log = LoggerFactory.getLogger(PortCertificates.class);
+  private static final Duration PERIOD = Duration.ofSeconds(2);
+
+  private static final Duration REMINDER_PERIOD = Duration.ofDays(1);
+
+  private final Identity node;
+  private final DiskSeal seal;
+  private final NodeAdvertisement advertisement;
+  private final Path issued;
+  private final Set<PortCertificate> used = new CopyOnWriteArraySet<>();
+  private @Nullable PortCertificate own;
+
+  /** The issued certificate that is on disk, and the last one that could not be written. */
+  private String saved = "";
+
+  private String unsaved = "";
+  private Instant reminded = Instant.EPOCH;
+
+  public PortCertificates(
+      NodeConfig config, Identity node, NodeAdvertisement advertisement, DiskSeal seal) {
+    this.seal = seal;
+    this.node = node;
+    this.advertisement = advertisement;
+    this.issued = config.data().resolve("identity").resolve(NodeCertificate.FILE);
+  }
+
+  /**
+   * Formats the gRPC address for CLI commands: {@code HOST:PORT} for plaintext, {@code
+   * tls://HOST:PORT#ID} if the port presents the node's own key, else {@code tls://HOST:PORT}.
+   */
+  public static String address(NodeConfig config, Endpoint api, NodeId id) {
+    if (config.apiPlaintext()) {
+      return api.toString();
+    }
+    return "tls://" + api + (config.apiCertificate() == null ? "#" + id : "");
+  }
+
+  /** Returns a port's certificate from the files, or the node's own if {@code files} is null. */
+  public PortCertificate of(@Nullable PemFiles files) throws IOException {
+    PortCertificate certificate =
+        files == null ? own() : PortCertificate.ofFiles(files.certificate(), files.key(), seal);
+    used.add(certificate);
+    return certificate;
+  }
+
+  private PortCertificate own() throws IOException {
+    PortCertificate made = own;
+    if (made == null) {
+      made = PortCertificate.ofNode(node, issued, this::hosts);
+      own = made;
+    }
+    return made;
+  }
+
+  private List<String> hosts() {
+    return Stream.of(advertisement.api().host(), advertisement.mesh().host()).distinct().toList();
+  }
+
+  /**
+   * Starts saving the certificates that the mesh's authority issues, and reloading changed files.
+   */
+  public void startRenewal(PolicyStore policy, EventLoops loops, Executor blocking) {
+    BackgroundTask refresh =
+        new BackgroundTask(blocking, () -> refresh(policy.snapshot(), Instant.now()));
+    loops.every(PERIOD, refresh::start);
+  }
+
+  /** Saves a new certificate from policy, reloads changed files, and logs the problems daily. */
+  synchronized void refresh(PolicySnapshot policy, Instant now) {
+    policy
+        .get(NodeCertificate.KIND, node.nodeId().toString())
+        .map(Resource::body)
+        .filter(body -> !body.equals(saved))
+        .ifPresent(this::save);
+    used.forEach(PortCertificate::refresh);
+    if (Duration.between(reminded, now).abs().compareTo(REMINDER_PERIOD) >= 0) {
+      for (Problem problem : problems()) {
+        log.warn("{}", problem.text());
+        reminded = now;
+      }
+    }
+  }
+
+  private void save(String body) {
+    try {
+      NodeCertificate.parse(node.nodeId(), body).write(issued);
+      saved = body;
+    } catch (IOException | IllegalArgumentException e) {
+      if (!body.equals(unsaved)) {
+        log.error("this node's new certificate cannot be saved yet: {}", e.getMessage());
+      }
+      unsaved = body;
+    }
+  }
+
+  /** The time when the first of the certificates expires; empty if no port speaks TLS. */
+  public Optional<Instant> firstExpiry() {
+    return used.stream().map(PortCertificate::until).min(Comparator.naturalOrder());
+  }
+
+  /** The certificates that expire soon, have expired, or name old addresses. */
+  public List<Problem> problems() {
+    Instant now = Instant.now();
+    return used.stream()
+        .flatMap(
+            certificate -> Stream.of(certificate.expiryProblem(now), certificate.hostProblem()))
+        .flatMap(Optional::stream)
+        .distinct()
+        .toList();
+  }
+}

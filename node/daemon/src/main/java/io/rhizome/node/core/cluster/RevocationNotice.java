@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.cluster;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.store.DurableFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Remembers that policy or an admitted node has reported this node's key as revoked. A revoked node
+ * gets no further policy, so the report is kept in a file. The report of one node may be false: it
+ * is refuted if the voters still confirm this node's policy afterwards. Thread-safe.
+ */
+public final class RevocationNotice {
+  private static final Logger log = LoggerFactory.getLogger(RevocationNotice.class);
+
+  /** A confirmation that was on its way at the time of the report refutes nothing. */
+  static final long REFUTATION_DELAY_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private final Path file;
+  private final LongSupplier nanoTime;
+  private final CompletableFuture<Report> report = new CompletableFuture<>();
+  private volatile boolean refuted;
+
+  private record Report(String text, long nanos) {}
+
+  /** Reads the report of an earlier run with the same key. */
+  public RevocationNotice(Path data, NodeId self, LongSupplier nanoTime) throws IOException {
+    this.file = data.resolve("revoked-" + self.shortName());
+    this.nanoTime = nanoTime;
+    if (Files.exists(file)) {
+      onRevoked(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+    }
+  }
+
+  /** Takes a report. Only the first counts. Does not block. */
+  public void onRevoked(String text) {
+    if (report.complete(new Report(text, nanoTime.getAsLong()))) {
+      log.error("{}; this node stops all work for the mesh", text);
+    }
+  }
+
+  /** True from the first report until the process ends, because stopped work does not restart. */
+  public boolean isReported() {
+    return report.isDone();
+  }
+
+  /** Runs an action on these threads once there is a report, with the report's text. */
+  public void whenReported(Consumer<String> action, Executor threads) {
+    var unused =
+        report
+            .thenAcceptAsync(first -> action.accept(first.text()), threads)
+            .exceptionally(
+                failure -> {
+                  log.error("a revoked node could not stop all its work", failure);
+                  return null;
+                });
+  }
+
+  /**
+   * Saves the report, or deletes it if it is refuted. Blocks. Call it every few seconds.
+   *
+   * @param admitted true if the node's own policy admits it
+   * @param policyAgeNanos the time since voters last confirmed that policy
+   */
+  public synchronized void reconcile(boolean admitted, long policyAgeNanos) {
+    if (!report.isDone()) {
+      return;
+    }
+    Report first = report.join();
+    long sinceReportNanos = nanoTime.getAsLong() - first.nanos();
+    refuted = admitted && policyAgeNanos < sinceReportNanos - REFUTATION_DELAY_NANOS;
+    try {
+      if (refuted) {
+        Files.deleteIfExists(file);
+      } else if (!Files.exists(file)) {
+        DurableFiles.replace(file, first.text().getBytes(StandardCharsets.UTF_8));
+      }
+    } catch (IOException e) {
+      log.warn("cannot update {}: {}", file, e.toString());
+    }
+  }
+
+  /** The notice, for the node's status; empty if there is none. */
+  public List<Problem> problems() {
+    if (!report.isDone()) {
+      return List.of();
+    }
+    return List.of(
+        refuted
+            ? ProblemKind.NODE_REVOKED.ofThisNode(
+                "this node has stopped its work, because another called it revoked; the voters still admit it",
+                "restart it")
+            : ProblemKind.NODE_REVOKED.ofThisNode(
+                report.join().text(),
+                "to use its machine again, join with a token in a new directory"));
+  }
+}

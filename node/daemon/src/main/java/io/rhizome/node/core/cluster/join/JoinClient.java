@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.cluster.join;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.JoinChallengeRequest;
+import io.rhizome.mesh.v1.JoinRequest;
+import io.rhizome.mesh.v1.JoinResponse;
+import io.rhizome.mesh.v1.JoinSeed;
+import io.rhizome.mesh.v1.JoinServiceGrpc;
+import io.rhizome.mesh.v1.JoinStatement;
+import io.rhizome.mesh.v1.JoinToken;
+import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.core.identity.MeshTls;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.TokenKey;
+import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.node.core.mesh.link.ConnectionTimeouts;
+import io.rhizome.node.keys.Identity;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+
+/**
+ * Requests this node's enrollment to a mesh. Blocks; not thread-safe.
+ *
+ * <p>Nothing is known of the link yet. So the time-outs are those of a thin link, and each round
+ * allows for a longer round trip: 0, 1, 3 and 7 s.
+ */
+public final class JoinClient {
+  private static final int ROUNDS = 4;
+  private static final long PAUSE_MILLIS = 500;
+  private static final Duration CHALLENGE_TIME = Duration.ofSeconds(5);
+
+  /**
+   * The upper bound for a seed that shows signs of life. Enough for the enrollments of the largest
+   * mesh at 64 kbit/s.
+   */
+  private static final long JOIN_MINUTES = 15;
+
+  private static final int MAX_MESSAGE_BYTES = 32 << 20;
+
+  private final Identity self;
+  private final MeshTls tls;
+  private final JoinToken token;
+
+  /** The answer of the seed that admitted the node. */
+  public record Joined(Endpoint seed, JoinResponse response) {}
+
+  /** A rejection that every seed would repeat. */
+  public static final class RefusedException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    RefusedException(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
+
+  public JoinClient(Identity self, JoinToken token) {
+    this.self = self;
+    this.tls = new MeshTls(self, Enrollments.NONE);
+    this.token = token;
+  }
+
+  /**
+   * Tries the token's seeds in order, for a few rounds.
+   *
+   * @param labels the policy-relevant labels, which the token must allow
+   * @param progress receives a line for each attempt and each failure
+   * @throws IOException with each seed's error, or the reason for a final rejection
+   */
+  public Joined join(String name, Map<String, String> labels, Consumer<String> progress)
+      throws IOException {
+    List<String> answers = new ArrayList<>();
+    for (int round = 0; round < ROUNDS; round++) {
+      answers.clear();
+      if (round > 0) {
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS << (round - 1)));
+      }
+      for (JoinSeed seed : token.getSeedsList()) {
+        progress.accept("asking " + seed.getAddress());
+        try {
+          return new Joined(
+              Endpoint.parse(seed.getAddress()),
+              ask(seed, name, labels, Duration.ofSeconds((1L << round) - 1)));
+        } catch (StatusRuntimeException e) {
+          String why = reason(e);
+          if (isFinal(e.getStatus())) {
+            throw new RefusedException(seed.getAddress() + " refuses: " + why, e);
+          }
+          progress.accept(seed.getAddress() + ": " + why);
+          answers.add(seed.getAddress() + ": " + why);
+        }
+      }
+    }
+    throw new IOException(
+        "none of the token's seeds lets this node in: "
+            + answers
+            + "; this machine must reach the mesh port of one of them");
+  }
+
+  /** Returns whether every other seed would reject the request too. */
+  private static boolean isFinal(Status status) {
+    return switch (status.getCode()) {
+      case PERMISSION_DENIED, INVALID_ARGUMENT ->
+          !String.valueOf(status.getDescription()).startsWith("there is no such token");
+      default -> false;
+    };
+  }
+
+  private static String reason(StatusRuntimeException e) {
+    if (e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED) {
+      return "no answer in time";
+    }
+    Throwable cause = e.getStatus().getCause();
+    while (cause != null && cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    return cause == null || cause.getMessage() == null
+        ? String.valueOf(e.getStatus().getDescription())
+        : cause.getMessage();
+  }
+
+  private JoinResponse ask(
+      JoinSeed seed, String name, Map<String, String> labels, Duration roundTrip)
+      throws IOException {
+    Endpoint address = Endpoint.parse(seed.getAddress());
+    NettyChannelBuilder builder =
+        NettyChannelBuilder.forAddress(address.host(), address.port())
+            .sslContext(tls.client(NodeId.of(seed.getNode().toByteArray())))
+            .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+            .disableRetry();
+    EventLoops loops = new EventLoops(1);
+    ConnectionTimeouts.installUnmeasured(builder, loops, roundTrip);
+    ManagedChannel channel = builder.build();
+    try {
+      ByteString nonce =
+          ClientCalls.blockingUnaryCall(
+                  channel,
+                  JoinServiceGrpc.getChallengeMethod(),
+                  PeerCalls.within(CHALLENGE_TIME),
+                  JoinChallengeRequest.getDefaultInstance())
+              .getNonce();
+      byte[] statement =
+          JoinStatement.newBuilder()
+              .setMesh(token.getMesh())
+              .setNode(ByteString.copyFrom(self.nodeId().bytes()))
+              .setSeed(seed.getNode())
+              .setNonce(nonce)
+              .setName(name)
+              .putAllLabels(labels)
+              .build()
+              .toByteArray();
+      TokenKey key = new TokenKey(token.getSecret().toByteArray());
+      return JoinServiceGrpc.newBlockingStub(channel)
+          .withDeadlineAfter(JOIN_MINUTES, TimeUnit.MINUTES)
+          .join(
+              JoinRequest.newBuilder()
+                  .setStatement(ByteString.copyFrom(statement))
+                  .setSignature(ByteString.copyFrom(key.sign(statement)))
+                  .setTokenId(key.id())
+                  .build());
+    } finally {
+      channel.shutdownNow();
+      loops.close();
+    }
+  }
+}

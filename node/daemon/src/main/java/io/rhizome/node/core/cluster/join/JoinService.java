@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.cluster.join;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.gossip.Bytes;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.GetMeshKeyRequest;
+import io.rhizome.mesh.v1.GetMeshKeyResponse;
+import io.rhizome.mesh.v1.JoinChallengeRequest;
+import io.rhizome.mesh.v1.JoinChallengeResponse;
+import io.rhizome.mesh.v1.JoinRequest;
+import io.rhizome.mesh.v1.JoinResponse;
+import io.rhizome.mesh.v1.JoinServiceGrpc;
+import io.rhizome.node.core.identity.MeshTls;
+import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.JoinHandler;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.mesh.CallingPeer;
+import io.rhizome.node.core.mesh.EnrolledPeerInterceptor;
+import io.rhizome.node.core.resources.PolicyErrors;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyStore;
+import java.security.PublicKey;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import javax.net.ssl.SSLPeerUnverifiedException;
+
+/**
+ * Admits new nodes and gives the mesh key to admitted ones. Callers are identified by TLS, never by
+ * message fields. Does not block.
+ */
+public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
+  private final JoinHandler handler;
+  private final PolicyEnrolledMembers enrolled;
+  private final PolicyStore store;
+  private final BooleanSupplier clientsOpen;
+
+  public JoinService(
+      JoinHandler handler,
+      PolicyEnrolledMembers enrolled,
+      PolicyStore store,
+      BooleanSupplier clientsOpen) {
+    this.clientsOpen = clientsOpen;
+    this.handler = handler;
+    this.enrolled = enrolled;
+    this.store = store;
+  }
+
+  @Override
+  public void challenge(
+      JoinChallengeRequest request, StreamObserver<JoinChallengeResponse> observer) {
+    observer.onNext(
+        JoinChallengeResponse.newBuilder()
+            .setNonce(ByteString.copyFrom(handler.challenge()))
+            .build());
+    observer.onCompleted();
+  }
+
+  @Override
+  public void join(JoinRequest request, StreamObserver<JoinResponse> observer) {
+    PublicKey joiner;
+    try {
+      joiner = MeshTls.peerKey(CallingPeer.SESSION.get());
+    } catch (SSLPeerUnverifiedException e) {
+      observer.onError(Status.UNAUTHENTICATED.withDescription(e.getMessage()).asRuntimeException());
+      return;
+    }
+    var unused =
+        handler
+            .join(joiner, request)
+            .whenComplete(
+                (joined, failure) -> {
+                  if (failure != null) {
+                    observer.onError(status(failure));
+                  } else {
+                    observer.onNext(joinResponse());
+                    observer.onCompleted();
+                  }
+                });
+  }
+
+  private static StatusRuntimeException status(Throwable failure) {
+    Throwable cause = PolicyException.cause(failure);
+    return cause instanceof StatusRuntimeException status ? status : PolicyErrors.toStatus(cause);
+  }
+
+  /** Builds the response from the policy store, because {@link #enrolled} may lag behind. */
+  private JoinResponse joinResponse() {
+    JoinResponse.Builder joinResponse =
+        JoinResponse.newBuilder()
+            .setClientsOpen(clientsOpen.getAsBoolean())
+            .setAdmissions(
+                ByteString.copyFrom(EnrollmentFile.encode(Enrollments.of(store.snapshot()))));
+    store.status().voters().forEach(id -> joinResponse.addVoters(ByteString.copyFrom(id.bytes())));
+    return joinResponse.build();
+  }
+
+  @Override
+  public void getMeshKey(GetMeshKeyRequest request, StreamObserver<GetMeshKeyResponse> observer) {
+    NodeId caller = CallingPeer.KEY.get();
+    Enrollments now = enrolled.current();
+    Optional<Bytes> key = now.meshKey();
+    Optional<String> revocation = now.revocation(caller);
+    if (revocation.isPresent()) {
+      observer.onError(MeshKeySeeker.revoked(revocation.get()));
+      return;
+    }
+    if (!now.isNode(caller) || key.isEmpty()) {
+      observer.onError(EnrolledPeerInterceptor.refusal(caller).asRuntimeException());
+      return;
+    }
+    observer.onNext(
+        GetMeshKeyResponse.newBuilder()
+            .setVersion(now.meshKeyVersion())
+            .setKey(ByteString.copyFrom(key.get().toArray()))
+            .build());
+    observer.onCompleted();
+  }
+}

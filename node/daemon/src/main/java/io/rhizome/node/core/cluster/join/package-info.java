@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Both ends of joining a mesh, and of asking for a gossip key that a node has missed. Depends on
+ * {@code mesh} and {@code identity}. Start reading at {@link
+ * io.rhizome.node.core.cluster.join.JoinService}.
+ */
+@NullMarked
+package io.rhizome.node.core.cluster.join;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.discovery;
+
+import java.net.InetAddress;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The machine's current network addresses. Thread-safe; blocks only briefly. */
+public interface Interfaces {
+  /** Returns the source address of the default route; null if there is none. */
+  @Nullable InetAddress routed(boolean ipv6);
+
+  /** Returns the source address of the route to another host; null if there is none. */
+  @Nullable InetAddress routedTo(InetAddress host);
+
+  /** All addresses of interfaces that are up, in a stable order. */
+  List<InetAddress> all();
+}

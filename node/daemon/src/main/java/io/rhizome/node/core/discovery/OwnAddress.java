@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.discovery;
+
+import io.netty.util.NetUtil;
+import io.rhizome.gossip.Endpoint;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Selects the address to advertise if none is configured: the source address of the routes to the
+ * seeds if they agree, as for seeds in a VPN, else that of the default route, else the first
+ * private address, else the first routable one. Checks again every 5 s, because a DHCP lease may
+ * end. Without any address it keeps the previous one, initially loopback. Thread-safe.
+ */
+public final class OwnAddress implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(OwnAddress.class);
+  private static final long PERIOD_SECONDS = 5;
+  private static final String LOOPBACK = "127.0.0.1";
+
+  private final Interfaces interfaces;
+  private final boolean ipv6;
+  private final List<InetAddress> seeds;
+  private volatile String host;
+  private @Nullable ScheduledExecutorService watch;
+
+  /**
+   * Selects the initial address.
+   *
+   * @param ipv6 whether to fall back to IPv6
+   * @param seeds the configured seeds; those with a DNS name are ignored, so that nothing blocks
+   */
+  public OwnAddress(Interfaces interfaces, boolean ipv6, List<Endpoint> seeds) {
+    this.seeds =
+        seeds.stream()
+            .map(seed -> NetUtil.createInetAddressFromIpAddressString(seed.host()))
+            .filter(seed -> seed != null && (ipv6 || seed instanceof Inet4Address))
+            .toList();
+    this.interfaces = interfaces;
+    this.ipv6 = ipv6;
+    this.host = choose().map(InetAddress::getHostAddress).orElse(LOOPBACK);
+  }
+
+  /** Returns the current address as a literal. */
+  public String host() {
+    return host;
+  }
+
+  /** Starts a thread that invokes the callback after each address change. */
+  public synchronized void watch(Runnable onChange) {
+    if (watch != null) {
+      throw new IllegalStateException("watched already");
+    }
+    ScheduledExecutorService started =
+        Executors.newSingleThreadScheduledExecutor(
+            task -> {
+              Thread thread = new Thread(task, "rhizome-own-address");
+              thread.setDaemon(true);
+              return thread;
+            });
+    watch = started;
+    var unused =
+        started.scheduleWithFixedDelay(
+            () -> refresh(onChange), PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Checks the address and invokes the callback if it changed. */
+  void refresh(Runnable onChange) {
+    try {
+      String found = choose().map(InetAddress::getHostAddress).orElse(host);
+      if (!found.equals(host)) {
+        log.info("this machine's address is now {}, no longer {}", found, host);
+        host = found;
+        onChange.run();
+      }
+    } catch (RuntimeException e) {
+      log.error("cannot determine this machine's address", e);
+    }
+  }
+
+  private Optional<InetAddress> choose() {
+    return towardsSeeds().or(() -> choose(false)).or(() -> ipv6 ? choose(true) : Optional.empty());
+  }
+
+  private Optional<InetAddress> towardsSeeds() {
+    List<InetAddress> sources =
+        seeds.stream().map(interfaces::routedTo).filter(Objects::nonNull).distinct().toList();
+    return sources.size() == 1 ? Optional.of(sources.get(0)) : Optional.empty();
+  }
+
+  private Optional<InetAddress> choose(boolean six) {
+    InetAddress routed = interfaces.routed(six);
+    if (routed != null) {
+      return Optional.of(routed);
+    }
+    List<InetAddress> usable =
+        interfaces.all().stream()
+            .filter(address -> address instanceof Inet4Address != six)
+            .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())
+            .toList();
+    Predicate<InetAddress> isPrivate = OwnAddress::isPrivate;
+    return Stream.of(isPrivate, isPrivate.negate())
+        .flatMap(kind -> usable.stream().filter(kind))
+        .findFirst();
+  }
+
+  /** Returns whether a host is an address that the Internet does not route. */
+  public static boolean isPrivate(String host) {
+    InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
+    return literal != null
+        && (isPrivate(literal) || literal.isLinkLocalAddress() || isShared(literal));
+  }
+
+  /** 100.64.0.0/10 of RFC 6598, which carriers' NATs and some VPNs use. */
+  private static boolean isShared(InetAddress address) {
+    byte[] bytes = address.getAddress();
+    return address instanceof Inet4Address && bytes[0] == 100 && (bytes[1] & 0xc0) == 64;
+  }
+
+  /** RFC 1918, or a unique local address, RFC 4193. */
+  private static boolean isPrivate(InetAddress address) {
+    return address.isSiteLocalAddress()
+        || (!(address instanceof Inet4Address) && (address.getAddress()[0] & 0xfe) == 0xfc);
+  }
+
+  @Override
+  public synchronized void close() {
+    if (watch != null) {
+      watch.shutdownNow();
+    }
+  }
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.engines;
+
+import io.rhizome.gossip.Residency;
+import io.rhizome.mesh.v1.EngineModelInfo;
+import io.rhizome.node.executor.ModelServer;
+import io.rhizome.scheduler.Load;
+import java.util.List;
+
+/** The engines of this node as the request path sees them. Thread-safe; does not block. */
+public interface AttachedEngines {
+  /** The reason for a refusal while the node {@linkplain #yieldsGpu yields its GPU}. */
+  String GPU_BUSY = "the GPU is busy with other work";
+
+  /** A node without engines. */
+  AttachedEngines NONE =
+      new AttachedEngines() {
+        @Override
+        public List<Residency> models() {
+          return List.of();
+        }
+
+        @Override
+        public Load load(String model) {
+          return Load.UNKNOWN;
+        }
+
+        @Override
+        public StreamHandle call(
+            String model, EngineRequest request, Requester requester, EngineListener reply) {
+          return EngineFailure.noEngine(model).report(reply);
+        }
+      };
+
+  /** The models that engines serve now, by their names in the mesh, for other nodes to know. */
+  List<Residency> models();
+
+  /** Returns whether language models on this machine's GPU take no new requests. */
+  default boolean yieldsGpu() {
+    return false;
+  }
+
+  /** The load of the engines that serve a model. */
+  Load load(String model);
+
+  /** The names that the engines use for a model of the mesh. */
+  default List<String> ownNames(String model) {
+    return List.of();
+  }
+
+  /** What the engines say about the models that they serve now, one entry for each model. */
+  default List<EngineModelInfo> details() {
+    return List.of();
+  }
+
+  /**
+   * Sends a request to the engine that answers soonest of those that serve the model and can take
+   * the request.
+   *
+   * @param model its name in the mesh
+   */
+  StreamHandle call(String model, EngineRequest request, Requester requester, EngineListener reply);
+
+  /** Sends a request to a server that the executor started for a stored model. */
+  default StreamHandle callServer(
+      String model,
+      ModelServer server,
+      ModelServer.Instance instance,
+      EngineRequest request,
+      Requester requester,
+      EngineListener reply) {
+    return EngineFailure.noEngine(model).report(reply);
+  }
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.fleet;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.scheduler.RouteRules;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Finds the sites, tenants and models of a {@code Pipeline} that the mesh lacks, and the steps that
+ * would escape its routes.
+ */
+final class PipelineWarnings {
+  private PipelineWarnings() {}
+
+  static List<String> of(PipelineSpec spec, Fleet fleet) {
+    List<String> warnings = new ArrayList<>();
+    for (String model : spec.models()) {
+      JsonNode pipeline = fleet.specs(Kind.PIPELINE).get(fleet.modelOf(model));
+      if (spec.source() == null || pipeline == null || pipeline.has("source")) {
+        fleet.unknownOwnModel("spec.steps", model).forEach(warnings::add);
+      }
+    }
+    RouteRules wanted = fleet.rulesFor(List.of(spec.name()));
+    for (String step : spec.models()) {
+      aliasedNames(step, fleet)
+          .filter(names -> !fleet.rulesFor(names).confinesLike(wanted))
+          .findFirst()
+          .ifPresent(
+              names ->
+                  warnings.add(
+                      "a Route restricts it more than its step '%s', so its inputs are refused; add the same Route for '%s'"
+                          .formatted(step, names.get(0))));
+    }
+    if (spec.source() == null) {
+      if (fleet.models.names().contains(spec.name())) {
+        warnings.add("it hides the model of the same name from clients");
+      }
+      return warnings;
+    }
+    if (!spec.tenant().isEmpty()) {
+      Fleet.unknown(
+              "spec.tenant: there is no tenant",
+              spec.tenant(),
+              fleet.specs(Kind.TENANT).keySet().stream())
+          .forEach(warnings::add);
+    }
+    for (PipelineSpec.Sink sink : spec.sinks()) {
+      if (sink.destination() instanceof PipelineSpec.Hook hook) {
+        Fleet.shownToken("spec.sinks", hook.webhook()).forEach(warnings::add);
+      }
+    }
+    List<FleetNode> nodes =
+        fleet.nodes.stream().filter(node -> node.site().equals(spec.site())).toList();
+    if (nodes.isEmpty() && spec.site().isEmpty()) {
+      warnings.add("all nodes have a site, so none will run it; set spec.site");
+    } else if (nodes.isEmpty()) {
+      fleet.unknownSite("spec.site", spec.site()).forEach(warnings::add);
+    } else if (nodes.stream().map(fleet::labels).noneMatch(spec::selects)) {
+      warnings.add("spec.nodes selects no node of the site, so none will run it");
+    }
+    return warnings;
+  }
+
+  /** Lists the names of each request of a step that carries another alias than the pipeline. */
+  private static Stream<List<String>> aliasedNames(String step, Fleet fleet) {
+    String model = fleet.modelOf(step);
+    JsonNode called = fleet.specs(Kind.PIPELINE).get(model);
+    Stream<List<String>> inner =
+        called == null || called.has("source")
+            ? Stream.empty()
+            : PipelineSpec.read(model, called).models().stream()
+                .map(
+                    one ->
+                        List.of(fleet.modelOf(one).equals(one) ? step : one, fleet.modelOf(one)));
+    return model.equals(step) ? inner : Stream.concat(Stream.of(List.of(step, model)), inner);
+  }
+}

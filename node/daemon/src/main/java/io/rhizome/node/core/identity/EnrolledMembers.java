@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity;
+
+import io.rhizome.gossip.NodeId;
+import java.util.Optional;
+import java.util.SortedMap;
+
+/**
+ * The mesh's members with their roles, keys and labels. Thread-safe and non-blocking. Results may
+ * change at any time, so do not cache them.
+ */
+public interface EnrolledMembers {
+  /** Returns whether a key may act as a node: gossip, forward and fetch. */
+  boolean isNode(NodeId id);
+
+  /** Returns whether a key may administer nodes and sign models. */
+  boolean isOperator(NodeId id);
+
+  /** Returns a node's name; empty if it is not admitted. */
+  Optional<String> name(NodeId node);
+
+  /** The labels that were given with enrollment ({@code region}, {@code site}, {@code tier}). */
+  SortedMap<String, String> labels(NodeId node);
+
+  /** Verifies a signature by an admitted node or operator. */
+  boolean verify(NodeId signer, byte[] message, byte[] signature);
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.Pem;
+import io.rhizome.node.keys.SelfSigned;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.store.DurableFiles;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A node's certificate from the mesh CA, distributed through policy. Not secret, because it is
+ * useless without the node's key. Immutable.
+ *
+ * @param node the node's id
+ * @param pem the certificate
+ */
+public record NodeCertificate(NodeId node, String pem) {
+  /** The kind of its resource in policy. */
+  public static final String KIND = "Certificate";
+
+  /** The file in a node's {@code identity} directory. */
+  public static final String FILE = "certificate.pem";
+
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** The name of that node's certificate in policy. */
+  public static ResourceKey key(NodeId node) {
+    return new ResourceKey(KIND, node.toString());
+  }
+
+  /** The resource's body, as canonical JSON. */
+  public String body() {
+    try {
+      return JSON.writeValueAsString(Map.of("pem", pem));
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException("text can be written as JSON", e);
+    }
+  }
+
+  /** Reads what {@link #body} wrote. */
+  public static NodeCertificate parse(NodeId node, String body) {
+    try {
+      return new NodeCertificate(node, JSON.readTree(body).path("pem").asText());
+    } catch (JsonProcessingException e) {
+      throw new IllegalArgumentException("certificate of " + node + " is not JSON", e);
+    }
+  }
+
+  /** Decodes the certificate; throws {@link ConfigException} if it is damaged. */
+  public X509Certificate decode() {
+    return decode("the certificate of " + node.shortName(), pem);
+  }
+
+  /** Writes the certificate, unless the file has it already. Blocks. */
+  public void write(Path file) throws IOException {
+    if (!Files.exists(file) || !Files.readString(file, StandardCharsets.ISO_8859_1).equals(pem)) {
+      DurableFiles.replacePrivate(file, pem);
+    }
+  }
+
+  /** Reads the file of {@link #write}; empty if there is none. */
+  static Optional<X509Certificate> read(Path file) throws IOException {
+    if (!Files.exists(file)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        decode(file.toString(), Files.readString(file, StandardCharsets.ISO_8859_1)));
+  }
+
+  private static X509Certificate decode(String origin, String text) {
+    try {
+      byte[] der =
+          Pem.find("CERTIFICATE", text)
+              .orElseThrow(
+                  () -> new ConfigException(origin + ": no certificate in PEM form in it"));
+      return SelfSigned.read(der);
+    } catch (CertificateException | IllegalArgumentException e) {
+      throw new ConfigException(origin + ": damaged certificate: " + e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity;
+
+import io.grpc.Status;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.ProofFormat;
+import java.util.function.LongSupplier;
+
+/**
+ * Verifies operator proofs. A proof is bound to one call on one node, expires quickly and is valid
+ * once. Thread-safe and non-blocking.
+ */
+public final class OperatorProofs {
+  private final NodeId self;
+  private final EnrolledMembers enrolled;
+  private final Nonces nonces;
+
+  public OperatorProofs(NodeId self, EnrolledMembers enrolled, LongSupplier nanoClock) {
+    this.self = self;
+    this.enrolled = enrolled;
+    this.nonces = new Nonces(nanoClock);
+  }
+
+  /** The node that these proofs are for. */
+  public NodeId self() {
+    return self;
+  }
+
+  /** Issues a nonce that is valid for one proof within a minute. */
+  public byte[] issueNonce() {
+    return nonces.issue();
+  }
+
+  /** Checks the nonce and the operator, which do not depend on the message. */
+  public Status precheck(byte[] nonce, byte[] operator) {
+    Status status = nonces.check(nonce);
+    return status.isOk() ? checkOperator(operator) : status;
+  }
+
+  private Status checkOperator(byte[] operator) {
+    return isOperator(operator)
+        ? Status.OK
+        : Status.PERMISSION_DENIED.withDescription(
+            "this key does not belong to an operator of this mesh; pass an operator's with --operator-key");
+  }
+
+  /** True if an operator of this mesh has the key of that id. */
+  public boolean isOperator(byte[] id) {
+    return id.length == NodeId.BYTES && enrolled.isOperator(NodeId.of(id));
+  }
+
+  /**
+   * Checks a proof: {@code OK}, or {@code UNAUTHENTICATED} or {@code PERMISSION_DENIED} with a
+   * message for the caller. A proof that holds is used up.
+   *
+   * @param method full gRPC method name, {@code rhizome.v1.AdminService/LoadModel}
+   * @param operator 32 bytes, the id of the operator's key
+   * @param firstMessage the first request message, encoded
+   */
+  public Status verify(
+      String method, byte[] nonce, byte[] operator, byte[] signature, byte[] firstMessage) {
+    Status status = nonces.check(nonce);
+    if (status.isOk()) {
+      status =
+          verifySignature(
+              operator, ProofFormat.message(method, self, nonce, firstMessage), signature);
+    }
+    return status.isOk() ? nonces.consume(nonce) : status;
+  }
+
+  /** Checks that an operator of this mesh signed a {@link ProofFormat#message}. */
+  Status verifySignature(byte[] operator, byte[] message, byte[] signature) {
+    Status status = checkOperator(operator);
+    if (status.isOk() && !enrolled.verify(NodeId.of(operator), message, signature)) {
+      return Status.UNAUTHENTICATED.withDescription(
+          "the operator's signature does not match this call on this node");
+    }
+    return status;
+  }
+}

@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity.enrollment;
+
+import io.rhizome.gossip.Bytes;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.EnrolledMembers;
+import io.rhizome.node.keys.PublicKeys;
+import io.rhizome.node.keys.Roster;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
+import java.security.PublicKey;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The mesh's members at one policy version. Immutable. */
+public final class Enrollments implements EnrolledMembers {
+  /** No members. */
+  public static final Enrollments NONE = new Enrollments(PolicySnapshot.EMPTY);
+
+  private static final Logger log = LoggerFactory.getLogger(Enrollments.class);
+
+  private final PolicySnapshot policy;
+  private final SortedMap<NodeId, Roster.Entry> nodes = new TreeMap<>();
+  private final SortedMap<NodeId, Roster.Entry> operators = new TreeMap<>();
+
+  private Enrollments(PolicySnapshot policy) {
+    this.policy = policy;
+  }
+
+  /** Reads the members from that policy. */
+  public static Enrollments of(PolicySnapshot policy) {
+    return NONE.after(policy);
+  }
+
+  /** Reads the members from a later policy; only changed resources are read. */
+  Enrollments after(PolicySnapshot next) {
+    SortedMap<ResourceKey, Resource> kept = new TreeMap<>(next.resources());
+    kept.keySet().removeIf(key -> EnrollmentKind.of(key.kind()).isEmpty());
+    Enrollments made = new Enrollments(new PolicySnapshot(next.version(), kept));
+    kept.forEach(
+        (key, resource) -> {
+          try {
+            made.add(key, resource, this);
+          } catch (IllegalArgumentException e) {
+            // Another release wrote this resource. The remaining ones are still valid.
+            log.warn("ignoring an unreadable policy resource: {}", e.getMessage());
+          }
+        });
+    return made;
+  }
+
+  private void add(ResourceKey key, Resource resource, Enrollments before) {
+    if (key.kind().equals(EnrollmentKind.NODE.text())) {
+      nodes.put(NodeId.parse(key.name()), entry(key, resource, before, before.nodes));
+    } else if (key.kind().equals(EnrollmentKind.OPERATOR.text())) {
+      operators.put(NodeId.parse(key.name()), entry(key, resource, before, before.operators));
+    }
+  }
+
+  private static Roster.Entry entry(
+      ResourceKey key,
+      Resource resource,
+      Enrollments before,
+      SortedMap<NodeId, Roster.Entry> known) {
+    Resource old = before.policy.resources().get(key);
+    Roster.Entry same = known.get(NodeId.parse(key.name()));
+    return same != null && old != null && old.body().equals(resource.body())
+        ? same
+        : EntryBody.parse(key, resource.body());
+  }
+
+  /** Returns a copy with one node's key replaced. */
+  public Enrollments withSuccessor(NodeId old, PublicKey key) {
+    SortedMap<ResourceKey, Resource> resources = new TreeMap<>(policy.resources());
+    Resource replaced = resources.remove(EnrollmentKind.NODE.key(old));
+    Roster.Entry entry = nodes.get(old);
+    if (replaced == null || entry == null) {
+      return this;
+    }
+    Roster.Entry next =
+        new Roster.Entry(entry.name(), NodeId.ofPublicKey(key.getEncoded()), key, entry.labels());
+    ResourceKey nextKey = EnrollmentKind.NODE.key(next.id());
+    resources.put(
+        nextKey,
+        new Resource(
+            nextKey,
+            replaced.version(),
+            EntryBody.of(next),
+            replaced.author(),
+            replaced.stampMillis()));
+    return of(new PolicySnapshot(policy.version(), resources));
+  }
+
+  /** Returns a snapshot with only the enrollment resources. */
+  public PolicySnapshot policy() {
+    return policy;
+  }
+
+  /** The mesh that proposals must name; empty if none was founded yet. */
+  public Optional<String> mesh() {
+    return founding().map(FoundingBody::mesh);
+  }
+
+  /** The node that was the first voter. */
+  public Optional<NodeId> founder() {
+    return founding().map(FoundingBody::founder);
+  }
+
+  private Optional<FoundingBody> founding() {
+    ResourceKey key = EnrollmentKind.FOUNDING.only();
+    return policy
+        .get(key.kind(), key.name())
+        .map(resource -> FoundingBody.parse(key, resource.body()));
+  }
+
+  /** The key that seals gossip, 32 bytes. */
+  public Optional<Bytes> meshKey() {
+    ResourceKey key = EnrollmentKind.MESH_KEY.only();
+    return policy
+        .get(key.kind(), key.name())
+        .map(resource -> MeshKeyBody.parse(key, resource.body()));
+  }
+
+  /** The policy version that last changed the mesh key. */
+  public long meshKeyVersion() {
+    Resource key = policy.resources().get(EnrollmentKind.MESH_KEY.only());
+    return key == null ? 0 : key.version();
+  }
+
+  /** The admitted nodes, ordered by id. */
+  public Collection<Roster.Entry> nodes() {
+    return Collections.unmodifiableCollection(nodes.values());
+  }
+
+  /** The admitted operators, ordered by id. */
+  public Collection<Roster.Entry> operators() {
+    return Collections.unmodifiableCollection(operators.values());
+  }
+
+  @Override
+  public boolean isNode(NodeId id) {
+    return nodes.containsKey(id);
+  }
+
+  /** The record of a key's revocation; empty if it was not revoked. */
+  public Optional<RevokedBody> revoked(NodeId id) {
+    ResourceKey key = EnrollmentKind.REVOKED.key(id);
+    return Optional.ofNullable(policy.resources().get(key))
+        .map(resource -> RevokedBody.parse(key, resource.body()));
+  }
+
+  /** The message for a node whose key was revoked; empty if it was not. */
+  public Optional<String> revocation(NodeId id) {
+    return revoked(id)
+        .map(
+            revoked ->
+                "node %s (%s) was revoked%s"
+                    .formatted(
+                        revoked.name(),
+                        id.shortName(),
+                        revoked.reason().isEmpty() ? "" : ": " + revoked.reason()));
+  }
+
+  @Override
+  public boolean isOperator(NodeId id) {
+    return operators.containsKey(id);
+  }
+
+  @Override
+  public Optional<String> name(NodeId node) {
+    return Optional.ofNullable(nodes.get(node)).map(Roster.Entry::name);
+  }
+
+  @Override
+  public SortedMap<String, String> labels(NodeId node) {
+    Roster.Entry entry = nodes.get(node);
+    return entry == null ? Collections.emptySortedMap() : entry.labels();
+  }
+
+  @Override
+  public boolean verify(NodeId signer, byte[] message, byte[] signature) {
+    Roster.Entry entry = nodes.getOrDefault(signer, operators.get(signer));
+    return entry != null && PublicKeys.verify(entry.key(), message, signature);
+  }
+}

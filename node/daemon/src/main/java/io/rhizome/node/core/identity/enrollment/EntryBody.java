@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity.enrollment;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.PublicKeys;
+import io.rhizome.node.keys.Roster;
+import io.rhizome.node.policy.ResourceKey;
+import java.security.PublicKey;
+import java.util.List;
+
+/** The body of {@code Node} and {@code Operator}: {@code {"key":..,"labels":{..},"name":..}}. */
+public final class EntryBody {
+  /** The labels that can be set only at enrollment. */
+  public static final List<String> LABELS = List.of("region", "security", "site", "tier");
+
+  private EntryBody() {}
+
+  /** Encodes an entry; throws {@link IllegalArgumentException} for an invalid field. */
+  public static String of(Roster.Entry entry) {
+    EnrollmentJson.requireName("a name", entry.name());
+    ObjectNode body = EnrollmentJson.MAPPER.createObjectNode();
+    body.put("key", PublicKeys.text(entry.key()));
+    ObjectNode labels = body.putObject("labels");
+    entry
+        .labels()
+        .forEach(
+            (label, value) -> {
+              if (!LABELS.contains(label)) {
+                throw new IllegalArgumentException(
+                    "label '%s' is not one of %s".formatted(label, String.join(", ", LABELS)));
+              }
+              labels.put(label, EnrollmentJson.requireName("label " + label, value));
+            });
+    body.put("name", entry.name());
+    return body.toString();
+  }
+
+  /**
+   * Parses a body, which may be non-canonical if another release wrote it. Throws {@link
+   * IllegalArgumentException} for an invalid field.
+   */
+  public static Roster.Entry parse(ResourceKey key, String body) {
+    JsonNode json = EnrollmentJson.read(key, body);
+    try {
+      PublicKey publicKey = PublicKeys.parse(json.path("key").asText());
+      NodeId id = NodeId.ofPublicKey(publicKey.getEncoded());
+      if (!id.toString().equals(key.name())) {
+        throw new IllegalArgumentException("the id of that key is " + id);
+      }
+      return new Roster.Entry(
+          json.path("name").asText(), id, publicKey, EnrollmentJson.texts(json.path("labels")));
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(key + ": " + e.getMessage(), e);
+    }
+  }
+}

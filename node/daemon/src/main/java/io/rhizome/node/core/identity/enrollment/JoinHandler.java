@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity.enrollment;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.Status;
+import io.rhizome.gossip.Bytes;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.JoinRequest;
+import io.rhizome.mesh.v1.JoinStatement;
+import io.rhizome.node.core.identity.Nonces;
+import io.rhizome.node.keys.Roster;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyException.Code;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.Proof;
+import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.ProposalId;
+import io.rhizome.node.policy.ResourceKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+
+/**
+ * Admits a joining node by proposing its statement under its token. The voters decide whether the
+ * token allows it. Thread-safe and non-blocking.
+ */
+public final class JoinHandler {
+  private static final int MAX_AT_ONCE = 32;
+  private static final int ATTEMPTS = 40;
+  private static final long PAUSE_MILLIS = 50;
+
+  private final NodeId self;
+  private final PolicyStore store;
+  private final Nonces nonces;
+  private final SecureRandom random = new SecureRandom();
+  private final AtomicInteger joining = new AtomicInteger();
+
+  public JoinHandler(NodeId self, PolicyStore store, LongSupplier nanoClock) {
+    this.self = self;
+    this.store = store;
+    this.nonces = new Nonces(nanoClock);
+  }
+
+  /** Issues the nonce for a join statement. */
+  public byte[] challenge() {
+    return nonces.issue();
+  }
+
+  /**
+   * Admits a key. Completes once the store has acknowledged it, and so shows it. Fails with a
+   * {@link PolicyException}, or with a gRPC status if the nonce is invalid.
+   */
+  public CompletionStage<Void> join(PublicKey joiner, JoinRequest request) {
+    JoinStatement statement;
+    try {
+      statement = JoinStatement.parseFrom(request.getStatement());
+    } catch (InvalidProtocolBufferException e) {
+      return CompletableFuture.failedFuture(
+          new PolicyException(Code.INVALID, "the statement is damaged", e));
+    }
+    byte[] nonce = statement.getNonce().toByteArray();
+    Status status = nonces.check(nonce);
+    if (status.isOk() && !Arrays.equals(statement.getSeed().toByteArray(), self.bytes())) {
+      status = Status.UNAUTHENTICATED.withDescription("the statement is for another node");
+    }
+    if (status.isOk() && !isAdmitted(joiner)) {
+      // Verify the token first, so that outsiders cannot fill the bounded set of used nonces.
+      try {
+        TokenBody unused = signedToken(store.snapshot(), request);
+      } catch (PolicyException | IllegalArgumentException e) {
+        return refused(e);
+      }
+    }
+    if (status.isOk()) {
+      status = nonces.consume(nonce);
+    }
+    if (!status.isOk()) {
+      return CompletableFuture.failedFuture(status.asRuntimeException());
+    }
+    if (joining.incrementAndGet() > MAX_AT_ONCE) {
+      joining.decrementAndGet();
+      return CompletableFuture.failedFuture(
+          new PolicyException(
+              Code.NO_QUORUM, "too many nodes are joining at once; try again in a moment"));
+    }
+    return attempt(joiner, statement, request, ATTEMPTS)
+        .whenComplete((joined, failure) -> joining.decrementAndGet());
+  }
+
+  private boolean isAdmitted(PublicKey joiner) {
+    NodeId id = NodeId.ofPublicKey(joiner.getEncoded());
+    return store.snapshot().resources().containsKey(EnrollmentKind.NODE.key(id));
+  }
+
+  /** Returns the request's token from policy, after verifying its signature. */
+  private static TokenBody signedToken(PolicySnapshot policy, JoinRequest request)
+      throws PolicyException {
+    TokenBody token = JoinRules.token(policy, EnrollmentKind.TOKEN.key(request.getTokenId()));
+    JoinRules.requireSigned(
+        token, request.getStatement().toByteArray(), request.getSignature().toByteArray());
+    return token;
+  }
+
+  private CompletionStage<Void> attempt(
+      PublicKey joiner, JoinStatement statement, JoinRequest request, int left) {
+    if (isAdmitted(joiner)) {
+      // The joiner is retrying after a lost response.
+      return CompletableFuture.completedFuture(null);
+    }
+    Proposal proposal;
+    try {
+      proposal = proposal(joiner, statement, request);
+    } catch (PolicyException | IllegalArgumentException e) {
+      return refused(e);
+    }
+    return store
+        .propose(proposal)
+        .handle((joined, failure) -> failure)
+        .thenCompose(
+            failure -> {
+              if (failure == null) {
+                return CompletableFuture.completedFuture(null);
+              }
+              Throwable cause = PolicyException.cause(failure);
+              boolean conflict =
+                  cause instanceof PolicyException refused && refused.code() == Code.CONFLICT;
+              return conflict && left > 1
+                  ? CompletableFuture.supplyAsync(
+                          () -> attempt(joiner, statement, request, left - 1),
+                          CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS))
+                      .thenCompose(again -> again)
+                  : CompletableFuture.failedFuture(cause);
+            });
+  }
+
+  private Proposal proposal(PublicKey joiner, JoinStatement statement, JoinRequest request)
+      throws PolicyException {
+    PolicySnapshot policy = store.snapshot();
+    ResourceKey tokenKey = EnrollmentKind.TOKEN.key(request.getTokenId());
+    // Reject early what the voters would reject anyway.
+    TokenBody body = signedToken(policy, request);
+    JoinRules.requireUnused(body);
+    NodeId id = NodeId.ofPublicKey(joiner.getEncoded());
+    Roster.Entry entry =
+        new Roster.Entry(statement.getName(), id, joiner, new TreeMap<>(statement.getLabelsMap()));
+    return new Proposal(
+        ProposalId.random(random),
+        statement.getMesh(),
+        policy.version(),
+        List.of(
+            Change.put(EnrollmentKind.NODE.key(id), EntryBody.of(entry), Change.ABSENT),
+            Change.put(tokenKey, body.used().text(), JoinRules.version(policy, tokenKey))),
+        new Proof(
+            Proof.By.TOKEN,
+            request.getTokenId(),
+            Bytes.of(request.getStatement().toByteArray()),
+            Bytes.of(request.getSignature().toByteArray())));
+  }
+
+  private static CompletionStage<Void> refused(Exception e) {
+    return CompletableFuture.failedFuture(
+        e instanceof PolicyException
+            ? e
+            : new PolicyException(Code.INVALID, String.valueOf(e.getMessage()), e));
+  }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity.enrollment;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.EnrolledMembers;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.PolicyWatcher;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+
+/** The current membership according to this node's policy. Thread-safe and non-blocking. */
+public final class PolicyEnrolledMembers implements EnrolledMembers {
+  private final List<Consumer<Enrollments>> listeners = new CopyOnWriteArrayList<>();
+  private volatile Enrollments current;
+
+  /** Starts from the saved membership. */
+  public PolicyEnrolledMembers(Enrollments known) {
+    this.current = known;
+  }
+
+  /** Returns the current membership. */
+  public Enrollments current() {
+    return current;
+  }
+
+  /** Adds a listener, which runs on the policy watcher's thread and must not block. */
+  public void onChange(Consumer<Enrollments> listener) {
+    listeners.add(listener);
+  }
+
+  /** Starts watching a policy store. */
+  public void watchPolicy(PolicyStore store) {
+    var unused =
+        PolicyWatcher.ofKinds(
+            store, kind -> EnrollmentKind.of(kind).isPresent(), this::applySnapshot);
+  }
+
+  /** Applies a snapshot, unless it is older than the saved membership, as at startup. */
+  private synchronized void applySnapshot(PolicySnapshot policy) {
+    if (policy.version() <= current.policy().version()
+        || !policy.resources().containsKey(EnrollmentKind.FOUNDING.only())) {
+      return;
+    }
+    Enrollments next = current.after(policy);
+    current = next;
+    listeners.forEach(listener -> listener.accept(next));
+  }
+
+  @Override
+  public boolean isNode(NodeId id) {
+    return current.isNode(id);
+  }
+
+  @Override
+  public boolean isOperator(NodeId id) {
+    return current.isOperator(id);
+  }
+
+  @Override
+  public Optional<String> name(NodeId node) {
+    return current.name(node);
+  }
+
+  @Override
+  public SortedMap<String, String> labels(NodeId node) {
+    return current.labels(node);
+  }
+
+  @Override
+  public boolean verify(NodeId signer, byte[] message, byte[] signature) {
+    return current.verify(signer, message, signature);
+  }
+}

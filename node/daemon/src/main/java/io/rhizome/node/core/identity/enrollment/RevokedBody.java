@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity.enrollment;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.policy.ResourceKey;
+
+/**
+ * The body of {@code Revoked}.
+ *
+ * @param name the key's former name
+ * @param reason a human-readable reason
+ */
+public record RevokedBody(String name, String reason) {
+  /** The reason that {@code rhizome retire} gives. */
+  public static final String RETIRED = "retired";
+
+  private static final int MAX_REASON = 256;
+
+  public RevokedBody {
+    EnrollmentJson.requireName("name", name);
+    if (reason.length() > MAX_REASON) {
+      throw new IllegalArgumentException(
+          "reason: at most %d characters, not %d".formatted(MAX_REASON, reason.length()));
+    }
+  }
+
+  /** Uses the display name if it is valid in policy, otherwise the admitted name. */
+  public static RevokedBody of(String shown, String enrolled, String reason) {
+    return new RevokedBody(EnrollmentJson.isName(shown) ? shown : enrolled, reason);
+  }
+
+  public boolean isRetirement() {
+    return reason.equals(RETIRED);
+  }
+
+  /** The resource's body in policy. */
+  public String text() {
+    ObjectNode body = EnrollmentJson.MAPPER.createObjectNode();
+    body.put("name", name);
+    body.put("reason", reason);
+    return body.toString();
+  }
+
+  /** Reads what {@link #text} wrote. */
+  public static RevokedBody parse(ResourceKey key, String body) {
+    JsonNode json = EnrollmentJson.read(key, body);
+    return new RevokedBody(json.path("name").asText(), json.path("reason").asText());
+  }
+}

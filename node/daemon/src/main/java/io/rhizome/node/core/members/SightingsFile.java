@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.members;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Residency;
+import io.rhizome.mesh.v1.SightingList;
+import io.rhizome.store.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps the sightings on disk, as a {@code SightingList}. Thread-safe; blocks. */
+public final class SightingsFile {
+  private static final Logger log = LoggerFactory.getLogger(SightingsFile.class);
+
+  /** The time between two writes if nothing changes: the error of last-seen times after a crash. */
+  static final long REFRESH_MILLIS = 600_000;
+
+  /**
+   * The pause between two writes for each member, so that a large mesh does not wear out a disk.
+   */
+  private static final long PAUSE_PER_MEMBER_MILLIS = 30;
+
+  private final Path file;
+  private List<Gist> written = List.of();
+  private long writtenMillis;
+  private boolean failing;
+
+  /** The part of a sighting whose change is worth a write. Labels change with measurements. */
+  private record Gist(NodeId id, long lastSeenMillis, List<Residency> models) {
+    static Gist of(Sighting sighting) {
+      return new Gist(sighting.id(), sighting.endingAt(-1).seenMillis(), sighting.allModels());
+    }
+  }
+
+  public SightingsFile(Path file) {
+    this.file = file;
+  }
+
+  /** Reads the file. Gives an empty list if it is damaged, because peers know the same. */
+  public List<Sighting> load() {
+    try {
+      return Files.exists(file)
+          ? SightingMessages.fromMessage(SightingList.parseFrom(Files.readAllBytes(file)))
+          : List.of();
+    } catch (IOException | IllegalArgumentException e) {
+      log.warn("{} is unreadable, so peers are asked for absent members: {}", file, e.getMessage());
+      return List.of();
+    }
+  }
+
+  /** Writes the sightings if they have changed, or if the file is old. */
+  public synchronized void saveIfDue(Collection<Sighting> sightings, long nowMillis) {
+    long age = Math.abs(nowMillis - writtenMillis);
+    if (age >= PAUSE_PER_MEMBER_MILLIS * sightings.size()
+        && (age >= REFRESH_MILLIS || !gist(sightings).equals(written))) {
+      save(sightings, nowMillis);
+    }
+  }
+
+  /** Writes the sightings. After a failure, the next call of {@link #saveIfDue} tries again. */
+  public synchronized void save(Collection<Sighting> sightings, long nowMillis) {
+    SightingList.Builder list = SightingList.newBuilder();
+    sightings.forEach(
+        each -> list.addMembers(SightingMessages.toMessage(each.endingAt(nowMillis))));
+    try {
+      DurableFiles.replace(file, list.build().toByteArray());
+      written = gist(sightings);
+      writtenMillis = nowMillis;
+      failing = false;
+    } catch (IOException e) {
+      if (!failing) {
+        log.warn("the list of members cannot be saved yet: {}", e.getMessage());
+      }
+      failing = true;
+    }
+  }
+
+  private static List<Gist> gist(Collection<Sighting> sightings) {
+    return sightings.stream().map(Gist::of).toList();
+  }
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.mesh;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.rhizome.node.core.mesh.link.BackgroundTraffic;
+import io.rhizome.node.core.mesh.link.BackgroundTraffic.Kind;
+import io.rhizome.node.core.mesh.link.LinkTraffic;
+
+/** Adds the messages of calls between sites to the {@link BackgroundTraffic} of their link. */
+final class BackgroundCalls {
+  private BackgroundCalls() {}
+
+  private static void count(BackgroundTraffic link, Kind kind, Object message) {
+    link.onMessage(kind, message instanceof MessageLite proto ? proto.getSerializedSize() : 0);
+  }
+
+  /** Counts the calls of one channel. */
+  record Outbound(BackgroundTraffic link) implements ClientInterceptor {
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(
+        MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+      ClientCall<Q, R> call = next.newCall(method, options);
+      Kind kind = Kind.of(method);
+      if (kind == null) {
+        return call;
+      }
+      return new SimpleForwardingClientCall<>(call) {
+        @Override
+        public void start(Listener<R> listener, Metadata headers) {
+          super.start(
+              new SimpleForwardingClientCallListener<>(listener) {
+                @Override
+                public void onMessage(R message) {
+                  count(link, kind, message);
+                  super.onMessage(message);
+                }
+              },
+              headers);
+        }
+
+        @Override
+        public void sendMessage(Q message) {
+          count(link, kind, message);
+          super.sendMessage(message);
+        }
+      };
+    }
+  }
+
+  /** Counts the calls that the mesh port serves. */
+  record Inbound(LinkTraffic traffic) implements ServerInterceptor {
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      Kind kind = Kind.of(call.getMethodDescriptor());
+      LinkTraffic.Counters link =
+          kind == null ? null : traffic.to(PeerIdentity.of(call)).orElse(null);
+      if (kind == null || link == null) {
+        return next.startCall(call, headers);
+      }
+      ServerCall<Q, R> counted =
+          new SimpleForwardingServerCall<>(call) {
+            @Override
+            public void sendMessage(R message) {
+              count(link.background(), kind, message);
+              super.sendMessage(message);
+            }
+          };
+      return new SimpleForwardingServerCallListener<>(next.startCall(counted, headers)) {
+        @Override
+        public void onMessage(Q message) {
+          count(link.background(), kind, message);
+          super.onMessage(message);
+        }
+      };
+    }
+  }
+}

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.mesh;
+
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.netty.channel.Channel;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.EventLoops;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The circuits that this node relays. A circuit joins a connection from a caller with one from its
+ * target. Each has its own sockets, so that none waits for another. Thread-safe; does not block.
+ */
+public final class Circuits {
+  /** Counts the circuits from and to one node. Each buffers about 100 KiB at most. */
+  public static final int MAX_PER_NODE = 512;
+
+  private static final int MAX = 2_048;
+
+  /** The time for both ends to connect, beyond the round trips of their links. */
+  private static final Duration CONNECT_TIME = Duration.ofSeconds(5);
+
+  private final NodeId self;
+  private final EventLoops loops;
+  private final LinkProfiles links;
+  private final Predicate<NodeId> enrolled;
+  private final BiPredicate<NodeId, RelayTicket> invite;
+  private final Set<Circuit> open = new HashSet<>();
+  private final Map<NodeId, Integer> counts = new HashMap<>();
+  private final Map<RelayTicket, CircuitEnd> unclaimed = new HashMap<>();
+
+  /** One end of a circuit, with its node. */
+  private record Party(NodeId node, RelayTicket ticket, CircuitEnd end) {}
+
+  private final class Circuit {
+    final List<Party> parties;
+
+    Circuit(NodeId caller, NodeId target) {
+      parties = List.of(party(caller), party(target));
+      CircuitEnd.join(parties.get(0).end(), parties.get(1).end());
+    }
+
+    private Party party(NodeId node) {
+      return new Party(
+          node, RelayTicket.random(), new CircuitEnd(socket -> prepare(this, node, socket)));
+    }
+  }
+
+  /**
+   * Creates a relay without circuits.
+   *
+   * @param invite sends a ticket to a node; returns false if there is no way to that node
+   */
+  public Circuits(
+      NodeId self,
+      EventLoops loops,
+      LinkProfiles links,
+      Predicate<NodeId> enrolled,
+      BiPredicate<NodeId, RelayTicket> invite) {
+    this.self = self;
+    this.loops = loops;
+    this.links = links;
+    this.enrolled = enrolled;
+    this.invite = invite;
+  }
+
+  /** Reserves a circuit, invites its target, and returns the caller's ticket. */
+  public RelayTicket open(NodeId caller, NodeId target) throws StatusException {
+    if (!enrolled.test(caller) || !enrolled.test(target)) {
+      throw EnrolledPeerInterceptor.refusal(enrolled.test(caller) ? target : caller).asException();
+    }
+    Circuit circuit = new Circuit(caller, target);
+    reserve(circuit);
+    if (!invite.test(target, circuit.parties.get(1).ticket())) {
+      release(circuit);
+      throw Status.UNAVAILABLE
+          .withDescription("node " + target.shortName() + " has no connection to it")
+          .asException();
+    }
+    Duration limit = links.to(target).allow(links.to(caller).allow(CONNECT_TIME));
+    var unused =
+        loops.current().schedule(() -> expire(circuit), limit.toNanos(), TimeUnit.NANOSECONDS);
+    return circuit.parties.get(0).ticket();
+  }
+
+  private synchronized void reserve(Circuit circuit) throws StatusException {
+    if (open.size() >= MAX) {
+      throw full("it relays %d connections already".formatted(MAX));
+    }
+    for (Party party : circuit.parties) {
+      if (!party.node().equals(self) && counts.getOrDefault(party.node(), 0) >= MAX_PER_NODE) {
+        throw full(
+            "it relays %d connections of node %s already"
+                .formatted(MAX_PER_NODE, party.node().shortName()));
+      }
+    }
+    open.add(circuit);
+    for (Party party : circuit.parties) {
+      counts.merge(party.node(), 1, Integer::sum);
+      unclaimed.put(party.ticket(), party.end());
+    }
+  }
+
+  private static StatusException full(String why) {
+    return Status.RESOURCE_EXHAUSTED.withDescription(why).asException();
+  }
+
+  private synchronized void release(Circuit circuit) {
+    if (open.remove(circuit)) {
+      for (Party party : circuit.parties) {
+        counts.computeIfPresent(party.node(), (node, count) -> count == 1 ? null : count - 1);
+        unclaimed.remove(party.ticket());
+      }
+    }
+  }
+
+  /** Returns the end that a ticket stands for, once; null if there is none. */
+  synchronized @Nullable CircuitEnd claim(RelayTicket ticket) {
+    return unclaimed.remove(ticket);
+  }
+
+  private void prepare(Circuit circuit, NodeId node, Channel socket) {
+    // TCP's probes find a vanished end, and keep the mapping of its NAT alive.
+    loops.keepAliveOptions().forEach(socket.config()::setOption);
+    links.traffic().to(node).ifPresent(link -> LinkMeter.count(socket, link));
+    socket.closeFuture().addListener(closed -> onClosed(circuit));
+  }
+
+  /** The circuit counts against the limits until its other end has sent what it holds. */
+  private void onClosed(Circuit circuit) {
+    circuit.parties.forEach(party -> party.end().finish());
+    if (circuit.parties.stream().noneMatch(party -> party.end().isOpen())) {
+      release(circuit);
+    }
+  }
+
+  private void expire(Circuit circuit) {
+    if (!circuit.parties.stream().allMatch(party -> party.end().isAttached())) {
+      abort(circuit);
+    }
+  }
+
+  private void abort(Circuit circuit) {
+    release(circuit);
+    circuit.parties.forEach(party -> party.end().abort());
+  }
+
+  /** Closes the circuits from and to nodes that are no longer enrolled. */
+  public void closeRevoked() {
+    snapshot().stream()
+        .filter(circuit -> !circuit.parties.stream().map(Party::node).allMatch(enrolled))
+        .forEach(this::abort);
+  }
+
+  public void closeAll() {
+    snapshot().forEach(this::abort);
+  }
+
+  private synchronized List<Circuit> snapshot() {
+    return List.copyOf(open);
+  }
+
+  /** The number of open and opening circuits. */
+  public synchronized int size() {
+    return open.size();
+  }
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.mesh;
+
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.core.mesh.link.CallTimeouts;
+import io.rhizome.node.core.mesh.link.ConnectionTimeouts;
+import io.rhizome.node.core.mesh.link.LinkEstimate;
+import io.rhizome.node.core.mesh.link.LinkProfile;
+import io.rhizome.node.core.mesh.link.LinkTraffic;
+import io.rhizome.node.core.mesh.link.PathWatch;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.function.BiPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Classifies the links of this node by policy and measurement. A link is thin if any node at either
+ * end advertises that it measured so. Thread-safe; does not block.
+ */
+public final class LinkProfiles {
+  /** The label that lists the sites to which a node measured a thin link, with commas between. */
+  public static final String THIN_LABEL = "thin-links";
+
+  private static final int MAX_LABEL_LENGTH = 128;
+
+  private final Supplier<MembershipView> membership;
+  private final LinkTraffic traffic;
+  private volatile BiPredicate<String, String> priced = (site, other) -> false;
+  private volatile @Nullable Advertised advertised;
+
+  /** The thin links of one version of the membership, each as a pair of sites in both orders. */
+  private record Advertised(long version, Set<List<String>> thin) {}
+
+  public LinkProfiles(Supplier<MembershipView> membership, LinkTraffic traffic) {
+    this.membership = membership;
+    this.traffic = traffic;
+  }
+
+  /** Lets a gRPC channel to a peer use these sockets, with the meters and time-outs of its link. */
+  public CallTimeouts equip(
+      NettyChannelBuilder builder,
+      ChannelFactory<? extends Channel> sockets,
+      EventLoops loops,
+      PeerPath path,
+      PathWatch watch) {
+    LinkTraffic.Counters link = traffic.through(path.firstHop(), path.peer()).orElse(null);
+    return ConnectionTimeouts.install(
+        builder,
+        link == null ? sockets : LinkMeter.install(builder, sockets, link),
+        loops,
+        () -> to(path.peer()),
+        watch);
+  }
+
+  /** The counters and measurements from which the profiles derive. */
+  public LinkTraffic traffic() {
+    return traffic;
+  }
+
+  /** Sets the test of whether policy gives the link between two sites a price or a cap. */
+  public void setPriced(BiPredicate<String, String> priced) {
+    this.priced = priced;
+  }
+
+  /** Returns the profile of the path to a peer. */
+  public LinkProfile to(NodeId peer) {
+    Member member = membership.get().members().get(peer);
+    long probedNanos = member == null ? 0 : Math.max(0, member.rttNanos());
+    LinkEstimate measured = traffic.to(peer).map(LinkTraffic.Counters::estimate).orElse(null);
+    if (measured == null) {
+      return new LinkProfile(false, false, probedNanos);
+    }
+    String other = traffic.siteOf(peer);
+    long rttNanos = Math.max(probedNanos, measured.rttNanos());
+    return new LinkProfile(
+        priced.test(traffic.site(), other),
+        isThin(traffic.site(), other),
+        rttNanos,
+        rttNanos == 0 ? LinkProfile.UNMEASURED.rttVariationNanos() : measured.rttVariationNanos());
+  }
+
+  /** True if other sites reach a member only through relays. The member may be this node. */
+  public boolean dialsOutOnly(NodeId node) {
+    Member member = membership.get().members().get(node);
+    return member != null && member.relaying().dialsOutOnly();
+  }
+
+  /** True if the link between two sites is priced, capped, or known to be thin. */
+  public boolean isMetered(String site, String other) {
+    return priced.test(site, other) || isThin(site, other);
+  }
+
+  /** True if a node of one of two sites measured that the link between them is thin. */
+  public boolean isThin(String site, String other) {
+    return (site.equals(traffic.site()) && traffic.isThin(other))
+        || (other.equals(traffic.site()) && traffic.isThin(site))
+        || advertisedThin().contains(List.of(site, other));
+  }
+
+  private Set<List<String>> advertisedThin() {
+    MembershipView view = membership.get();
+    Advertised known = advertised;
+    if (known == null || known.version() != view.version()) {
+      Set<List<String>> thin = new HashSet<>();
+      for (Member member : view.members().values()) {
+        String sites = member.state().labels().get(THIN_LABEL);
+        if (sites != null && member.status() != Member.Status.LEFT) {
+          String site = traffic.siteOf(member.id());
+          for (String other : sites.split(",", -1)) {
+            thin.add(List.of(site, other));
+            thin.add(List.of(other, site));
+          }
+        }
+      }
+      thin.removeIf(ends -> ends.contains("") || ends.get(0).equals(ends.get(1)));
+      known = new Advertised(view.version(), thin);
+      advertised = known;
+    }
+    return known.thin();
+  }
+
+  /** The value of this node's {@link #THIN_LABEL}, with as many sites as fit; empty for none. */
+  public String thinLabel() {
+    StringJoiner sites = new StringJoiner(",");
+    for (String site : traffic.bySite().keySet()) {
+      if (traffic.isThin(site) && sites.length() + site.length() < MAX_LABEL_LENGTH) {
+        sites.add(site);
+      }
+    }
+    return sites.toString();
+  }
+}

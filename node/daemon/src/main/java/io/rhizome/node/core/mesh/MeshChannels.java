@@ -1,0 +1,414 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.mesh;
+
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ConnectTimeoutException;
+import io.netty.channel.EventLoop;
+import io.netty.channel.ReflectiveChannelFactory;
+import io.netty.handler.ssl.SslContext;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.OpenCircuitRequest;
+import io.rhizome.mesh.v1.RelayServiceGrpc;
+import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.core.identity.MeshTls;
+import io.rhizome.node.core.mesh.link.CallTimeouts;
+import io.rhizome.node.core.mesh.link.LinkTraffic;
+import io.rhizome.node.core.mesh.link.Liveness;
+import io.rhizome.node.core.mesh.link.PathWatch;
+import java.net.NoRouteToHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps at most one connection per peer, path, lane and event loop. Thread-safe; does not block.
+ *
+ * <p>A connection opens on first use. It closes when the peer or its relay leaves, restarts or
+ * changes its address. A failing connection is replaced on use, because gRPC would back off for up
+ * to two minutes.
+ */
+public final class MeshChannels implements AutoCloseable {
+  /** Marks a call that counts as a request in the {@link LinkTraffic}. */
+  public static final CallOptions.Key<Boolean> FORWARDS_REQUEST =
+      CallOptions.Key.createWithDefault("rhizome-forwards-request", false);
+
+  /** Marks a call that may be sent again over another path until its answer begins. */
+  public static final CallOptions.Key<Boolean> REPEATABLE =
+      CallOptions.Key.createWithDefault("rhizome-repeatable", false);
+
+  /** Restricts the relays through which the data of a call may pass. */
+  public static final CallOptions.Key<RelayRule> RELAY_RULE =
+      CallOptions.Key.createWithDefault("rhizome-relay-rule", RelayRule.ANY);
+
+  private static final Status NO_PATH =
+      Status.UNAVAILABLE.withDescription("no path leads to the node");
+
+  private static final int FLOW_CONTROL_WINDOW = 1 << 20;
+
+  /** Exceeds the time for which a relay waits for the other end of a circuit. */
+  private static final Duration CHECK_TIME = Duration.ofSeconds(6);
+
+  /** Keeps a link that fails now and then from costing a new circuit each time. */
+  private static final long MIN_DETOUR_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private static final Duration OPEN_CIRCUIT_TIME = Duration.ofSeconds(3);
+
+  private final EventLoops loops;
+  private final MeshTls tls;
+  private final Supplier<MembershipView> membership;
+  private final int maxMessageBytes;
+  private final LinkProfiles links;
+  private final ConcurrentMap<Key, PeerConnection> connections = new ConcurrentHashMap<>();
+  private final ConcurrentMap<NodeId, SslContext> contexts = new ConcurrentHashMap<>();
+  private final PathChecks checks;
+  private volatile @Nullable OwnRelay ownRelay;
+  private volatile boolean closed;
+
+  private record Key(PeerPath path, Lane lane, EventLoop loop) {}
+
+  private record OwnRelay(
+      Endpoint address, Function<NodeId, CompletableFuture<RelayTicket>> openCircuit) {}
+
+  public MeshChannels(
+      EventLoops loops,
+      MeshTls tls,
+      Supplier<MembershipView> membership,
+      int maxMessageBytes,
+      LinkTraffic traffic) {
+    this.loops = loops;
+    this.tls = tls;
+    this.membership = membership;
+    this.maxMessageBytes = maxMessageBytes;
+    this.links = new LinkProfiles(membership, traffic);
+    this.checks = new PathChecks(peer -> links.to(peer).isMetered());
+  }
+
+  /** What is known of the links that the connections cross. */
+  public LinkProfiles links() {
+    return links;
+  }
+
+  /** Returns the channel for control traffic, as {@link #to(NodeId, Lane)} does. */
+  public @Nullable ManagedChannel to(NodeId peer) {
+    return to(peer, Lane.CONTROL);
+  }
+
+  /** Returns a caller whose calls travel in one lane. */
+  public PeerCalls calls(Lane lane) {
+    return new PeerCalls(peer -> to(peer, lane));
+  }
+
+  /** Lets this node be its own relay to the peers that keep a stream open to it. */
+  public void relayItself(
+      Endpoint address, Function<NodeId, CompletableFuture<RelayTicket>> openCircuit) {
+    ownRelay = new OwnRelay(address, openCircuit);
+  }
+
+  /**
+   * Returns the channel to a peer, directly or through relays; null if the node is not a usable
+   * member.
+   */
+  public @Nullable ManagedChannel to(NodeId peer, Lane lane) {
+    MembershipView view = membership.get();
+    Member member = view.members().get(peer);
+    if (member == null || !member.status().usable()) {
+      return null;
+    }
+    return view.members().size() <= 2 && !member.relaying().dialsOutOnly()
+        ? over(PeerPath.direct(peer), lane)
+        : new MultipathChannel(options -> new CallPaths(peer, lane, options.getOption(RELAY_RULE)));
+  }
+
+  /**
+   * Returns the connection over one path; null unless both its nodes are usable. Direct requests
+   * and bulk data stay on the calling event loop. Other traffic has one connection for all loops.
+   */
+  private @Nullable ManagedChannel over(PeerPath path, Lane lane) {
+    boolean perLoop = path.isDirect() && lane != Lane.CONTROL;
+    Key key = new Key(path, lane, perLoop ? loops.current() : loops.of(path.peer()));
+    PeerConnection connection = connections.get(key);
+    if (connection != null && !connection.isStuck()) {
+      return connection.channel();
+    }
+    if (connection != null && connections.remove(key, connection)) {
+      connection.channel().shutdown();
+    }
+    MembershipView view = membership.get();
+    Member peer = view.members().get(path.peer());
+    Member hop = view.members().get(path.firstHop());
+    if (peer == null || hop == null || !peer.status().usable() || !hop.status().usable()) {
+      return null;
+    }
+    PeerConnection made =
+        connections.computeIfAbsent(key, k -> connect(k, peer, hop, new Watch(path)));
+    // The membership listener may have run before the connection was registered.
+    if (made.fate(membership.get()) != PeerConnection.Fate.KEEP && connections.remove(key, made)) {
+      made.channel().shutdown();
+      return null;
+    }
+    return made.channel();
+  }
+
+  /** Drops the connections that no longer lead to a usable member. */
+  public void onMembershipChange(MembershipView view) {
+    contexts.keySet().retainAll(view.members().keySet());
+    connections.forEach(
+        (key, connection) -> {
+          PeerConnection.Fate fate = connection.fate(view);
+          if (fate != PeerConnection.Fate.KEEP && connections.remove(key, connection)) {
+            if (fate == PeerConnection.Fate.ABORT) {
+              connection.channel().shutdownNow();
+            } else {
+              connection.channel().shutdown();
+            }
+          }
+        });
+  }
+
+  /** Starts the checks that are due, and ends needless detours. Call about twice a second. */
+  public void reviewPaths() {
+    MembershipView view = membership.get();
+    checks.onTick(System.nanoTime(), view).forEach(this::run);
+    connections.forEach(
+        (key, connection) -> {
+          if (isNeedlessDetour(view, key.path(), connection)) {
+            // A standing stream would keep its detour for ever. Its owner opens it again.
+            Liveness.Use use = connection.calls().use();
+            if (use == Liveness.Use.STREAM && connections.remove(key, connection)) {
+              connection.channel().shutdownNow();
+            } else if (use == Liveness.Use.IDLE && connections.remove(key, connection)) {
+              connection.channel().shutdown();
+            }
+          }
+        });
+  }
+
+  private boolean isNeedlessDetour(MembershipView view, PeerPath path, PeerConnection connection) {
+    Member peer = path.isDirect() ? null : view.members().get(path.peer());
+    return peer != null
+        && System.nanoTime() - connection.madeNanos() > MIN_DETOUR_NANOS
+        && PeerPaths.firstHops(view, peer, checks.findings(peer.id())).equals(List.of(peer.id()));
+  }
+
+  private void run(PathChecks.Check check) {
+    Consumer<Boolean> result =
+        works -> {
+          PathChecks.Check next = checks.onResult(System.nanoTime(), check, works);
+          if (next != null) {
+            run(next);
+          }
+        };
+    MembershipView view = membership.get();
+    Member peer = view.members().get(check.path().peer());
+    Member hop = view.members().get(check.path().firstHop());
+    if (peer == null || hop == null || closed) {
+      result.accept(false);
+      return;
+    }
+    ManagedChannel channel = connectOnce(peer, hop);
+    long limitNanos = links.to(peer.id()).allow(CHECK_TIME).toNanos();
+    try {
+      var unused = loops.current().schedule(channel::shutdownNow, limitNanos, TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException e) {
+      channel.shutdownNow(); // The event loops have shut down.
+    }
+    awaitConnected(channel, result);
+  }
+
+  /** Returns the peers whose direct path was replaced by a relay. */
+  public List<Detour> detours() {
+    return checks.detours(System.nanoTime());
+  }
+
+  /** Reports whether a member's key answers at its advertised address, on a new connection. */
+  public void tryDirect(Member member, Consumer<Boolean> reached) {
+    awaitConnected(connectOnce(member, member), reached);
+  }
+
+  private ManagedChannel connectOnce(Member peer, Member hop) {
+    Key key = new Key(new PeerPath(peer.id(), hop.id()), Lane.CONTROL, loops.current());
+    return connect(key, peer, hop, PathWatch.NONE).channel();
+  }
+
+  private static void awaitConnected(ManagedChannel channel, Consumer<Boolean> reached) {
+    ConnectivityState state = channel.getState(true);
+    if (state == ConnectivityState.IDLE || state == ConnectivityState.CONNECTING) {
+      channel.notifyWhenStateChanged(state, () -> awaitConnected(channel, reached));
+    } else {
+      channel.shutdownNow();
+      reached.accept(state == ConnectivityState.READY);
+    }
+  }
+
+  private SslContext context(NodeId peer) {
+    try {
+      return tls.client(peer);
+    } catch (SSLException e) {
+      throw new IllegalStateException("cannot set up TLS to " + peer.shortName(), e);
+    }
+  }
+
+  private PeerConnection connect(Key key, Member peer, Member hop, PathWatch watch) {
+    OwnRelay own = hop.id().equals(membership.get().self()) ? ownRelay : null;
+    Endpoint address = own != null ? own.address() : hop.state().mesh();
+
+    NettyChannelBuilder builder =
+        NettyChannelBuilder.forAddress(address.host(), address.port())
+            .channelType(loops.clientChannel())
+            .eventLoopGroup(key.loop())
+            .sslContext(contexts.computeIfAbsent(peer.id(), this::context))
+            .directExecutor()
+            .disableRetry()
+            .initialFlowControlWindow(FLOW_CONTROL_WINDOW)
+            .maxInboundMessageSize(maxMessageBytes);
+    if (key.lane() == Lane.CONTROL) {
+      builder.flowControlWindow(FLOW_CONTROL_WINDOW); // Tuning it costs a ping for each message.
+    }
+    ChannelFactory<Channel> sockets = new ReflectiveChannelFactory<>(loops.clientChannel());
+    if (!key.path().isDirect()) {
+      sockets =
+          TicketWriter.install(
+              sockets,
+              () -> own != null ? own.openCircuit().apply(peer.id()) : openCircuit(key.path()));
+    }
+    CallTimeouts calls = links.equip(builder, sockets, loops, key.path(), watch);
+    return new PeerConnection(builder.build(), peer, hop, System.nanoTime(), calls);
+  }
+
+  private CompletableFuture<RelayTicket> openCircuit(PeerPath path) {
+    return new PeerCalls(relay -> over(PeerPath.direct(relay), Lane.CONTROL))
+        .call(
+            path.firstHop(),
+            RelayServiceGrpc.getOpenCircuitMethod(),
+            OpenCircuitRequest.newBuilder()
+                .setTarget(ByteString.copyFrom(path.peer().bytes()))
+                .build(),
+            PeerCalls.within(OPEN_CIRCUIT_TIME))
+        .thenApply(response -> new RelayTicket(response.getTicket()));
+  }
+
+  private final class Watch implements PathWatch {
+    private final PeerPath path;
+
+    Watch(PeerPath path) {
+      this.path = path;
+    }
+
+    @Override
+    public void onTrouble() {
+      checks.onTrouble(System.nanoTime(), path);
+    }
+
+    @Override
+    public Trust trust() {
+      return checks.trust(path);
+    }
+  }
+
+  /** The paths of one call, from the membership as it is at each attempt. */
+  private final class CallPaths implements FailoverCall.Paths {
+    private final NodeId peer;
+    private final Lane lane;
+    private final RelayRule rule;
+    private final List<PeerPath> tried = new ArrayList<>(2);
+    private Status whyNone = NO_PATH;
+
+    /** True if the latest path was the direct one, and its host did not answer at all. */
+    private boolean hostIsSilent;
+
+    CallPaths(NodeId peer, Lane lane, RelayRule rule) {
+      this.peer = peer;
+      this.lane = lane;
+      this.rule = rule;
+    }
+
+    @Override
+    public @Nullable ManagedChannel next() {
+      MembershipView view = membership.get();
+      Member member = view.members().get(peer);
+      for (NodeId hop : member == null ? List.<NodeId>of() : firstHops(view, member)) {
+        PeerPath path = new PeerPath(peer, hop);
+        boolean mayTry = path.isDirect() || tried.size() <= PeerPaths.MAX_RELAYS;
+        if (mayTry && !tried.contains(path) && isAllowed(view, path)) {
+          tried.add(path);
+          ManagedChannel channel = over(path, lane);
+          if (channel != null) {
+            return channel;
+          }
+        }
+      }
+      return null;
+    }
+
+    /**
+     * If the peer's host ignores connections while it answers gossip, the call tries a detour
+     * before any check has ended. On a metered link, gossip's last answer may be too old for that.
+     */
+    private List<NodeId> firstHops(MembershipView view, Member member) {
+      PeerPaths.Findings known = checks.findings(peer);
+      List<NodeId> hops = PeerPaths.firstHops(view, member, known);
+      return hostIsSilent
+              && hops.equals(List.of(peer))
+              && PeerPaths.hasAnswered(member)
+              && !links.to(peer).isMetered()
+          ? PeerPaths.detours(view, member, known)
+          : hops;
+    }
+
+    private boolean isAllowed(MembershipView view, PeerPath path) {
+      if (path.isDirect() || path.firstHop().equals(view.self())) {
+        return true;
+      }
+      String objection = view.member(path.firstHop()).map(rule::objectionTo).orElse(null);
+      if (objection != null) {
+        whyNone =
+            Status.FAILED_PRECONDITION.withDescription(
+                "node %s is behind a relay: %s".formatted(PeerPaths.nameOf(view, peer), objection));
+      }
+      return objection == null;
+    }
+
+    @Override
+    public void onFailed(Status status) {
+      PeerPath path = tried.get(tried.size() - 1);
+      Throwable cause = status.getCause();
+      hostIsSilent =
+          path.isDirect()
+              && (cause instanceof ConnectTimeoutException
+                  || cause instanceof NoRouteToHostException);
+      checks.onFailed(System.nanoTime(), path);
+    }
+
+    @Override
+    public Status whyNone() {
+      return whyNone;
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    connections.values().forEach(connection -> connection.channel().shutdownNow());
+    connections.clear();
+  }
+}

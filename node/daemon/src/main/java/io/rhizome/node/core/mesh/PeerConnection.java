@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.mesh;
+
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.Reachability;
+import io.rhizome.node.core.mesh.link.CallTimeouts;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An outbound connection, with its nodes as they were when it was made.
+ *
+ * @param firstHop the relay, or the peer if the connection is direct
+ * @param calls knows the open calls, and when bytes last arrived
+ */
+record PeerConnection(
+    ManagedChannel channel, Member peer, Member firstHop, long madeNanos, CallTimeouts calls) {
+  /** The minimum age at which a failing connection is replaced. */
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  /** Bytes within this time outweigh the suspicion of a relay. */
+  private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** What happens to a connection after a change of the membership, from mild to severe. */
+  enum Fate {
+    KEEP,
+    /** Running calls may finish. */
+    FINISH,
+    /** Running calls fail, so that they are retried. */
+    ABORT
+  }
+
+  boolean isStuck() {
+    return channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE
+        && System.nanoTime() - madeNanos > RETRY_NANOS;
+  }
+
+  Fate fate(MembershipView view) {
+    Member target = view.members().get(peer.id());
+    Fate ofPeer = fate(peer, target);
+    if (firstHop.id().equals(peer.id()) || target == null) {
+      return ofPeer;
+    }
+    Member relay = view.members().get(firstHop.id());
+    Fate ofRelay =
+        isSilent(relay) && hasOtherPath(view, target) ? Fate.ABORT : fate(firstHop, relay);
+    return ofRelay.compareTo(ofPeer) > 0 ? ofRelay : ofPeer;
+  }
+
+  /** A peer that accepts connections may have its direct path again, or another detour. */
+  private static boolean hasOtherPath(MembershipView view, Member target) {
+    return !target.relaying().dialsOutOnly()
+        || PeerPaths.firstHops(view, target, PeerPaths.Findings.NONE).size() > 1;
+  }
+
+  /** Calls need not wait for a relay's death if they have another path. */
+  private boolean isSilent(@Nullable Member relay) {
+    return relay != null
+        && relay.status() == Member.Status.SUSPECT
+        && relay.reachability() instanceof Reachability.None
+        && System.nanoTime() - calls.readNanos() > RECENT_NANOS;
+  }
+
+  private static Fate fate(Member then, @Nullable Member now) {
+    if (now == null
+        || now.status() == Member.Status.DEAD
+        || now.incarnation() >>> 32 != then.incarnation() >>> 32) {
+      return Fate.ABORT;
+    }
+    return now.status().usable() && now.state().mesh().equals(then.state().mesh())
+        ? Fate.KEEP
+        : Fate.FINISH;
+  }
+}

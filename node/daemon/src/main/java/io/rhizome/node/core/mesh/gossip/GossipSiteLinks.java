@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.mesh.gossip;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.port.SiteLinks;
+import io.rhizome.node.core.mesh.LinkProfiles;
+
+/** Tells gossip the admitted site of each node, and which links are metered. */
+public final class GossipSiteLinks implements SiteLinks {
+  private final LinkProfiles links;
+
+  public GossipSiteLinks(LinkProfiles links) {
+    this.links = links;
+  }
+
+  @Override
+  public String siteOf(NodeId node) {
+    return links.traffic().siteOf(node);
+  }
+
+  @Override
+  public boolean isMetered(NodeId peer) {
+    return links.to(peer).isMetered();
+  }
+}

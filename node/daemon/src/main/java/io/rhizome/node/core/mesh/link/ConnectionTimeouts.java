@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.mesh.link;
+
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.ReflectiveChannelFactory;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.ssl.SslHandler;
+import io.rhizome.node.base.runtime.EventLoops;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The time-outs of one connection between nodes: to connect, for the TLS handshake, and for a
+ * silent peer. Drives {@link Liveness}. It replaces gRPC's keepalive, whose times are fixed, and
+ * which does not count the bytes of an incomplete frame as a sign of life. It reports the trouble
+ * of an outbound connection to its {@link PathWatch}.
+ */
+public final class ConnectionTimeouts extends ChannelDuplexHandler {
+  private static final Duration CONNECT_TIME = Duration.ofSeconds(2);
+
+  /** A packet that TCP had to send again so often in a row was hardly lost by chance. */
+  private static final int TROUBLE_RETRANSMITS = 2;
+
+  private final Supplier<LinkProfile> link;
+  private final PathWatch watch;
+  private final @Nullable CallTimeouts calls;
+  private final Liveness liveness = new Liveness();
+  private @Nullable Future<?> ticks;
+  private boolean tlsSeen;
+
+  private ConnectionTimeouts(
+      Supplier<LinkProfile> link, PathWatch watch, @Nullable CallTimeouts calls) {
+    this.watch = watch;
+    this.link = link;
+    this.calls = calls;
+  }
+
+  /** Lets a gRPC channel use these sockets, with time-outs for them and for its calls. */
+  public static CallTimeouts install(
+      NettyChannelBuilder builder,
+      ChannelFactory<? extends Channel> sockets,
+      EventLoops loops,
+      Supplier<LinkProfile> link,
+      PathWatch watch) {
+    CallTimeouts calls =
+        new CallTimeouts(
+            link,
+            watch,
+            (task, nanos) -> loops.current().schedule(task, nanos, TimeUnit.NANOSECONDS),
+            System::nanoTime);
+    builder
+        .intercept(calls)
+        .channelFactory(
+            () -> {
+              Channel socket = sockets.newChannel();
+              socket.pipeline().addFirst(new ConnectionTimeouts(link, watch, calls));
+              return socket;
+            });
+    return calls;
+  }
+
+  /**
+   * Gives a gRPC channel to an address the time-outs of a thin link, because nothing is known of
+   * its link. {@code PeerCalls.within} applies to its calls.
+   *
+   * @param roundTrip the round-trip time to allow for as well
+   */
+  public static void installUnmeasured(
+      NettyChannelBuilder builder, EventLoops loops, Duration roundTrip) {
+    LinkProfile assumed = new LinkProfile(false, true, roundTrip.toNanos());
+    builder.channelType(loops.clientChannel()).eventLoopGroup(loops.current());
+    install(
+        builder,
+        new ReflectiveChannelFactory<>(loops.clientChannel()),
+        loops,
+        () -> assumed,
+        PathWatch.NONE);
+  }
+
+  /** Watches a connection that a server has accepted. */
+  public static void install(Channel accepted, Supplier<LinkProfile> link) {
+    accepted.pipeline().addFirst(new ConnectionTimeouts(link, PathWatch.NONE, null));
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    if (context.channel().isActive()) {
+      startTicks(context);
+    }
+  }
+
+  @Override
+  public void connect(
+      ChannelHandlerContext context, SocketAddress to, SocketAddress from, ChannelPromise promise) {
+    int millis = (int) link.get().allow(CONNECT_TIME).toMillis();
+    context.channel().config().setConnectTimeoutMillis(millis);
+    context
+        .connect(to, from, promise)
+        .addListener(
+            connected -> {
+              if (!connected.isSuccess()) {
+                watch.onTrouble();
+              }
+            });
+  }
+
+  @Override
+  public void channelActive(ChannelHandlerContext context) {
+    if (calls != null) {
+      calls.onConnected();
+    }
+    startTicks(context);
+    context.fireChannelActive();
+  }
+
+  private void startTicks(ChannelHandlerContext context) {
+    if (ticks == null) {
+      ticks =
+          context.executor().scheduleWithFixedDelay(() -> tick(context), 1, 1, TimeUnit.SECONDS);
+    }
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext context) {
+    if (ticks != null) {
+      ticks.cancel(false);
+    }
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    if (message instanceof ByteBuf bytes) {
+      liveness.onRead(bytes.readableBytes());
+      if (calls != null) {
+        calls.onRead(bytes);
+      }
+    }
+    context.fireChannelRead(message);
+  }
+
+  @Override
+  public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+    if (message instanceof ByteBuf bytes) {
+      liveness.onWrite(bytes.readableBytes());
+      if (calls != null) {
+        calls.onWrite(bytes.readableBytes());
+        liftHandshakeLimit(context);
+      }
+    }
+    var unused = context.write(message, promise);
+  }
+
+  /** Netty starts its limit of ten seconds after the first write. Liveness takes its place. */
+  private void liftHandshakeLimit(ChannelHandlerContext context) {
+    SslHandler tls = tlsSeen ? null : context.pipeline().get(SslHandler.class);
+    if (tls != null) {
+      tlsSeen = true;
+      tls.setHandshakeTimeoutMillis(0);
+    }
+  }
+
+  private void tick(ChannelHandlerContext context) {
+    ChannelHandlerContext http = context.pipeline().context(Http2ConnectionHandler.class);
+    Liveness.Use use =
+        http == null ? Liveness.Use.CALL : calls == null ? Liveness.Use.SERVER : calls.use();
+    LinkProfile profile = link.get();
+    // A transfer fills the queue of a thin link, which then drops packets while it works.
+    if (calls != null
+        && liveness.awaitsBytes()
+        && !profile.thin()
+        && losesPackets(context.channel())) {
+      watch.onTrouble();
+    }
+    switch (liveness.onTick(use, profile, watch.trust())) {
+      case NONE -> {}
+      case PING -> ping(http);
+      case CLOSE -> {
+        watch.onTrouble();
+        context.fireExceptionCaught(new IOException("the peer stopped answering"));
+        var unused = context.close();
+      }
+    }
+  }
+
+  /** Asks the kernel, on Linux. Unlike a time-out, this does not depend on the peer's load. */
+  private static boolean losesPackets(Channel channel) {
+    try {
+      return channel instanceof EpollSocketChannel socket
+          && socket.tcpInfo().retransmits() >= TROUBLE_RETRANSMITS;
+    } catch (ChannelException e) {
+      return false; // The socket has closed.
+    }
+  }
+
+  /** Sends empty settings, which every peer acknowledges. gRPC reserves real pings for itself. */
+  private static void ping(@Nullable ChannelHandlerContext http) {
+    if (http != null && http.handler() instanceof Http2ConnectionHandler handler) {
+      var unused = handler.encoder().writeSettings(http, new Http2Settings(), http.newPromise());
+      http.flush();
+    }
+  }
+}

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * What a node measures on its links, and the time-outs that follow from it. Opens no connection.
+ * Start reading at {@code LinkProfile}.
+ */
+@NullMarked
+package io.rhizome.node.core.mesh.link;
+
+import org.jspecify.annotations.NullMarked;

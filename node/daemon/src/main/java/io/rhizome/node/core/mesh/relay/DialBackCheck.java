@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.mesh.relay;
+
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.mesh.PeerPaths;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when to ask which peer to connect to this node, and concludes whether peers can. A state
+ * machine without clock or IO. Not thread-safe.
+ *
+ * <p>It asks after the start and after a change of address, a peer of another site if there is one.
+ * After a success, it asks another peer if this node was suspected since. After a failure, it asks
+ * the same peer again at growing intervals, which soon corrects a failure by chance.
+ */
+final class DialBackCheck {
+  private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.HOURS.toNanos(1);
+  private static final long MAX_PAUSE_IF_REACHED_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final Set<String> LOOPBACK = Set.of("localhost", "::1", "0:0:0:0:0:0:0:1");
+
+  private final Map<NodeId, Integer> timesAsked = new HashMap<>();
+  private @Nullable Question pending;
+  private @Nullable Question answered;
+  private @Nullable Endpoint address;
+  private boolean unreachable;
+  private long pauseNanos = MIN_PAUSE_NANOS;
+  private long nextNanos;
+
+  private record Question(NodeId peer, boolean otherSite, long incarnation) {}
+
+  DialBackCheck(long nowNanos) {
+    nextNanos = nowNanos;
+  }
+
+  /** True if the latest peer that tried could not connect. */
+  boolean isUnreachable() {
+    return unreachable;
+  }
+
+  /** Returns the peer to ask now, or null. The caller must report the outcome. */
+  @Nullable NodeId onTick(long nowNanos, MembershipView view) {
+    Member self = view.members().get(view.self());
+    if (self == null || pending != null) {
+      return null;
+    }
+    if (!self.state().mesh().equals(address)) {
+      address = self.state().mesh();
+      answered = null;
+      pauseNanos = MIN_PAUSE_NANOS;
+      nextNanos = nowNanos;
+    }
+    Question last = answered;
+    boolean settled = last != null && !unreachable && last.incarnation() == self.incarnation();
+    if (nowNanos - nextNanos < 0 || (settled && last != null && last.otherSite())) {
+      return null;
+    }
+    Member peer = choose(view, self);
+    if (peer == null || (settled && !isInOtherSite(self, peer))) {
+      return null;
+    }
+    timesAsked.keySet().retainAll(view.members().keySet());
+    timesAsked.merge(peer.id(), 1, Integer::sum);
+    pending = new Question(peer.id(), isInOtherSite(self, peer), self.incarnation());
+    return peer.id();
+  }
+
+  private @Nullable Member choose(MembershipView view, Member self) {
+    NodeId failed = unreachable && answered != null ? answered.peer() : null;
+    return view.members().values().stream()
+        .filter(peer -> !peer.id().equals(self.id()) && PeerPaths.canRelay(peer))
+        .filter(peer -> PeerPaths.hasAnswered(peer) && !isLoopback(peer.state().mesh()))
+        .min(
+            Comparator.comparing((Member peer) -> !isInOtherSite(self, peer))
+                .thenComparing(peer -> failed == null || !peer.id().equals(failed))
+                .thenComparing(peer -> timesAsked.getOrDefault(peer.id(), 0))
+                .thenComparingLong(Member::rttNanos))
+        .orElse(null);
+  }
+
+  private static boolean isInOtherSite(Member self, Member peer) {
+    return !PeerPaths.siteOf(self).equals(PeerPaths.siteOf(peer));
+  }
+
+  private static boolean isLoopback(Endpoint address) {
+    return address.host().startsWith("127.") || LOOPBACK.contains(address.host());
+  }
+
+  /** The peer tried to connect. */
+  void onAnswer(long nowNanos, boolean reached) {
+    if (reached == unreachable) {
+      pauseNanos = MIN_PAUSE_NANOS;
+    }
+    unreachable = !reached;
+    answered = pending;
+    pause(nowNanos, 4);
+  }
+
+  /** The peer could not be asked, or could not try. */
+  void onNoAnswer(long nowNanos) {
+    pause(nowNanos, 2);
+  }
+
+  private void pause(long nowNanos, int growth) {
+    pending = null;
+    nextNanos = nowNanos + pauseNanos;
+    pauseNanos =
+        Math.min(growth * pauseNanos, unreachable ? MAX_PAUSE_NANOS : MAX_PAUSE_IF_REACHED_NANOS);
+  }
+}

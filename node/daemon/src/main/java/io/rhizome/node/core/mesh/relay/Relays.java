@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.mesh.relay;
+
+import io.grpc.StatusException;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.port.RelayAdvice;
+import io.rhizome.gossip.transport.GossipLoop;
+import io.rhizome.mesh.v1.DialBackRequest;
+import io.rhizome.mesh.v1.RelayServiceGrpc;
+import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.core.identity.EnrolledMembers;
+import io.rhizome.node.core.mesh.Circuits;
+import io.rhizome.node.core.mesh.Lane;
+import io.rhizome.node.core.mesh.MeshChannels;
+import io.rhizome.node.core.mesh.MeshServer;
+import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.node.core.mesh.PeerPaths;
+import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.core.mesh.RelayRule;
+import io.rhizome.node.core.mesh.RelayTicket;
+import io.rhizome.node.core.mesh.gossip.GossipStreams;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects the parts with which nodes are reached that can only dial out, or whose link is broken.
+ * Thread-safe.
+ *
+ * <ul>
+ *   <li>As a node that can only dial out: {@link DialBackCheck} finds out that it is one, and
+ *       gossip chooses its relays. When a relay sends a ticket, {@link MeshServer} connects to it
+ *       and serves that connection like an accepted one.
+ *   <li>As a relay: {@link RelayService} reserves {@link Circuits}, {@code TicketReader} recognises
+ *       their connections, and {@code CircuitEnd} copies the bytes.
+ *   <li>As a caller: {@link MeshChannels} follows {@link PeerPaths}, with a {@code FailoverCall}.
+ *       {@code PathChecks} finds the paths that work.
+ * </ul>
+ */
+public final class Relays implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Relays.class);
+  private static final Duration TICK = Duration.ofMillis(500);
+  private static final Duration DIAL_BACK_TIME = Duration.ofSeconds(30);
+
+  /** A peer behind a broken link would fail to dial back, and this node would assume a NAT. */
+  private static final RelayRule NO_RELAY = relay -> "only a peer with a direct path may dial back";
+
+  private final NodeId self;
+  private final EventLoops loops;
+  private final Supplier<MembershipView> membership;
+  private final MeshChannels channels;
+  private final GossipStreams streams;
+  private final Circuits circuits;
+  private final DialBackCheck check = new DialBackCheck(System.nanoTime());
+  private RelayAdvice advice = RelayAdvice.NONE;
+  private List<NodeId> logged = List.of();
+
+  public Relays(
+      NodeId self,
+      EventLoops loops,
+      Supplier<MembershipView> membership,
+      EnrolledMembers enrolled,
+      MeshChannels channels,
+      GossipStreams streams) {
+    this.self = self;
+    this.loops = loops;
+    this.membership = membership;
+    this.channels = channels;
+    this.streams = streams;
+    this.circuits = new Circuits(self, loops, channels.links(), enrolled::isNode, this::invite);
+  }
+
+  public PeerService service() {
+    return PeerService.of(new RelayService(circuits, channels, membership));
+  }
+
+  /**
+   * Starts to relay, and to accept relayed connections.
+   *
+   * @param blocking resolves host names
+   * @param mayCarry tests whether policy lets all data that may be on the first member pass through
+   *     the second
+   */
+  public void start(
+      MeshServer server,
+      GossipLoop gossip,
+      Executor blocking,
+      BiPredicate<Member, Member> mayCarry) {
+    serve(server, blocking);
+    loops.every(TICK, () -> tick(gossip, mayCarry));
+    loops.every(TICK, channels::reviewPaths);
+  }
+
+  /** Starts the part that needs no gossip. */
+  void serve(MeshServer server, Executor blocking) {
+    server.relay(circuits);
+    channels.relayItself(server.localAddress(), this::openOwnCircuit);
+    streams.keepOpen(this::isRelayOf);
+    streams.onTicket((relay, ticket) -> blocking.execute(() -> answer(server, relay, ticket)));
+  }
+
+  private CompletableFuture<RelayTicket> openOwnCircuit(NodeId target) {
+    try {
+      return CompletableFuture.completedFuture(circuits.open(self, target));
+    } catch (StatusException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private boolean isRelayOf(NodeId node) {
+    Member member = membership.get().members().get(node);
+    return member != null && member.relaying().relays().contains(self);
+  }
+
+  private boolean invite(NodeId target, RelayTicket ticket) {
+    MembershipView view = membership.get();
+    Member member = view.members().get(target);
+    if (member == null || !member.relaying().supported() || target.equals(self)) {
+      return false;
+    }
+    boolean mayDial = PeerPaths.relays(view, member).isEmpty();
+    return streams.sendTicket(target, mayDial ? member.state().mesh() : null, ticket);
+  }
+
+  private void answer(MeshServer server, NodeId relay, RelayTicket ticket) {
+    Member member = membership.get().members().get(relay);
+    if (member != null) {
+      Endpoint at = member.state().mesh();
+      server.acceptThrough(relay, new InetSocketAddress(at.host(), at.port()), ticket);
+    }
+  }
+
+  private synchronized void tick(GossipLoop gossip, BiPredicate<Member, Member> mayCarry) {
+    MembershipView view = membership.get();
+    Member own = view.members().get(self);
+    if (own == null) {
+      return;
+    }
+    NodeId peer = check.onTick(System.nanoTime(), view);
+    if (peer != null) {
+      askToDialBack(peer, own.state().mesh());
+    }
+    RelayAdvice next =
+        check.isUnreachable() || own.relaying().dialsOutOnly()
+            ? new RelayAdvice(
+                check.isUnreachable(), members(view, member -> !mayCarry.test(own, member)))
+            : RelayAdvice.NONE;
+    if (!next.equals(advice)) {
+      advice = next;
+      gossip.adviseRelays(next);
+    }
+    List<NodeId> relays = own.relaying().relays();
+    relays.stream().filter(relay -> !streams.isOpen(relay)).forEach(gossip::onStreamLost);
+    if (!relays.equals(logged)) {
+      logged = relays;
+      logRelays(view, own);
+    }
+  }
+
+  private static Set<NodeId> members(MembershipView view, Predicate<Member> which) {
+    return view.members().values().stream()
+        .filter(which)
+        .map(Member::id)
+        .collect(Collectors.toSet());
+  }
+
+  private static void logRelays(MembershipView view, Member own) {
+    if (own.relaying().dialsOutOnly()) {
+      log.info(
+          "peers cannot connect to {}; they reach this node through the relays {}",
+          own.state().mesh(),
+          PeerPaths.relayNames(view, own.id()));
+    } else {
+      log.info("peers can connect to {}; this node needs no relays", own.state().mesh());
+    }
+  }
+
+  private void askToDialBack(NodeId peer, Endpoint address) {
+    var unused =
+        channels
+            .calls(Lane.CONTROL)
+            .call(
+                peer,
+                RelayServiceGrpc.getDialBackMethod(),
+                DialBackRequest.newBuilder().setAddress(address.toString()).build(),
+                PeerCalls.within(channels.links().to(peer).allow(DIAL_BACK_TIME))
+                    .withOption(MeshChannels.RELAY_RULE, NO_RELAY))
+            .whenComplete(
+                (response, error) -> {
+                  synchronized (this) {
+                    if (error == null) {
+                      check.onAnswer(System.nanoTime(), response.getReached());
+                    } else {
+                      check.onNoAnswer(System.nanoTime());
+                    }
+                  }
+                });
+  }
+
+  /** The number of circuits that this node relays. */
+  int circuits() {
+    return circuits.size();
+  }
+
+  /** Closes the circuits of nodes that are no longer enrolled. */
+  public void closeRevoked() {
+    circuits.closeRevoked();
+  }
+
+  @Override
+  public void close() {
+    circuits.closeAll();
+  }
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.models;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.core.models.support.ModelException.Code;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.Resource;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells a model that is away from one that does not exist. Clients try again for the first, and
+ * give up on the second. Callers check first that the tenant may know of the model.
+ *
+ * <p>Version 0 stands for any version. Thread-safe; does not block.
+ */
+public final class MissingModels {
+  private static final Logger log = LoggerFactory.getLogger(MissingModels.class);
+  private static final JsonMapper JSON = JsonMapper.builder().build();
+  private static final Set<String> KINDS = Set.of("Model", "Placement");
+  private static final int MAX_SITES = 8;
+
+  private final Supplier<MembershipView> membership;
+  private final AbsentHolders absent;
+  private volatile Set<Named> named = Set.of();
+
+  private record Named(String model, long version) {}
+
+  public MissingModels(Supplier<MembershipView> membership, AbsentHolders absent) {
+    this.membership = membership;
+    this.absent = absent;
+  }
+
+  public AbsentHolders absent() {
+    return absent;
+  }
+
+  /** Starts to count the models that policy names as known. */
+  public void watch(PolicyStore store) {
+    var unused = PolicyWatcher.ofKinds(store, KINDS::contains, this::applyPolicy);
+  }
+
+  private void applyPolicy(PolicySnapshot policy) {
+    Set<Named> next = new HashSet<>();
+    for (String kind : KINDS) {
+      for (Resource resource : policy.list(kind).values()) {
+        try {
+          JsonNode spec = JSON.readTree(resource.body());
+          String model = spec.path("model").asText(resource.key().name());
+          next.add(new Named(model, 0));
+          spec.path("versions").forEach(version -> next.add(new Named(model, version.asLong())));
+        } catch (JsonProcessingException e) {
+          log.warn("{} is not understood: {}", resource.key(), e.getOriginalMessage());
+        }
+      }
+    }
+    named = next;
+  }
+
+  /**
+   * Returns the error for a model that no usable node serves: {@code UNAVAILABLE} if it is away,
+   * else {@code NOT_FOUND} with the given reason.
+   */
+  public ModelException error(String model, long version, String reason) {
+    return whyAway(model, version)
+        .map(why -> new ModelException(Code.UNAVAILABLE, why))
+        .orElseGet(
+            () ->
+                new ModelException(
+                    Code.NOT_FOUND, "no %s: %s".formatted(describe(model, version), reason)));
+  }
+
+  /** Returns a message if absent nodes or engines had the model, or if policy names it. */
+  public Optional<String> whyAway(String model, long version) {
+    List<String> sites = sitesOf(model, version).toList();
+    String what = describe(model, version) + " is unavailable: ";
+    if (!sites.isEmpty()) {
+      return Optional.of(what + "its holders" + at(sites.stream()) + " are away; try again later");
+    }
+    if (membership
+        .get()
+        .models()
+        .anyMatch(held -> matches(held, model, version) && EngineResidency.isAway(held))) {
+      return Optional.of(
+          what + "its engine is down, paused or busy with other work; try again later");
+    }
+    return named.contains(new Named(model, version))
+        ? Optional.of(what + "policy names it, but no node that is up serves it")
+        : Optional.empty();
+  }
+
+  /** Returns whether a usable node has the model's files, loaded or not. */
+  public boolean isStored(String model, long version) {
+    return membership.get().models().anyMatch(held -> matches(held, model, version));
+  }
+
+  /** Returns the words that name the holders' sites at the end of a message; empty if none has. */
+  public String holderSites(String model, long version) {
+    Stream<String> usable =
+        membership.get().members().values().stream()
+            .filter(member -> member.status().usable() && serves(member, model, version))
+            .map(member -> member.state().labels().getOrDefault("site", ""));
+    String where = at(Stream.concat(usable, sitesOf(model, version)));
+    return where.isEmpty() ? "" : "; its holders are" + where;
+  }
+
+  private Stream<String> sitesOf(String model, long version) {
+    return absent
+        .all()
+        .filter(holding -> matches(holding.model(), model, version))
+        .map(AbsentHolders.Holding::site);
+  }
+
+  private static boolean serves(Member member, String model, long version) {
+    return member.state().models().stream()
+        .anyMatch(held -> held.state().isServed() && matches(held, model, version));
+  }
+
+  private static boolean matches(Residency held, String model, long version) {
+    return held.model().equals(model) && (version == 0 || held.version() == version);
+  }
+
+  private static String at(Stream<String> sites) {
+    List<String> names = sites.filter(site -> !site.isEmpty()).distinct().sorted().toList();
+    if (names.isEmpty()) {
+      return "";
+    }
+    String listed = String.join(", ", names.subList(0, Math.min(names.size(), MAX_SITES)));
+    String more = names.size() > MAX_SITES ? " and " + (names.size() - MAX_SITES) + " more" : "";
+    return (names.size() == 1 ? " at site " : " at sites ") + listed + more;
+  }
+
+  private static String describe(String model, long version) {
+    return "model '" + model + "'" + (version == 0 ? "" : " version " + version);
+  }
+}

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Loads verified files into the executor, and makes room for them in memory and on disk. Start
+ * reading at {@code ModelLoader} and {@code StoreRoom}.
+ */
+@NullMarked
+package io.rhizome.node.core.models.loading;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.resources;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.v1.Backlog;
+import io.rhizome.v1.Backlogs;
+import io.rhizome.v1.ListPipelinesResponse;
+import io.rhizome.v1.PipelineInfo;
+import io.rhizome.v1.PipelineSinkInfo;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Finds the queued results that a change of policy would leave without their sink. Immutable. */
+public final class BacklogLosses {
+  private static final JsonMapper JSON = JsonMapper.builder().build();
+
+  /** A sink whose name leaves its pipeline. */
+  private record Removed(PipelineSpec pipeline, String sink, boolean renamed) {
+    boolean strands(Backlog backlog) {
+      return backlog.getPipeline().equals(pipeline.name())
+          && backlog.getSink().equals(sink)
+          && !backlog.getFlowing()
+          && (!renamed || backlog.getEarlierRelease());
+    }
+  }
+
+  private final List<Removed> removed = new ArrayList<>();
+
+  /** The sinks that keep their name and queue, while another name takes their destination. */
+  private final List<Removed> redirected = new ArrayList<>();
+
+  public BacklogLosses(PolicySnapshot before, List<Change> changes) {
+    for (Change change : changes) {
+      if (change.key().kind().equals(Kind.PIPELINE.text())) {
+        String name = change.key().name();
+        List<PipelineSpec.Sink> after =
+            Optional.ofNullable(change.body())
+                .flatMap(body -> parse(name, body))
+                .map(PipelineSpec::sinks)
+                .orElse(List.of());
+        before
+            .get(Kind.PIPELINE.text(), name)
+            .flatMap(old -> parse(name, old.body()))
+            .ifPresent(old -> addRemoved(old, after));
+      }
+    }
+  }
+
+  /** A sink counts as renamed if a sink with a new name has its destination. */
+  private void addRemoved(PipelineSpec old, List<PipelineSpec.Sink> after) {
+    List<PipelineSpec.Destination> added = new ArrayList<>();
+    without(after, old.sinks()).forEach(sink -> added.add(sink.destination()));
+    for (PipelineSpec.Sink sink : without(old.sinks(), after)) {
+      removed.add(new Removed(old, sink.name(), added.remove(sink.destination())));
+    }
+    for (PipelineSpec.Sink sink : old.sinks()) {
+      List<String> heirs =
+          after.stream()
+              .filter(now -> now.destination().equals(sink.destination()))
+              .map(PipelineSpec.Sink::name)
+              .toList();
+      if (!heirs.isEmpty()
+          && !heirs.contains(sink.name())
+          && without(List.of(sink), after).isEmpty()) {
+        redirected.add(new Removed(old, sink.name(), false));
+      }
+    }
+  }
+
+  private static List<PipelineSpec.Sink> without(
+      List<PipelineSpec.Sink> sinks, List<PipelineSpec.Sink> others) {
+    return sinks.stream()
+        .filter(sink -> others.stream().noneMatch(other -> other.name().equals(sink.name())))
+        .toList();
+  }
+
+  /** Reads a pipeline's body; empty if this release would refuse it. */
+  public static Optional<PipelineSpec> parse(String name, String body) {
+    try {
+      return Optional.of(PipelineSpec.read(name, JSON.readTree(body)));
+    } catch (JsonProcessingException | IllegalArgumentException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** False if the change removes no sink, so that no node needs to be asked. */
+  public boolean arePossible() {
+    return !removed.isEmpty() || !redirected.isEmpty();
+  }
+
+  /** Names each backlog that would lose its sink, and what its node would do with it. */
+  public List<String> among(Backlogs found) {
+    Stream<String> misdirected =
+        found.getBacklogsList().stream()
+            .filter(backlog -> redirected.stream().anyMatch(sink -> sink.strands(backlog)))
+            .map(
+                backlog ->
+                    describe(backlog)
+                        + "; this change sends them to that name's new destination, not to the one that they wait for");
+    Stream<String> stranded =
+        found.getBacklogsList().stream()
+            .filter(backlog -> removed.stream().anyMatch(sink -> sink.strands(backlog)))
+            .map(
+                backlog ->
+                    describe(backlog)
+                        + (backlog.getEarlierRelease()
+                            ? "; a node of release 0.3 deletes them with this change"
+                            : "; this change sets them aside, undelivered"));
+    return Stream.concat(stranded, misdirected).toList();
+  }
+
+  /** Names the silent nodes at the sites of the removed sinks. */
+  public List<String> unknown(Backlogs found) {
+    List<String> doubts = new ArrayList<>();
+    for (Map.Entry<String, String> node : new TreeMap<>(found.getSilentNodesMap()).entrySet()) {
+      for (Removed sink : removed) {
+        if (!sink.renamed() && sink.pipeline().site().equals(node.getValue())) {
+          doubts.add(
+              "%s does not answer, and may have results for sink %s of pipeline %s"
+                  .formatted(node.getKey(), sink.sink(), sink.pipeline().name()));
+        }
+      }
+    }
+    return doubts;
+  }
+
+  public static String describe(Backlog backlog) {
+    return "%s has %d queued result(s) for sink %s of pipeline %s"
+        .formatted(
+            backlog.getNode(), backlog.getResults(), backlog.getSink(), backlog.getPipeline());
+  }
+
+  /** Reads the backlogs from a list of pipelines, which is all that release 0.3 offers. */
+  public static Backlogs ofEarlierRelease(ListPipelinesResponse list) {
+    Backlogs.Builder found = Backlogs.newBuilder();
+    for (PipelineInfo pipeline : list.getPipelinesList()) {
+      for (PipelineSinkInfo sink : pipeline.getSinksList()) {
+        if (sink.getQueued() > 0) {
+          found
+              .addBacklogsBuilder()
+              .setPipeline(pipeline.getName())
+              .setSink(sink.getName())
+              .setNode(sink.getNode())
+              .setResults(sink.getQueued())
+              .setEarlierRelease(true);
+        }
+      }
+    }
+    return found.build();
+  }
+}

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * User-declared resources: YAML documents with {@code kind}, {@code name} and {@code spec},
+ * validated against the JSON Schemas under {@code /schemas}. Start reading at {@link
+ * io.rhizome.node.core.resources.ResourceYaml}. Depends on {@code policy}, {@code text} and the
+ * scheduler's router registry.
+ */
+@NullMarked
+package io.rhizome.node.core.resources;
+
+import org.jspecify.annotations.NullMarked;

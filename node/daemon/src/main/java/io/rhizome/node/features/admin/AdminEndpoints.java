@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.admin;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.protobuf.Message;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.grpc.MethodDescriptor;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.OperatorProofs;
+import io.rhizome.node.core.identity.ReceivedProof;
+import io.rhizome.node.request.api.json.RequestFields;
+import io.rhizome.node.request.ports.rest.AdminCalls;
+import io.rhizome.node.request.ports.rest.RestRoutes;
+import io.rhizome.v1.AdminServiceGrpc;
+import io.rhizome.v1.AdminServiceGrpc.AdminServiceStub;
+import io.rhizome.v1.ChallengeRequest;
+import io.rhizome.v1.ExplainRequest;
+import io.rhizome.v1.GetOverviewRequest;
+import io.rhizome.v1.LoadModelRequest;
+import io.rhizome.v1.UnloadModelRequest;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** The routes below {@code /admin/v1} that translate to calls of {@link AdminService}. */
+public final class AdminEndpoints {
+  /** Covers a new connection on a thin link. The mesh ends a call to a silent peer sooner. */
+  private static final long CHALLENGE_TIMEOUT_SECONDS = 60;
+
+  private final RestRoutes routes;
+  private final OperatorProofs proofs;
+  private final AdminServiceStub admin;
+
+  public AdminEndpoints(RestRoutes routes, OperatorProofs proofs) {
+    this.routes = routes;
+    this.proofs = proofs;
+    this.admin = AdminServiceGrpc.newStub(routes.channels().local());
+  }
+
+  public void add() {
+    routes.adminGet(
+        "mesh",
+        routes.observe(
+            query -> routes.call(admin::getOverview, GetOverviewRequest.getDefaultInstance())));
+    routes.adminGet("explain", routes.observe(this::explain));
+    // Every proof begins with this node's challenge. Strangers must not cause calls to peers.
+    HttpService ownChallenge = routes.admin().open((ctx, query) -> challenge(query));
+    HttpService peerChallenge = routes.observe(this::challenge);
+    routes.adminGet(
+        "challenge",
+        (ctx, request) ->
+            (ctx.queryParams().contains("node") ? peerChallenge : ownChallenge)
+                .serve(ctx, request));
+
+    // An operator's signature authorizes each change.
+
+    routes.adminPost("nodes/{node}/load", routes.admin().open(this::load));
+    routes.adminPost("nodes/{node}/unload", routes.admin().open(this::unload));
+  }
+
+  private CompletableFuture<JsonNode> explain(JsonNode query) {
+    RequestFields fields =
+        new RequestFields(query, "model", "version", "origin", "tenant", "priority", "bytes");
+    return routes.call(
+        admin::explain,
+        ExplainRequest.newBuilder()
+            .setModel(fields.text("model"))
+            .setVersion(fields.whole("version"))
+            .setOrigin(fields.text("origin"))
+            .setTenant(fields.text("tenant"))
+            .setPriority(fields.text("priority"))
+            .setBytes(fields.whole("bytes"))
+            .build());
+  }
+
+  private CompletableFuture<JsonNode> challenge(JsonNode query) {
+    String node = new RequestFields(query, "node").text("node");
+    AdminServiceStub target = node.isEmpty() ? admin : adminOf(NodeId.parse(node));
+    return routes.call(
+        target.withDeadlineAfter(CHALLENGE_TIMEOUT_SECONDS, TimeUnit.SECONDS)::challenge,
+        ChallengeRequest.getDefaultInstance());
+  }
+
+  private CompletableFuture<JsonNode> load(ServiceRequestContext ctx, JsonNode body) {
+    RequestFields fields = new RequestFields(body, "name", "version", "device");
+    LoadModelRequest request =
+        LoadModelRequest.newBuilder()
+            .setName(fields.requiredText("name"))
+            .setVersion(fields.whole("version"))
+            .setDevice(fields.text("device"))
+            .build();
+    return routes.call(
+        withProof(ctx, AdminServiceGrpc.getLoadModelMethod(), request)::loadModel, request);
+  }
+
+  private CompletableFuture<JsonNode> unload(ServiceRequestContext ctx, JsonNode body) {
+    RequestFields fields = new RequestFields(body, "name", "version");
+    UnloadModelRequest request =
+        UnloadModelRequest.newBuilder()
+            .setName(fields.requiredText("name"))
+            .setVersion(fields.whole("version"))
+            .build();
+    return routes.call(
+        withProof(ctx, AdminServiceGrpc.getUnloadModelMethod(), request)::unloadModel, request);
+  }
+
+  /**
+   * Returns a stub that passes the request's proof to the node in the path, and lifts the request's
+   * timeout. The target verifies the proof; the check here keeps forged calls off the mesh.
+   */
+  private AdminServiceStub withProof(
+      ServiceRequestContext ctx, MethodDescriptor<?, ?> method, Message request) {
+    NodeId node = NodeId.parse(String.valueOf(ctx.pathParam("node")));
+    ReceivedProof proof = AdminCalls.proof(ctx);
+    AdminCalls.requireOk(proof.verifySignature(proofs, method.getFullMethodName(), node, request));
+    ctx.clearRequestTimeout();
+    return adminOf(node).withInterceptors(proof.asInterceptor());
+  }
+
+  private AdminServiceStub adminOf(NodeId node) {
+    return AdminServiceGrpc.newStub(routes.channels().to(node));
+  }
+}

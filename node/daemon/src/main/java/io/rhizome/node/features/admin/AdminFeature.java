@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.admin;
+
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.features.overview.OverviewFeature;
+import io.rhizome.node.features.placement.PlacementFeature;
+import io.rhizome.node.request.api.NamedModels;
+import io.rhizome.node.request.ports.grpc.MethodPermissions;
+import io.rhizome.node.request.ports.grpc.PublicService;
+import io.rhizome.node.request.ports.rest.RestRoutes;
+import io.rhizome.node.request.serving.LoadSurvey;
+import java.util.List;
+
+/** Offers the operator's commands for this node over gRPC and REST. */
+public final class AdminFeature implements Feature {
+  private final FeatureContext node;
+  private final AdminService service;
+
+  public AdminFeature(FeatureContext node, PlacementFeature placement, OverviewFeature overview) {
+    this.node = node;
+    String region = node.advertisement().labels().getOrDefault("region", "");
+    service =
+        new AdminService(
+            node.proofs(),
+            node.models(),
+            new NamedModels(node.models(), node.names(), node.serving().missing()),
+            node.membership(),
+            node.members(),
+            node.status(),
+            new RouteExplainer(node.serving(), node.names(), node.id(), region, node.loops()),
+            new LoadSurvey(node.forwarder()),
+            overview.overview(),
+            node.serving()::nodeLoad,
+            this::pause,
+            placement.pushWarnings());
+  }
+
+  private void pause(boolean paused) {
+    node.serving().pause(paused);
+    node.advertisement().pause(paused);
+  }
+
+  @Override
+  public List<PublicService> publicServices() {
+    return List.of(
+        PublicService.of(service, AdminService.PERMISSIONS).blockingOn(node.blocking()),
+        PublicService.of(new StoreService(node.models()), MethodPermissions.forOperators())
+            .blockingOn(node.blocking()));
+  }
+
+  @Override
+  public void addRoutes(RestRoutes routes) {
+    new AdminEndpoints(routes, node.proofs()).add();
+  }
+
+  @Override
+  public List<Problem> problems() {
+    return node.serving().isPaused()
+        ? List.of(
+            ProblemKind.NODE_PAUSED.ofThisNode(
+                "paused: other nodes serve its requests", "run `rhizome resume`"))
+        : List.of();
+  }
+}

@@ -1,0 +1,354 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.admin;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.access.Caller;
+import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.core.identity.OperatorProofs;
+import io.rhizome.node.core.members.KnownMembers;
+import io.rhizome.node.core.models.Models;
+import io.rhizome.node.core.models.support.LoadProgress;
+import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.features.overview.MeshOverview;
+import io.rhizome.node.features.placement.PushWarnings;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.request.api.NamedModels;
+import io.rhizome.node.request.ports.grpc.AccessGuard;
+import io.rhizome.node.request.ports.grpc.MethodPermissions;
+import io.rhizome.node.request.ports.grpc.ModelResponses;
+import io.rhizome.node.request.serving.LoadSurvey;
+import io.rhizome.node.request.serving.NodeLoad;
+import io.rhizome.store.Manifest;
+import io.rhizome.store.SignedManifest;
+import io.rhizome.v1.AdminServiceGrpc;
+import io.rhizome.v1.ChallengeRequest;
+import io.rhizome.v1.ChallengeResponse;
+import io.rhizome.v1.CollectGarbageRequest;
+import io.rhizome.v1.CollectGarbageResponse;
+import io.rhizome.v1.ExplainRequest;
+import io.rhizome.v1.ExplainResponse;
+import io.rhizome.v1.GetOverviewRequest;
+import io.rhizome.v1.GetOverviewResponse;
+import io.rhizome.v1.ListModelsRequest;
+import io.rhizome.v1.ListModelsResponse;
+import io.rhizome.v1.ListNodesRequest;
+import io.rhizome.v1.ListNodesResponse;
+import io.rhizome.v1.LoadModelProgress;
+import io.rhizome.v1.LoadModelRequest;
+import io.rhizome.v1.PauseNodeRequest;
+import io.rhizome.v1.PauseNodeResponse;
+import io.rhizome.v1.PushModelRequest;
+import io.rhizome.v1.PushModelResponse;
+import io.rhizome.v1.RemoveModelRequest;
+import io.rhizome.v1.RemoveModelResponse;
+import io.rhizome.v1.ShowModelRequest;
+import io.rhizome.v1.ShowModelResponse;
+import io.rhizome.v1.StatusRequest;
+import io.rhizome.v1.StatusResponse;
+import io.rhizome.v1.UnloadModelRequest;
+import io.rhizome.v1.UnloadModelResponse;
+import io.rhizome.v1.VerifyModelsRequest;
+import io.rhizome.v1.VerifyModelsResponse;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@code rhizome.v1.AdminService}. Must run behind an {@link AccessGuard}. */
+public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
+  /** The permissions of this service's methods. */
+  public static final MethodPermissions PERMISSIONS =
+      MethodPermissions.forOperators()
+          .open(MethodPermissions.OPEN_QUERY_BYTES, AdminServiceGrpc.getChallengeMethod())
+          .allow(
+              Permission.OBSERVE,
+              AdminServiceGrpc.getStatusMethod(),
+              AdminServiceGrpc.getListNodesMethod(),
+              AdminServiceGrpc.getGetOverviewMethod(),
+              AdminServiceGrpc.getListModelsMethod(),
+              AdminServiceGrpc.getShowModelMethod(),
+              AdminServiceGrpc.getExplainMethod())
+          .largeRequests(Integer.MAX_VALUE, AdminServiceGrpc.getPushModelMethod());
+
+  private final OperatorProofs proofs;
+  private final Models models;
+  private final NamedModels named;
+  private final Supplier<MembershipView> membership;
+  private final KnownMembers members;
+  private final Supplier<StatusResponse> status;
+  private final RouteExplainer explainer;
+  private final LoadSurvey loads;
+  private final MeshOverview overview;
+  private final Supplier<NodeLoad> ownLoad;
+  private final Consumer<Boolean> pause;
+  private final PushWarnings pushWarnings;
+
+  public AdminService(
+      OperatorProofs proofs,
+      Models models,
+      NamedModels named,
+      Supplier<MembershipView> membership,
+      KnownMembers members,
+      Supplier<StatusResponse> status,
+      RouteExplainer explainer,
+      LoadSurvey loads,
+      MeshOverview overview,
+      Supplier<NodeLoad> ownLoad,
+      Consumer<Boolean> pause,
+      PushWarnings pushWarnings) {
+    this.pushWarnings = pushWarnings;
+    this.proofs = proofs;
+    this.models = models;
+    this.named = named;
+    this.membership = membership;
+    this.members = members;
+    this.status = status;
+    this.explainer = explainer;
+    this.loads = loads;
+    this.overview = overview;
+    this.ownLoad = ownLoad;
+    this.pause = pause;
+  }
+
+  @Override
+  public void challenge(ChallengeRequest request, StreamObserver<ChallengeResponse> observer) {
+    observer.onNext(
+        ChallengeResponse.newBuilder()
+            .setNonce(ByteString.copyFrom(proofs.issueNonce()))
+            .setNodeId(ByteString.copyFrom(proofs.self().bytes()))
+            .build());
+    observer.onCompleted();
+  }
+
+  @Override
+  public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
+    observer.onNext(status.get());
+    observer.onCompleted();
+  }
+
+  @Override
+  public void listNodes(ListNodesRequest request, StreamObserver<ListNodesResponse> observer) {
+    MembershipView view = membership.get();
+    List<NodeId> peers =
+        view.members().values().stream()
+            .filter(member -> member.status().usable() && !member.id().equals(view.self()))
+            .map(Member::id)
+            .toList();
+    var unused =
+        loads
+            .ask(request.getWithLoad() ? peers : List.of())
+            .thenAccept(
+                known -> {
+                  Map<NodeId, NodeLoad> all = new HashMap<>(known);
+                  all.put(view.self(), ownLoad.get());
+                  ListNodesResponse.Builder response = ListNodesResponse.newBuilder();
+                  MeshListings.nodes(membership.get(), members, all).stream()
+                      .filter(info -> request.getWithUnseen() || !info.getApiAddress().isEmpty())
+                      .forEach(response::addNodes);
+                  observer.onNext(response.build());
+                  observer.onCompleted();
+                });
+  }
+
+  @Override
+  public void getOverview(
+      GetOverviewRequest request, StreamObserver<GetOverviewResponse> observer) {
+    MembershipView view = membership.get();
+    ModelResponses.answer(
+        overview.of(view, request.getWaitForAll(), MeshListings.nodes(view, members, Map.of())),
+        response -> response,
+        observer);
+  }
+
+  @Override
+  public void explain(ExplainRequest request, StreamObserver<ExplainResponse> observer) {
+    // The caches tell whether a client has sent a given text. A caller without a key may run
+    // inference as its tenant, and learns no more here.
+    Caller caller = AccessGuard.CALLER.get();
+    if (!request.getBody().isEmpty()
+        && caller != null
+        && (caller.role() != null || !caller.tenant().equals(request.getTenant()))) {
+      String why =
+          "only an operator may look up a prompt in the engines' caches; pass --operator-key FILE, or leave out --body";
+      observer.onError(Status.PERMISSION_DENIED.withDescription(why).asException());
+      return;
+    }
+    CompletableFuture<ExplainResponse> response;
+    try {
+      response = explainer.explain(request);
+    } catch (MalformedException e) {
+      observer.onError(Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException());
+      return;
+    }
+    var unused =
+        response.whenComplete(
+            (explained, defect) -> {
+              if (defect == null) {
+                observer.onNext(explained);
+                observer.onCompleted();
+              } else {
+                observer.onError(defect);
+              }
+            });
+  }
+
+  @Override
+  public void listModels(ListModelsRequest request, StreamObserver<ListModelsResponse> observer) {
+    observer.onNext(MeshListings.models(members));
+    observer.onCompleted();
+  }
+
+  @Override
+  public StreamObserver<PushModelRequest> pushModel(StreamObserver<PushModelResponse> observer) {
+    return new ModelUploadStream(
+        models, pushWarnings::addTo, (ServerCallStreamObserver<PushModelResponse>) observer);
+  }
+
+  @Override
+  public void loadModel(LoadModelRequest request, StreamObserver<LoadModelProgress> observer) {
+    DeviceChoice device;
+    try {
+      device = request.getDevice().isEmpty() ? null : DeviceChoice.parse(request.getDevice());
+    } catch (IllegalArgumentException e) {
+      observer.onError(Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asException());
+      return;
+    }
+    LoadReport report = new LoadReport((ServerCallStreamObserver<LoadModelProgress>) observer);
+    ModelResponses.onCompletion(
+        named.load(request.getName(), request.getVersion(), device, report::onProgress),
+        loaded -> report.end(null),
+        report::end);
+  }
+
+  @Override
+  public void unloadModel(
+      UnloadModelRequest request, StreamObserver<UnloadModelResponse> observer) {
+    ModelResponses.answer(
+        named.unload(request.getName(), request.getVersion()),
+        count -> UnloadModelResponse.newBuilder().setUnloaded(count).build(),
+        observer);
+  }
+
+  @Override
+  public void removeModel(
+      RemoveModelRequest request, StreamObserver<RemoveModelResponse> observer) {
+    ModelResponses.answer(
+        named.remove(request.getName(), request.getVersion()),
+        count -> RemoveModelResponse.newBuilder().setRemoved(count).build(),
+        observer);
+  }
+
+  @Override
+  public void pauseNode(PauseNodeRequest request, StreamObserver<PauseNodeResponse> observer) {
+    pause.accept(request.getPaused());
+    observer.onNext(PauseNodeResponse.getDefaultInstance());
+    observer.onCompleted();
+  }
+
+  @Override
+  public void showModel(ShowModelRequest request, StreamObserver<ShowModelResponse> observer) {
+    ShowModelResponse shown;
+    try {
+      SignedManifest manifest = named.find(request.getName(), request.getVersion());
+      shown = StoreReports.shown(manifest, models);
+    } catch (ModelException e) {
+      observer.onError(ModelResponses.toStatus(e));
+      return;
+    } catch (IOException e) {
+      observer.onError(
+          ModelResponses.toStatus(
+              new ModelException(
+                  ModelException.Code.STORAGE,
+                  "cannot read the files of '" + request.getName() + "': " + e.getMessage(),
+                  e)));
+      return;
+    }
+    observer.onNext(shown);
+    observer.onCompleted();
+  }
+
+  @Override
+  public void verifyModels(
+      VerifyModelsRequest request, StreamObserver<VerifyModelsResponse> observer) {
+    ModelResponses.answer(
+        named.verify(request.getName(), request.getVersion()), StoreReports::verified, observer);
+  }
+
+  @Override
+  public void collectGarbage(
+      CollectGarbageRequest request, StreamObserver<CollectGarbageResponse> observer) {
+    CompletableFuture<List<Manifest>> versions =
+        request.getOldVersions()
+            ? models.room().deleteOldVersions(request.getDryRun())
+            : CompletableFuture.completedFuture(List.of());
+    ModelResponses.answer(
+        versions.thenCombine(models.collectGarbage(request.getDryRun()), StoreReports::collected),
+        response -> response,
+        observer);
+  }
+
+  /** Streams load progress to an operator. The load continues if the operator disconnects. */
+  private static final class LoadReport {
+    private static final long MIN_STEP_BYTES = 1 << 20;
+
+    /** A smaller step is reported after this time, so that a thin link shows progress too. */
+    private static final long MAX_PAUSE_NANOS = 2_000_000_000L;
+
+    private final ServerCallStreamObserver<LoadModelProgress> observer;
+    private LoadProgress.Stage stage = LoadProgress.Stage.FETCHING;
+    private long reportedBytes = -MIN_STEP_BYTES;
+    private long reportedAt = System.nanoTime();
+
+    LoadReport(ServerCallStreamObserver<LoadModelProgress> observer) {
+      this.observer = observer;
+      observer.setOnCancelHandler(() -> {});
+    }
+
+    synchronized void onProgress(LoadProgress progress) {
+      boolean small =
+          progress.stage() == stage
+              && progress.bytesDone() < progress.bytesTotal()
+              && progress.bytesDone() - reportedBytes < MIN_STEP_BYTES
+              && System.nanoTime() - reportedAt < MAX_PAUSE_NANOS;
+      if (observer.isCancelled() || small) {
+        return;
+      }
+      stage = progress.stage();
+      reportedBytes = progress.bytesDone();
+      reportedAt = System.nanoTime();
+      observer.onNext(
+          LoadModelProgress.newBuilder()
+              .setStage(progress.stage().name())
+              .setBytesDone(progress.bytesDone())
+              .setBytesTotal(progress.bytesTotal())
+              .setBytesFetched(progress.bytesFetched())
+              .setPeers(progress.peers())
+              .setManifestId(progress.manifest().toString())
+              .setVersion(progress.version())
+              .build());
+    }
+
+    synchronized void end(@Nullable StatusException error) {
+      if (observer.isCancelled()) {
+        return;
+      }
+      if (error != null) {
+        observer.onError(error);
+      } else {
+        observer.onCompleted();
+      }
+    }
+  }
+}

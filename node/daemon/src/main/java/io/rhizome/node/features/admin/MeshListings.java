@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.admin;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.core.members.KnownMember;
+import io.rhizome.node.core.members.KnownMembers;
+import io.rhizome.node.core.members.Presence;
+import io.rhizome.node.core.members.Sighting;
+import io.rhizome.node.core.members.SightingMessages;
+import io.rhizome.node.core.mesh.PeerPaths;
+import io.rhizome.node.request.serving.NodeLoad;
+import io.rhizome.node.request.serving.forward.GpuMessages;
+import io.rhizome.scheduler.Load;
+import io.rhizome.v1.ListModelsResponse;
+import io.rhizome.v1.ModelInfo;
+import io.rhizome.v1.NodeInfo;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Lists the mesh's nodes and models for operators, with those that are away. */
+final class MeshListings {
+  private MeshListings() {}
+
+  /** Describes all admitted nodes, ordered by id. Those that were never seen have no addresses. */
+  static List<NodeInfo> nodes(
+      MembershipView view, KnownMembers members, Map<NodeId, NodeLoad> loads) {
+    Map<NodeId, Sighting> seen = members.sightings().current();
+    List<NodeInfo> nodes = new ArrayList<>();
+    for (KnownMember known : members.all()) {
+      Member member = view.members().get(known.id());
+      nodes.add(
+          member != null && member.status().usable()
+              ? describe(view, member, loads.get(known.id()))
+              : describeAbsent(known, seen.get(known.id()))
+                  .setSelf(known.id().equals(view.self()))
+                  .build());
+    }
+    return nodes;
+  }
+
+  private static NodeInfo.Builder describeAbsent(KnownMember known, @Nullable Sighting last) {
+    NodeInfo.Builder info =
+        last == null
+            ? NodeInfo.newBuilder()
+                .setNodeId(known.id().toString())
+                .setStatus(Presence.ABSENT.name())
+                .setRttMicros(-1)
+            : SightingMessages.toMessage(last).toBuilder();
+    return info.putAllLabels(known.labels());
+  }
+
+  private static NodeInfo describe(MembershipView view, Member member, @Nullable NodeLoad known) {
+    NodeInfo.Builder info =
+        NodeInfo.newBuilder()
+            .setNodeId(member.id().toString())
+            .setStatus(member.status().name())
+            .setIncarnation(member.incarnation())
+            .setMeshAddress(member.state().mesh().toString())
+            .setApiAddress(member.state().api().toString())
+            .putAllLabels(member.state().labels())
+            .setRttMicros(
+                member.rttNanos() < 0 ? -1 : TimeUnit.NANOSECONDS.toMicros(member.rttNanos()))
+            .addAllRelays(PeerPaths.relayNames(view, member.id()))
+            .setSelf(member.id().equals(view.self()));
+    PeerPaths.firstRelay(view, member)
+        .filter(relay -> !relay.equals(view.self()))
+        .ifPresent(relay -> info.setVia(PeerPaths.nameOf(view, relay)));
+    if (known != null) {
+      Load load = known.load();
+      info.setInFlight(load.inFlight())
+          .setLimit(load.limit())
+          .setQueueMicros(TimeUnit.NANOSECONDS.toMicros(load.queueNanos()))
+          .setServiceMicros(TimeUnit.NANOSECONDS.toMicros(load.serviceNanos()))
+          .addAllGpus(GpuMessages.toMessages(known.gpus()));
+    }
+    member.state().models().forEach(held -> info.addModels(SightingMessages.toMessage(held)));
+    return info.build();
+  }
+
+  /** Lists each model version with its holders. */
+  static ListModelsResponse models(KnownMembers members) {
+    SortedMap<Residency, ModelInfo.Builder> found =
+        new TreeMap<>(
+            Comparator.comparing(Residency::model)
+                .thenComparing(Residency::version)
+                .thenComparing(Residency::manifest));
+    for (Sighting member : members.sightings().current().values()) {
+      String id = member.id().toString();
+      member.modelsAway().forEach(held -> row(found, held).addAbsentOn(id));
+      for (Residency held :
+          member.presence().isPresent() ? member.state().models() : List.<Residency>of()) {
+        if (held.state() == Residency.State.READY) {
+          row(found, held).addReadyOn(id);
+        } else {
+          row(found, held).addStoredOn(id);
+        }
+      }
+    }
+    ListModelsResponse.Builder response = ListModelsResponse.newBuilder();
+    found.values().forEach(response::addModels);
+    return response.build();
+  }
+
+  private static ModelInfo.Builder row(Map<Residency, ModelInfo.Builder> found, Residency held) {
+    return found.computeIfAbsent(
+        held,
+        model ->
+            ModelInfo.newBuilder()
+                .setName(model.model())
+                .setVersion(model.version())
+                .setManifestId(model.manifest()));
+  }
+}

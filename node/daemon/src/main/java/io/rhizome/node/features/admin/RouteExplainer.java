@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.admin;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.request.ingress.RequestHints;
+import io.rhizome.node.request.serving.Serving;
+import io.rhizome.node.request.serving.names.ModelNames;
+import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.scheduler.Estimate;
+import io.rhizome.scheduler.Explanation;
+import io.rhizome.scheduler.NodeView;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.RouteDecision.Action;
+import io.rhizome.scheduler.prompts.Prompt;
+import io.rhizome.v1.ExplainRequest;
+import io.rhizome.v1.ExplainResponse;
+import io.rhizome.v1.ExplainedChange;
+import io.rhizome.v1.ExplainedHolder;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Explains how a request would be routed. Thread-safe. */
+public final class RouteExplainer {
+  private static final int DEFAULT_BYTES = 1_000;
+
+  private final Serving serving;
+  private final ModelNames names;
+  private final NodeId self;
+  private final String region;
+  private final EventLoops loops;
+
+  /**
+   * Creates an explainer.
+   *
+   * @param region this node's region, the default origin of requests
+   */
+  public RouteExplainer(
+      Serving serving, ModelNames names, NodeId self, String region, EventLoops loops) {
+    this.loops = loops;
+    this.serving = serving;
+    this.names = names;
+    this.self = self;
+    this.region = region;
+  }
+
+  /** Takes time linear in the size of the body, and then waits for the holders without blocking. */
+  CompletableFuture<ExplainResponse> explain(ExplainRequest asked) throws MalformedException {
+    if (asked.getModel().isEmpty()) {
+      throw new MalformedException("model is missing");
+    }
+    if (asked.getVersion() < 0 || asked.getBytes() < 0) {
+      throw new MalformedException("version and bytes must not be negative");
+    }
+    RequestHints hints =
+        RequestHints.of(asked.getPriority().isEmpty() ? null : asked.getPriority(), null);
+    Target target = names.current(asked.getModel(), asked.getVersion());
+    String origin = asked.getOrigin().isEmpty() ? region : asked.getOrigin();
+    long usualBytes = asked.getBody().isEmpty() ? DEFAULT_BYTES : asked.getBody().size();
+    Request request =
+        target
+            .entering(asked.getBytes() == 0 ? usualBytes : asked.getBytes())
+            .withPriority(hints.priority())
+            .withClient(new Request.Client(asked.getTenant(), origin, ""));
+    if (asked.getBody().isEmpty()) {
+      return CompletableFuture.completedFuture(response(request, serving.explain(request)));
+    }
+    Prompt prompt = serving.promptReader().read(asked.getBody().toByteArray(), asked.getTenant());
+    if (prompt.isEmpty()) {
+      throw new MalformedException(
+          "the body has no prompt; give a JSON object with 'messages', 'prompt' or 'input'");
+    }
+    return serving
+        .explain(request, prompt, loops.timers())
+        .thenApply(explanation -> response(request, explanation));
+  }
+
+  private ExplainResponse response(Request request, Explanation explanation) {
+    ExplainResponse.Builder response =
+        ExplainResponse.newBuilder()
+            .setNodeId(self.toString())
+            .setRouter(explanation.router())
+            .setModel(request.model())
+            .setVersion(request.version());
+    Action action = explanation.decision().action();
+    if (action instanceof Action.RunHere here) {
+      response.setChosen(self.toString()).setVersion(here.version());
+    } else if (action instanceof Action.Forward forward) {
+      response.setChosen(forward.holder().toString()).setVersion(forward.version());
+      if (forward.target() != null) {
+        response.setRelay(forward.to().toString());
+      }
+    } else {
+      response.setRefusal(((Action.Refuse) action).reason().name());
+      serving.missing().whyAway(request.model(), request.version()).ifPresent(response::setAway);
+    }
+    explanation.holders().forEach(holder -> response.addHolders(describe(holder)));
+    explanation
+        .changes()
+        .forEach(
+            change ->
+                response.addChanges(
+                    ExplainedChange.newBuilder()
+                        .setNodeId(change.node().toString())
+                        .setName(serving.view().nameOf(change.node()))
+                        .setCondition(change.condition())));
+    return response.build();
+  }
+
+  private ExplainedHolder describe(Explanation.Holder holder) {
+    NodeView node = holder.node();
+    Estimate estimate = holder.estimate();
+    long age = node.loadAgeNanos();
+    return ExplainedHolder.newBuilder()
+        .setNodeId(node.id().toString())
+        .setName(serving.view().nameOf(node.id()))
+        .setVersion(holder.version())
+        .setVerdict(holder.verdict())
+        .setExcluded(holder.excluded())
+        .setCachedShare(holder.cachedShare())
+        .setNetworkMicros(micros(estimate.networkNanos()))
+        .setTransferMicros(micros(estimate.transferNanos()))
+        .setQueueMicros(micros(estimate.queueNanos()))
+        .setServiceMicros(micros(estimate.serviceNanos()))
+        .setInFlight(node.load().inFlight())
+        .setLimit(node.load().limit())
+        .setLoadAgeMicros(age == Long.MAX_VALUE ? -1 : micros(age))
+        .build();
+  }
+
+  private static long micros(long nanos) {
+    return TimeUnit.NANOSECONDS.toMicros(nanos);
+  }
+}

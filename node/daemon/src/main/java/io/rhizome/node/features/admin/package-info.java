@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The operator's commands for one node: its status, its models, pausing it and explaining its
+ * routes. Depends on {@code overview}. Start reading at {@link
+ * io.rhizome.node.features.admin.AdminFeature}.
+ */
+@NullMarked
+package io.rhizome.node.features.admin;
+
+import org.jspecify.annotations.NullMarked;

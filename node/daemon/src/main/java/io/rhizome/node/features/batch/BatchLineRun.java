@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.batch;
+
+import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.jobs.site.ItemRunner.Answered;
+import io.rhizome.node.jobs.site.ItemRunner.Failed;
+import io.rhizome.node.jobs.site.ItemRunner.Outcome;
+import io.rhizome.node.request.api.json.BatchLine;
+import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.reply.StreamReply;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Collects an engine's response to one line of an OpenAI batch. */
+final class BatchLineRun implements StreamReply {
+  private static final int FIRST_ERROR_STATUS = 400;
+
+  /** The result of the item. */
+  final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+
+  private final BatchLine line;
+  private final String model;
+  private final int maxBytes;
+
+  private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+  private int status;
+
+  BatchLineRun(BatchLine line, String model, int maxBytes) {
+    this.line = line;
+    this.model = model;
+    this.maxBytes = maxBytes;
+  }
+
+  /** Requests the whole response. */
+  void read(StreamHandle call) {
+    call.request(Integer.MAX_VALUE);
+    var unused = outcome.whenComplete((done, failure) -> call.cancel());
+  }
+
+  @Override
+  public void onHead(int engineStatus, Map<String, String> headers) {
+    status = engineStatus;
+  }
+
+  @Override
+  public void onChunk(byte[] bytes) {
+
+    if (body.size() + bytes.length > maxBytes) {
+      outcome.complete(new Failed("the response has more than " + maxBytes + " bytes"));
+    } else {
+      body.writeBytes(bytes);
+    }
+  }
+
+  @Override
+  public void onCompleted() {
+
+    outcome.complete(
+        status < FIRST_ERROR_STATUS
+            ? new Answered(line.answer(model, status, body.toByteArray()).toByteArray())
+            : new Failed(
+                "the engine answered %d: %s"
+                    .formatted(status, body.toString(StandardCharsets.UTF_8))));
+  }
+
+  @Override
+  public void fail(ServingError error) {
+
+    outcome.complete(ItemOutcomes.of(error));
+  }
+}

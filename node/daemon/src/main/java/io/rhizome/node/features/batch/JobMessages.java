@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.batch;
+
+import io.rhizome.node.jobs.DailyWindow;
+import io.rhizome.node.jobs.ItemResult;
+import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobPlacement;
+import io.rhizome.node.jobs.JobStatus;
+import io.rhizome.node.jobs.ResultPages;
+import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.RequestHead;
+import io.rhizome.node.request.api.json.BatchLine;
+import io.rhizome.v1.JobInfo;
+import io.rhizome.v1.JobResult;
+import io.rhizome.v1.ListJobsResponse;
+import java.io.IOException;
+import java.util.List;
+
+/** Converts jobs and their results to API messages. */
+public final class JobMessages {
+  /** The request prefix searched for the id, which follows the model's name and version. */
+  private static final int ID_WITHIN_BYTES = 4 << 10;
+
+  private JobMessages() {}
+
+  public static JobInfo info(JobStatus status) {
+    Job job = status.job();
+    JobPlacement placement = job.spec().placement();
+    return JobInfo.newBuilder()
+        .setId(job.id().name())
+        .setTenant(job.spec().tenant())
+        .setModel(job.spec().model())
+        .setVersion(job.spec().version())
+        .setPriority(job.spec().priority())
+        .setState(status.state().name())
+        .setItems(job.items())
+        .setDone(status.done())
+        .setFailed(status.failed())
+        .setRunning(status.running())
+        .setSubmittedMillis(job.submittedMillis())
+        .setExpiresMillis(job.expiresMillis())
+        .addAllWaiting(status.waiting())
+        .setReruns(status.reruns())
+        .setObjective(placement.objective().word())
+        .setWindow(placement.window().map(DailyWindow::toString).orElse(""))
+        .setOnMains(placement.mains())
+        .setFromSite(job.spec().source().site())
+        .build();
+  }
+
+  public static ListJobsResponse list(List<JobStatus> jobs) {
+    ListJobsResponse.Builder list = ListJobsResponse.newBuilder();
+    jobs.forEach(status -> list.addJobs(info(status)));
+    return list.build();
+  }
+
+  /** Converts an item's result. The id of a failed item is read from {@code pages}. */
+  public static JobResult result(ResultPages pages, ItemResult result) {
+    JobResult.Builder message = JobResult.newBuilder().setItem(result.item());
+    if (result.failed()) {
+      byte[] start = pages.itemStart(result, ID_WITHIN_BYTES);
+      return message
+          .setError(result.error())
+          .setId(RequestHead.idIn(start))
+          .setBatch(BatchLine.isStartOf(start))
+          .build();
+    }
+    try {
+      return message.setAnswer(RawMessages.inferResponse(result.value())).build();
+    } catch (IOException e) {
+      throw new IllegalStateException("the result of item " + result.item() + " is malformed", e);
+    }
+  }
+}

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.batch;
+
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpObject;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.util.TimeoutMode;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.core.access.AccessException;
+import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.api.json.BatchLine;
+import io.rhizome.node.request.api.json.InferRequestReader;
+import io.rhizome.node.request.api.json.JsonLines;
+import io.rhizome.node.request.ports.rest.BodyUnpacker;
+import io.rhizome.node.request.ports.rest.RestErrors;
+import io.rhizome.node.request.ports.rest.RestGuard;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Subscriber;
+import org.reactivestreams.Subscription;
+
+/**
+ * Receives a job over HTTP, one item per line. More data is requested once the previous data is
+ * stored. A client that is then idle for a minute is disconnected. Received items are always kept
+ * for a resumed upload.
+ */
+final class JobSubmit implements Subscriber<HttpObject> {
+  private static final Duration SILENCE_LIMIT = Duration.ofMinutes(1);
+
+  private final JobEndpoints.Dependencies parts;
+  private final ServiceRequestContext ctx;
+  private final InFlightBytes.Hold hold;
+  private final JsonLines<JobException> lines;
+  private final BodyUnpacker unpacker;
+  private final CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
+
+  /** The tail of the chain of steps, which run in order on the blocking executor. */
+  private CompletableFuture<Void> work = CompletableFuture.completedFuture(null);
+
+  private @Nullable Subscription subscription;
+  private TenantJobs.@Nullable Submission submission;
+
+  JobSubmit(JobEndpoints.Dependencies parts, ServiceRequestContext ctx) {
+    this.parts = parts;
+    this.ctx = ctx;
+    this.hold = parts.inFlight().receiving(this::onEvicted);
+    this.lines = new JsonLines<>(this::add, parts.body(), hold);
+    this.unpacker = new BodyUnpacker(ctx.request().headers(), ctx.alloc());
+  }
+
+  /** Returns the future response. */
+  CompletableFuture<HttpResponse> answer() {
+    return answer;
+  }
+
+  /** A step of the work. */
+  private interface Step {
+    void run() throws JobException, AccessException, MalformedException, RefusedException;
+  }
+
+  @Override
+  public void onSubscribe(Subscription given) {
+    subscription = given;
+    // The wait for the job store has its own limit, and its error names the reason.
+    ctx.clearRequestTimeout();
+    RestErrors.setReceiving(ctx, true);
+    then(
+        () -> {
+          BodyUnpacker.requireKnown(ctx.request().headers());
+          JobParams params = new JobParams(ctx);
+          var caller = RestGuard.caller(ctx);
+          submission = parts.jobs().submit(caller, params.spec(caller), params.firstItem());
+          requestMore(given);
+        });
+  }
+
+  private void requestMore(Subscription from) {
+    ctx.setRequestTimeout(TimeoutMode.SET_FROM_NOW, SILENCE_LIMIT);
+    from.request(1);
+  }
+
+  @Override
+  public void onNext(HttpObject object) {
+    ctx.clearRequestTimeout();
+    Subscription from = subscription;
+    byte[] part = {};
+    if (object instanceof HttpData data) {
+      try (data) {
+        part = data.array();
+        hold.received(part.length);
+      }
+    }
+    byte[] taken = part;
+    then(
+        () -> {
+          unpacker.unpack(taken, lines::feed);
+          if (from != null) {
+            requestMore(from);
+          }
+        });
+  }
+
+  private void add(int number, byte[] line)
+      throws MalformedException, RefusedException, JobException {
+    int most = parts.body().bytes();
+    InFlightBytes.Hold made = parts.inFlight().hold();
+    try {
+      ModelInferRequest request =
+          BatchLine.is(line)
+              ? BatchLine.read(line, made).request()
+              : InferRequestReader.read(line, line.length, most, made).request().build();
+      int bytes = request.getSerializedSize();
+      if (bytes > most) {
+        throw RefusedException.tooLarge(
+            "an item has more than %d bytes (%s)".formatted(most, parts.body().by()));
+      }
+      RefusedException.reserveOrThrow(made, bytes);
+      begun().add(request.toByteArray());
+    } catch (MalformedException e) {
+      throw new MalformedException("line " + number + ": " + e.getMessage(), e);
+    } finally {
+      made.release();
+    }
+  }
+
+  private void onEvicted() {
+    then(
+        () -> {
+          throw new RefusedException(ErrorCode.OVERLOADED, hold.refusal());
+        });
+  }
+
+  private TenantJobs.Submission begun() {
+    TenantJobs.Submission begun = submission;
+    if (begun == null) {
+      throw new IllegalStateException("a submission begins before its items");
+    }
+    return begun;
+  }
+
+  @Override
+  public void onComplete() {
+    ctx.clearRequestTimeout();
+    then(
+        () -> {
+          unpacker.end(lines::feed);
+          lines.end();
+          HttpResponse accepted = JobEndpoints.message(JobMessages.info(begun().accept()));
+          end();
+          answer.complete(accepted);
+        });
+  }
+
+  @Override
+  public void onError(Throwable failure) {
+    then(() -> fail(failure));
+  }
+
+  /** Runs a step after all previous steps have succeeded. */
+  private void then(Step step) {
+    work =
+        work.thenRunAsync(
+            () -> {
+              if (answer.isDone()) {
+                return;
+              }
+              try {
+                // An upload has no time limit, so it can outlive its key.
+                RestGuard.credentials(ctx).require(Permission.INFER);
+                step.run();
+              } catch (JobException
+                  | AccessException
+                  | MalformedException
+                  | RefusedException
+                  | RuntimeException e) {
+                fail(e);
+              }
+            },
+            parts.blocking());
+    var unused =
+        work.whenComplete(
+            (done, failure) -> {
+              if (failure != null) {
+                fail(failure);
+              }
+            });
+  }
+
+  private void fail(Throwable failure) {
+    end();
+    // Request no more data. The server discards whatever arrives after the response.
+    answer.complete(RestErrors.respond(parts.errors().errorOfBody(busy(failure))));
+  }
+
+  /** Maps an executor rejection to an overload error. */
+  private static Throwable busy(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    return cause instanceof RejectedExecutionException ? RefusedException.tooManyCalls() : failure;
+  }
+
+  private void end() {
+    lines.close();
+    unpacker.close();
+    TenantJobs.Submission begun = submission;
+    if (begun != null) {
+      begun.close();
+    }
+  }
+}

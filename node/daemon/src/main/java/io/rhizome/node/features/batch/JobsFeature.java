@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.batch;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.runtime.BlockingThreads;
+import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.core.mesh.RelayRule;
+import io.rhizome.node.core.resources.Places;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.Jobs;
+import io.rhizome.node.jobs.NoJobs;
+import io.rhizome.node.jobs.ignite.IgniteSite;
+import io.rhizome.node.jobs.ignite.SiteNode;
+import io.rhizome.node.jobs.journal.JobsDirectory;
+import io.rhizome.node.jobs.journal.Journal;
+import io.rhizome.node.jobs.site.JobContext;
+import io.rhizome.node.jobs.site.JobRunner;
+import io.rhizome.node.jobs.site.JournalReconciler;
+import io.rhizome.node.jobs.site.Offloader;
+import io.rhizome.node.jobs.site.PlacementConditions;
+import io.rhizome.node.jobs.site.SiteClock;
+import io.rhizome.node.jobs.site.SiteJobs;
+import io.rhizome.node.request.api.openai.LanguageModels;
+import io.rhizome.node.request.ports.grpc.PublicService;
+import io.rhizome.node.request.ports.rest.RestRoutes;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Accepts, stores and runs batch jobs. Create, start and close it on one thread.
+ *
+ * <p>Job calls have their own pool, because a slow site or client can hold a thread for minutes.
+ * Calls within a site have a second pool: a submission holds a job thread while it waits for them,
+ * so two nodes with a shared pool could deadlock.
+ */
+public final class JobsFeature implements Feature {
+  private static final Logger log = LoggerFactory.getLogger(JobsFeature.class);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+  /** While the site has no jobs, peers are polled only once in this many ticks. */
+  private static final int IDLE_POLL_TICKS = 4;
+
+  private static final Duration ITEM_TIMEOUT = Duration.ofSeconds(30);
+  private static final long JOB_BYTES = 1L << 30;
+
+  private final boolean enabled;
+  private final GrpcSitePeers peers;
+  private final EventLoops loops;
+  private final IgniteSite site;
+  private final SiteClock clock;
+  private final JobRunner runner;
+  private final JournalReconciler reconciler;
+  private final Offloader offloader;
+  private final SiteJobService service;
+  private final JobExchangeService exchange;
+  private final TenantJobs tenantJobs;
+  private final JobService publicService;
+  private final Executor jobThreads;
+  private final Executor siteThreads;
+  private int ticks;
+  private boolean closed;
+
+  /**
+   * Loads the journal. Nothing runs before {@link #start}. Peers reach its store at {@code host}.
+   */
+  public JobsFeature(FeatureContext node, String host) throws IOException {
+    NodeConfig config = node.config();
+    SortedMap<String, String> labels = node.advertisement().labels();
+    this.jobThreads = BlockingThreads.start(node.shutdown(), "jobs-calls");
+    this.siteThreads = BlockingThreads.start(node.shutdown(), "jobs-peers");
+    Executor copying = BlockingThreads.start(node.shutdown(), "jobs-copies");
+    NodeConfig.Jobs limits = config.jobs();
+    String self = node.id().toString();
+    String name = labels.getOrDefault("site", "");
+    Path directory = config.data().resolve("jobs");
+    JobsDirectory.open(directory, warning -> log.warn("jobs: {}", warning));
+    this.enabled = limits.enabled();
+    this.peers = new GrpcSitePeers(node.channels(), node.membership(), name, relaysOfSite(node));
+    this.loops = node.loops();
+    Journal journal =
+        Journal.open(directory.resolve("journal"), limits.maxBytes(), System::nanoTime, log::warn);
+    this.site =
+        new IgniteSite(
+            new SiteNode(
+                self,
+                directory,
+                host,
+                free(limits.port()),
+                free(limits.dataPort()),
+                peers::neighbours,
+                node.tls().among(peer -> peer.equals(node.id()) || peers.isOfSite(peer)),
+                limits.forced(),
+                limits.forgetNodeAfter()));
+    this.clock = new SiteClock(System::currentTimeMillis, System::nanoTime, peers::clocks);
+    this.service =
+        new SiteJobService(
+            journal,
+            site::part,
+            System::currentTimeMillis,
+            peer -> enabled && peers.isOfSite(peer));
+    String region = labels.getOrDefault("region", "");
+    EligibleSites offers =
+        new EligibleSites(
+            () -> node.serving().view().current(System.nanoTime()),
+            node.names(),
+            name,
+            region,
+            () ->
+                node.members().all().stream()
+                    .filter(member -> member.site().equals(node.traffic().site()))
+                    .allMatch(member -> Places.isEncrypted(member.labels())));
+    InferenceItemRunner items =
+        new InferenceItemRunner(
+            node.ingress(),
+            node.serving().inFlightBytes(),
+            offers::avoided,
+            region,
+            ITEM_TIMEOUT.toNanos(),
+            config.request().maxBytes());
+    JobContext context = new JobContext(self, site, journal, peers, clock, copying);
+    this.offloader =
+        new Offloader(
+            context,
+            name,
+            region,
+            new GrpcOtherSites(node.channels(), node.membership(), offers, offers::relayRule));
+    PlacementConditions conditions =
+        new PlacementConditions(
+            labels.getOrDefault("name", node.id().shortName()),
+            InstantSource.system(),
+            new MainsPower(MainsPower.SUPPLIES, System::nanoTime));
+    this.runner = new JobRunner(context, items, conditions.and(offloader));
+    this.reconciler = new JournalReconciler(context, runner);
+    SiteJobs.Limits most = new SiteJobs.Limits(config.request().maxBytes(), JOB_BYTES);
+    Jobs jobs =
+        enabled
+            ? new SiteJobs(context, most, offers::objection, this::waiting, runner::wake)
+            : new NoJobs();
+    this.exchange = new JobExchangeService(jobs, node.membership());
+    LanguageModels languageModels =
+        new LanguageModels(
+            node.served(),
+            node.access(),
+            node.serving().engineNames(),
+            node.serving().engineDetails());
+    this.tenantJobs = new TenantJobs(jobs, node.access(), node.names(), languageModels::meshName);
+    this.publicService = new JobService(tenantJobs, loops::timers, jobThreads);
+    node.shutdown().add(this::close);
+  }
+
+  private List<String> waiting(Job job) {
+    List<String> reasons = new ArrayList<>(offloader.waiting(job));
+    reasons.addAll(runner.waiting(job));
+    return reasons;
+  }
+
+  private static int free(int port) throws IOException {
+    if (port != 0) {
+      return port;
+    }
+    try (ServerSocket any = new ServerSocket(0)) {
+      return any.getLocalPort();
+    }
+  }
+
+  /** Allows the relays that every job of this site may pass, whatever its route is. */
+  private static RelayRule relaysOfSite(FeatureContext node) {
+    return relay -> {
+      Member self = node.membership().get().members().get(node.id());
+      return self != null && node.routing().mayCarry(self, relay)
+          ? null
+          : "a site's jobs stay within its residencyZone and securityLevel";
+    };
+  }
+
+  @Override
+  public List<PeerService> peerServices() {
+    return List.of(
+        PeerService.of(service).with(SiteJobService.blockingOn(siteThreads)),
+        PeerService.of(exchange).blockingOn(jobThreads));
+  }
+
+  @Override
+  public List<PublicService> publicServices() {
+    return List.of(
+        PublicService.of(publicService::definition, JobService.PERMISSIONS).blockingOn(jobThreads));
+  }
+
+  @Override
+  public void addRoutes(RestRoutes routes) {
+    new JobEndpoints(routes, tenantJobs, jobThreads).add();
+  }
+
+  @Override
+  public List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>();
+    if (enabled) {
+      clock
+          .warning()
+          .ifPresent(
+              fault ->
+                  problems.add(
+                      ProblemKind.CLOCK_WRONG.ofThisNode(fault, "NTP keeps clocks right")));
+      site.warning()
+          .ifPresent(
+              fault ->
+                  problems.add(
+                      ProblemKind.JOBS_UNAVAILABLE.ofThisNode(
+                          fault,
+                          "jobs wait until a majority of the site's nodes can reach each other")));
+    }
+    return problems;
+  }
+
+  @Override
+  public void start() {
+    if (!enabled) {
+      return;
+    }
+    loops.every(POLL_INTERVAL, this::pollPeers);
+    site.start();
+    runner.start();
+    reconciler.start();
+    offloader.start();
+  }
+
+  /** Always runs on the same event loop. */
+  private void pollPeers() {
+    if (site.isUsed() || ticks++ % IDLE_POLL_TICKS == 0) {
+      peers.pollPeers();
+    }
+  }
+
+  @Override
+  public void drain() {
+    publicService.endWatches();
+  }
+
+  @Override
+  public void stopWork() {
+    drain();
+    close();
+  }
+
+  private synchronized void close() {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    offloader.close();
+    reconciler.close();
+    runner.close();
+    site.close();
+  }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.batch;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.mesh.v1.GetPartResponse;
+import io.rhizome.mesh.v1.SiteGroup;
+import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.ignite.SitePeer;
+import io.rhizome.node.protocol.MalformedException;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+
+/** Converts jobs and peer reports to and from their messages. */
+final class SiteMessages {
+  private static final int MAX_PORT = 65_535;
+
+  private static final String SITE = "site";
+
+  private SiteMessages() {}
+
+  /** Returns the member's label {@code site}, or an empty string. */
+  static String site(Member member) {
+    return member.state().labels().getOrDefault(SITE, "");
+  }
+
+  static byte[] toBytes(Job job) throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    job.write(new DataOutputStream(bytes));
+    return bytes.toByteArray();
+  }
+
+  /**
+   * Decodes the output of {@link #toBytes}.
+   *
+   * @throws IllegalArgumentException if the job is invalid
+   */
+  static Job job(byte[] bytes) throws IOException {
+    return Job.read(new DataInputStream(new ByteArrayInputStream(bytes)));
+  }
+
+  static GetPartResponse toMessage(SitePeer.Part part, long wallMillis) {
+    GetPartResponse.Builder message =
+        GetPartResponse.newBuilder()
+            .setHost(part.store().getHostString())
+            .setPort(part.store().getPort())
+            .setUsed(part.used())
+            .setWallMillis(wallMillis);
+    part.group()
+        .ifPresent(
+            group ->
+                message.setGroup(
+                    SiteGroup.newBuilder()
+                        .setLead(group.lead())
+                        .setNodes(group.nodes())
+                        .setWrites(group.writes())));
+    return message.build();
+  }
+
+  static SitePeer.Part fromMessage(GetPartResponse message) throws MalformedException {
+    if (message.getPort() < 1 || message.getPort() > MAX_PORT || message.getHost().isEmpty()) {
+      throw new MalformedException(
+          "invalid job store address " + message.getHost() + ":" + message.getPort());
+    }
+    SiteGroup group = message.getGroup();
+    return new SitePeer.Part(
+        InetSocketAddress.createUnresolved(message.getHost(), message.getPort()),
+        message.getUsed(),
+        message.hasGroup()
+            ? Optional.of(new SitePeer.Group(group.getLead(), group.getNodes(), group.getWrites()))
+            : Optional.empty());
+  }
+}

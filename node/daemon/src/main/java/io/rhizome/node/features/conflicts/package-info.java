@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Resolves and reports version numbers that two models have. Depends on the models of the node.
+ * Start at {@link io.rhizome.node.features.conflicts.ConflictsFeature}.
+ */
+@NullMarked
+package io.rhizome.node.features.conflicts;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.diagnosis;
+
+import com.google.common.base.Suppliers;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.node.base.problem.Observation;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.Severity;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.features.overview.OverviewFeature;
+import io.rhizome.node.features.sites.SitesFeature;
+import io.rhizome.node.reports.MeshReports;
+import io.rhizome.node.request.ports.grpc.PublicService;
+import io.rhizome.node.request.ports.rest.RestRoutes;
+import io.rhizome.v1.ListProblemsResponse;
+import io.rhizome.v1.NodeInventory;
+import io.rhizome.v1.Report;
+import io.rhizome.v1.ReportAnswer;
+import io.rhizome.v1.ReportGap;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Tells operators what is wrong in the mesh, and checks disk, policy and the presence of sites. */
+public final class DiagnosisFeature implements Feature {
+  /** An operator waits this long for other sites, and then gets this node's own view. */
+  private static final Duration PATIENCE = Duration.ofSeconds(7);
+
+  /** Reports change once a minute, so scrapes in between need not ask the regions again. */
+  private static final Duration REUSE = Duration.ofSeconds(30);
+
+  private final long startedNanos = System.nanoTime();
+  private final ProblemTimer timer = new ProblemTimer();
+  private final FeatureContext node;
+  private final SitesFeature sites;
+  private final MeshReports reports;
+  private final Supplier<CompletableFuture<ReportAnswer>> scraped =
+      Suppliers.memoizeWithExpiration(() -> read(false), REUSE);
+  private final ProblemService service = new ProblemService(this::listMesh);
+
+  public DiagnosisFeature(FeatureContext node, SitesFeature sites, OverviewFeature overview) {
+    this.node = node;
+    this.sites = sites;
+    reports = overview.reports();
+    overview.addMeshMetrics(this::scrapeMesh);
+    reports.contribute(this::addToReport);
+  }
+
+  /** The name under which this node reports. */
+  public String nodeName() {
+    return node.advertisement().labels().getOrDefault("name", node.id().shortName());
+  }
+
+  private SitePresence presence() {
+    return new SitePresence(reports.owners());
+  }
+
+  private List<Problem> seenHere(SitePresence presence) {
+    return ReportedProblems.merge(node.problems().get(), List.of(), presence);
+  }
+
+  /**
+   * Returns the problems that this node sees, each with the milliseconds for which it has held.
+   * Leaves out what only follows from a missing link. The times are as exact as calls are frequent.
+   */
+  public synchronized Map<Problem, Long> sampleProblems() {
+    return timer.sample(presence().causes(node.problems().get()), System.nanoTime());
+  }
+
+  private synchronized void addToReport(Report.Builder report) {
+    var unused = sampleProblems();
+    timer.addToReport(report, System.nanoTime());
+  }
+
+  /** Reads the problems in reports; if {@code live}, from the sites themselves. */
+  private CompletableFuture<ReportAnswer> read(boolean live) {
+    ReportAnswer late =
+        ReportAnswer.newBuilder()
+            .addMissing(ReportGap.newBuilder().setReason("no answer in time"))
+            .build();
+    return reports
+        .read(ReportedProblems.query().setLive(live).build())
+        .copy()
+        .completeOnTimeout(late, PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  private List<Problem> inMesh(ReportAnswer answer) {
+    List<Problem> reported =
+        ReportedProblems.newest(answer, nodeName()).stream().map(Observation::problem).toList();
+    return ReportedProblems.merge(node.problems().get(), reported, presence());
+  }
+
+  private CompletableFuture<String> scrapeMesh() {
+    return scraped
+        .get()
+        .thenApplyAsync(
+            answer -> new ProblemMetrics(() -> inMesh(answer), reports.owners()::regionOf).text(),
+            node.blocking());
+  }
+
+  private CompletableFuture<ListProblemsResponse> listMesh() {
+    return read(true).thenApplyAsync(this::listWith, node.blocking());
+  }
+
+  private ListProblemsResponse listWith(ReportAnswer answer) {
+    ListProblemsResponse.Builder list = ListProblemsResponse.newBuilder();
+    inMesh(answer).forEach(problem -> list.addProblems(problem.toMessage()));
+    answer.getMissingList().stream()
+        .filter(gap -> gap.getToMillis() >= answer.getToMillis())
+        .map(DiagnosisFeature::describe)
+        .distinct()
+        .forEach(list::addMissing);
+    return list.build();
+  }
+
+  private static String describe(ReportGap gap) {
+    String part;
+    if (gap.getNodesCount() > 0) {
+      part = String.join(", ", gap.getNodesList());
+    } else if (!gap.getSite().isEmpty()) {
+      part = "site " + gap.getSite();
+    } else {
+      part = gap.getRegion().isEmpty() ? "other nodes" : "region " + gap.getRegion();
+    }
+    return part + ": " + gap.getReason();
+  }
+
+  @Override
+  public List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>(presence().problems());
+    NodeInventory machine = sites.inventory().get();
+    NodeChecks.disk(machine.getDiskFreeBytes(), machine.getDiskTotalBytes())
+        .ifPresent(problems::add);
+    NodeChecks.policy(node.policy().status(), System.nanoTime() - startedNanos)
+        .ifPresent(problems::add);
+    return problems;
+  }
+
+  @Override
+  public List<PublicService> publicServices() {
+    return List.of(PublicService.of(service, ProblemService.PERMISSIONS));
+  }
+
+  @Override
+  public void addRoutes(RestRoutes routes) {
+    service.addRoutes(routes);
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    registry
+        .getPrometheusRegistry()
+        .register(
+            new ProblemMetrics(
+                () -> seenHere(presence()), site -> reports.owners().regionOf(site)));
+    for (Severity severity : Severity.values()) {
+      Gauge.builder(
+              "rhizome.problems",
+              () ->
+                  seenHere(presence()).stream()
+                      .filter(problem -> problem.severity() == severity)
+                      .count())
+          .description("Problems that this node sees")
+          .tags("severity", severity.label())
+          .register(registry);
+    }
+  }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.diagnosis;
+
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.reports.ReportOwners;
+import io.rhizome.node.reports.ReportingNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The sites that one side of a partition reaches, and the problems that follow. Immutable.
+ *
+ * <p>A side cannot tell whether the others are gone or its own link is. The side with fewer than
+ * half of the sites takes itself for cut off, so that one shop without a link does not report a
+ * hundred absent sites. With exactly half, the nodes decide, and both sides report the other
+ * absent.
+ */
+public final class SitePresence {
+  private static final int MAX_NAMES = 8;
+
+  /** The problems that a missing link causes, which raise no alerts of their own. */
+  private static final List<ProblemKind> SYMPTOMS =
+      List.of(ProblemKind.POLICY_OLD, ProblemKind.TRACES_WAITING, ProblemKind.RECEIVER_FAILING);
+
+  private final ReportOwners owners;
+  private final SortedSet<String> present = new TreeSet<>();
+  private final SortedSet<String> absent = new TreeSet<>();
+  private final Set<String> absentNodes;
+  private final int nodes;
+
+  public SitePresence(ReportOwners owners) {
+    this.owners = owners;
+    List<ReportingNode> all =
+        owners.sites().stream().flatMap(site -> owners.nodesAt(site).stream()).toList();
+    nodes = all.size();
+    absentNodes =
+        all.stream()
+            .filter(node -> !node.present())
+            .map(ReportingNode::name)
+            .collect(Collectors.toSet());
+    for (String site : owners.sites()) {
+      if (!site.isEmpty()) {
+        (owners.nodesAt(site).stream().anyMatch(ReportingNode::present) ? present : absent)
+            .add(site);
+      }
+    }
+  }
+
+  private boolean isMinority() {
+    return !present.isEmpty() && present.size() < absent.size();
+  }
+
+  /** True if this side takes itself for the one that has lost its link. */
+  public boolean isCutOff() {
+    return isMinority()
+        || (!absent.isEmpty()
+            && present.size() == absent.size()
+            && 2 * absentNodes.size() >= nodes);
+  }
+
+  /** The absent sites, or the sites of this side if it is cut off. */
+  public List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>();
+    if (isCutOff()) {
+      for (String site : present) {
+        problems.add(
+            ProblemKind.SITE_CUT_OFF.of(
+                site,
+                site,
+                "site %s reaches %d of %d nodes, and none at %s"
+                    .formatted(site, nodes - absentNodes.size(), nodes, names(absent.stream())),
+                "check the site's link; it keeps serving the models that it holds"));
+      }
+    }
+    if (!isMinority()) {
+      for (String site : absent) {
+        problems.add(
+            ProblemKind.SITE_ABSENT.of(
+                site,
+                site,
+                "no node of site %s is in reach: %s"
+                    .formatted(site, names(owners.nodesAt(site).stream().map(ReportingNode::name))),
+                "check the site's link and power; if it is gone for good, `rhizome retire` its nodes"));
+      }
+    }
+    return problems;
+  }
+
+  private static String names(Stream<String> names) {
+    List<String> all = names.sorted().toList();
+    return all.size() <= MAX_NAMES
+        ? String.join(", ", all)
+        : String.join(", ", all.subList(0, MAX_NAMES))
+            + " and "
+            + (all.size() - MAX_NAMES)
+            + " more";
+  }
+
+  /** True for an absent node of an absent site, which the site's problem stands for. */
+  public boolean covers(Problem problem) {
+    return problem.is(ProblemKind.NODE_ABSENT) && absent.contains(problem.site());
+  }
+
+  /** Lists each problem once, without those that another stands for and without symptoms. */
+  public List<Problem> causes(List<Problem> problems) {
+    return ReportedProblems.merge(problems, List.of(), this).stream()
+        .filter(problem -> !isSymptom(problem))
+        .toList();
+  }
+
+  /** True if a problem may stem from this side's missing link, and says nothing about the mesh. */
+  public boolean isSymptom(Problem problem) {
+    return isCutOff()
+        && (SYMPTOMS.stream().anyMatch(problem::is)
+            || (!present.contains(problem.site())
+                && (!problem.is(ProblemKind.SITE_ABSENT) || sharesRegion(problem.site()))));
+  }
+
+  /**
+   * True if a site's region is told that this side is cut off, which names the absent sites too.
+   */
+  private boolean sharesRegion(String site) {
+    return owners.sitesIn(owners.regionOf(site)).stream()
+        .anyMatch(other -> present.contains(other));
+  }
+
+  /** True if this side cannot see whether a problem has ended. */
+  public boolean hides(Problem problem) {
+    return absent.contains(problem.site())
+        || absentNodes.contains(problem.subject())
+        || isSymptom(problem);
+  }
+}

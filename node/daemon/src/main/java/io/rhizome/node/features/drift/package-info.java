@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Drift of the inputs and outputs of models: samples this node's requests, keeps the detectors of a
+ * site that this node owns, and serves operators. Depends on the reports and on the state machines
+ * in {@code reports.drift}. Start reading at {@link io.rhizome.node.features.drift.DriftFeature}.
+ */
+@NullMarked
+package io.rhizome.node.features.drift;
+
+import org.jspecify.annotations.NullMarked;

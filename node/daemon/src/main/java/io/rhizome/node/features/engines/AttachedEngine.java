@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.engines;
+
+import io.rhizome.node.core.engines.EngineFailure;
+import io.rhizome.node.core.engines.EngineListener;
+import io.rhizome.node.core.engines.EngineModel;
+import io.rhizome.node.core.engines.EnginePaths;
+import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.core.engines.Requester;
+import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.admission.EngineSlots;
+import io.rhizome.scheduler.prompts.EngineCache;
+import io.rhizome.scheduler.prompts.PrefixIndex;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Probes an engine periodically, tracks its health, and sends it requests through an {@link
+ * EngineQueue} for each model. Thread-safe.
+ */
+final class AttachedEngine {
+  /** The most requests at the engine, of all models and with those that have no slot. */
+  private static final int MAX_RUNNING = 2 * EngineSlots.MAX;
+
+  /** The assumed time for an engine to load a model. */
+  private static final long LOAD_NANOS = 10_000_000_000L;
+
+  final EngineSettings settings;
+  private final EngineHttp http;
+  private final EngineInspector inspector;
+  private final LongSupplier clock;
+  private final EngineHealth health;
+
+  /** The queues by the engine's names of their models. */
+  private final Map<String, EngineQueue> queues = new ConcurrentHashMap<>();
+
+  /** The estimates of the engine's caches, by the same names. See {@link EngineChoice}. */
+  private final Map<String, EngineCache> caches = new ConcurrentHashMap<>();
+
+  private final PrefixIndex prefixes = new PrefixIndex();
+
+  /** The number of this node's requests at the engine. */
+  private int running;
+
+  /**
+   * The latest report on the engine.
+   *
+   * @param models the models that it serves, by their names in the mesh
+   * @param listed the same, or during an outage those that it served last
+   */
+  record Known(
+      EngineReport report,
+      SortedMap<String, EngineModel> models,
+      SortedMap<String, EngineModel> listed) {}
+
+  private volatile Known known;
+
+  AttachedEngine(EngineSettings settings, EngineHttp http, LongSupplier clock) {
+    this.settings = settings;
+    this.http = http;
+    this.clock = clock;
+    this.inspector = new EngineInspector(http.pages(settings.address(), settings.key()));
+    this.health = new EngineHealth(clock.getAsLong());
+    this.known =
+        new Known(health.report(), Collections.emptySortedMap(), Collections.emptySortedMap());
+  }
+
+  /**
+   * Probes the engine if a probe is due.
+   *
+   * @param onChange runs if the report changed
+   * @param servedElsewhere tests whether another engine serves a mesh name; if so, requests do not
+   *     wait for an engine that hangs
+   */
+  void tick(Runnable onChange, Predicate<String> servedElsewhere) {
+    tickQueues();
+    boolean thorough;
+    synchronized (this) {
+      if (!health.startProbe(clock.getAsLong())) {
+        return;
+      }
+      thorough = health.isInDoubt(clock.getAsLong(), running);
+    }
+    var unused =
+        inspector
+            .inspect(thorough)
+            .thenAccept(
+                found -> {
+                  if (applyReport(found)) {
+                    onChange.run();
+                  }
+                  if (known.report().state() == EngineState.SILENT) {
+                    giveUpWaiting(servedElsewhere);
+                  }
+                });
+  }
+
+  /** Probes the engine now. Blocks for a few seconds at most. */
+  void probe() {
+    applyReport(inspector.inspect(false).join());
+  }
+
+  private synchronized boolean applyReport(EngineReport found) {
+    health.onReport(clock.getAsLong(), found, running);
+    EngineReport report = health.report();
+    if (report.equals(known.report())) {
+      return false;
+    }
+    SortedMap<String, EngineModel> models = new TreeMap<>();
+    report.models().forEach(model -> models.putIfAbsent(settings.meshName(model.ownName()), model));
+    SortedMap<String, EngineModel> now = Collections.unmodifiableSortedMap(models);
+    known = new Known(report, now, report.state() == EngineState.READY ? now : known.listed());
+    // An engine that comes back may have other settings, so its slots are learned again.
+    Set<String> served =
+        report.models().stream().map(EngineModel::ownName).collect(Collectors.toSet());
+    queues
+        .entrySet()
+        .removeIf(queue -> !served.contains(queue.getKey()) && queue.getValue().isIdle());
+    caches.keySet().retainAll(served);
+    return true;
+  }
+
+  private void giveUpWaiting(Predicate<String> servedElsewhere) {
+    queues.forEach(
+        (model, queue) -> {
+          if (servedElsewhere.test(settings.meshName(model))) {
+            queue.giveUpWaiting();
+          }
+        });
+  }
+
+  /** Frees the slots of requests whose clients have stalled. */
+  void tickQueues() {
+    queues.values().forEach(EngineQueue::tick);
+  }
+
+  Known known() {
+    return known;
+  }
+
+  /** The number of this node's requests at the engine. */
+  synchronized int running() {
+    return running;
+  }
+
+  /** The estimate of the cache for a model that it serves. */
+  EngineCache cache(EngineModel model) {
+    return caches.computeIfAbsent(model.ownName(), name -> new EngineCache(prefixes, name));
+  }
+
+  /** The load for a model that it serves. */
+  Load load(EngineModel model) {
+    EngineQueue queue = queues.get(model.ownName());
+    Load load =
+        queue == null
+            ? new Load(running(), 1, 0, 0)
+            : queue.load(Math.max(0, running() - queue.running()));
+    return model.loaded()
+        ? load
+        : new Load(
+            load.inFlight(), load.limit(), load.queueNanos() + LOAD_NANOS, load.serviceNanos());
+  }
+
+  /** Sends a request for a model that it serves, when the engine has a slot for it. */
+  StreamHandle send(
+      EngineModel model, EngineRequest request, Requester requester, EngineListener reply) {
+    if (!EnginePaths.runsModel(request)) {
+      return sendNow(request, reply);
+    }
+    return queues
+        .computeIfAbsent(
+            model.ownName(), name -> new EngineQueue(settings.address().toString(), clock))
+        .offer(model, requester, queued -> sendNow(request, queued), reply);
+  }
+
+  private StreamHandle sendNow(EngineRequest request, EngineListener reply) {
+    boolean full;
+    synchronized (this) {
+      if (running == 0) {
+        health.onFirstRequest(clock.getAsLong());
+      }
+      full = running >= MAX_RUNNING;
+      running += full ? 0 : 1;
+    }
+    if (full) {
+      String why = "the engine has " + MAX_RUNNING + " requests already";
+      return new EngineFailure(EngineFailure.Kind.OVERLOADED, why, 0).report(reply);
+    }
+    return http.send(settings.address(), settings.key(), request, new WatchedReply(reply));
+  }
+
+  /** Forwards a response, and takes it as a sign of the engine's health. */
+  private final class WatchedReply implements EngineListener {
+    private final EngineListener reply;
+
+    WatchedReply(EngineListener reply) {
+      this.reply = reply;
+    }
+
+    @Override
+    public void onHead(int status, Map<String, String> headers) {
+      onBytes();
+      reply.onHead(status, headers);
+    }
+
+    @Override
+    public void onChunk(byte[] bytes) {
+      onBytes();
+      reply.onChunk(bytes);
+    }
+
+    private void onBytes() {
+      synchronized (AttachedEngine.this) {
+        health.onBytes(clock.getAsLong());
+      }
+    }
+
+    @Override
+    public void onCompleted() {
+      synchronized (AttachedEngine.this) {
+        running--;
+      }
+      reply.onCompleted();
+    }
+
+    @Override
+    public void onFailed(EngineFailure failure) {
+      synchronized (AttachedEngine.this) {
+        running--;
+        if (failure.kind() != EngineFailure.Kind.CANCELLED) {
+          health.probeSoon(clock.getAsLong());
+        }
+      }
+      reply.onFailed(failure);
+    }
+  }
+}

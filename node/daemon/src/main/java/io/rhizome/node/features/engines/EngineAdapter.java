@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.engines;
+
+import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.core.engines.AdaptedRequest;
+import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.core.engines.RequestBody;
+import io.rhizome.node.core.engines.Requester;
+import io.rhizome.node.core.engines.ResponseOrigin;
+import io.rhizome.node.features.engines.EngineRegistry.Offer;
+import io.rhizome.node.features.engines.tenants.StoredResponses;
+import io.rhizome.node.features.engines.translate.Dialect;
+import io.rhizome.node.features.engines.translate.Translator;
+import io.rhizome.node.protocol.MalformedException;
+import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Brings a request into the form that one engine takes: with the engine's name for the model, its
+ * own response ids, and in an API that it has.
+ *
+ * @param origins gives the origin of an engine's responses, with the model's name in the mesh
+ */
+record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> origins) {
+  /** Parses the body, so a large request must be adapted off the event loops. */
+  AdaptedRequest adapt(EngineRequest request, Offer offer, Requester requester)
+      throws MalformedException {
+    // Only a server that the node started for a GGUF model is never probed for its kind.
+    EngineKind kind = offer.engine().known().report().kind();
+    if (Translator.isOllama(request)
+        ? kind != EngineKind.OLLAMA && kind != EngineKind.OPEN_INFERENCE
+        : kind == null && Translator.asksForDimensions(request)) {
+      return new Translator(
+              request, offer.model(), dialect(kind), requester, threads, InstantSource.system())
+          .translate();
+    }
+    EngineRequest named = request.withModel(offer.model().requestName());
+    return request.path().startsWith("/v1/responses")
+        ? StoredResponses.adapt(named, origin(request, offer))
+        : AdaptedRequest.plain(named);
+  }
+
+  /** Keeps the client's name for the model, because its tenant may be allowed only that alias. */
+  private ResponseOrigin origin(EngineRequest request, Offer offer) throws MalformedException {
+    ResponseOrigin own = origins.apply(offer);
+    Optional<String> asked =
+        request.body().length == 0
+            ? ResponseOrigin.inPath(request.path()).map(ResponseOrigin::model)
+            : RequestBody.read(request.headers(), request.body()).model();
+    return asked
+        .filter(
+            name -> name.getBytes(StandardCharsets.UTF_8).length <= ResponseOrigin.MAX_MODEL_BYTES)
+        .map(name -> new ResponseOrigin(own.node(), own.engine(), name))
+        .orElse(own);
+  }
+
+  private static Dialect dialect(@Nullable EngineKind kind) {
+    return switch (kind == null ? EngineKind.LLAMA_CPP : kind) {
+      case LLAMA_CPP -> Dialect.LLAMA_CPP;
+      case LM_STUDIO -> Dialect.LM_STUDIO;
+      case VLLM -> Dialect.VLLM;
+      case SGLANG -> Dialect.SGLANG;
+      default -> Dialect.OPENAI;
+    };
+  }
+}

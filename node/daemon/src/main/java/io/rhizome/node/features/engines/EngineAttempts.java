@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.engines;
+
+import io.grpc.SynchronizationContext;
+import io.rhizome.node.core.engines.AdaptedRequest;
+import io.rhizome.node.core.engines.EngineFailure;
+import io.rhizome.node.core.engines.EngineFailure.Kind;
+import io.rhizome.node.core.engines.EngineListener;
+import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.core.engines.Requester;
+import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.features.engines.EngineRegistry.Offer;
+import io.rhizome.node.protocol.MalformedException;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gives one request to the engines of this node, one after the other, until one begins to answer.
+ * The state changes in the {@link SynchronizationContext} only.
+ */
+final class EngineAttempts implements StreamHandle {
+  private static final Logger log = LoggerFactory.getLogger(EngineAttempts.class);
+
+  private static final int FIRST_ERROR_STATUS = 400;
+
+  private final Iterator<Offer> offers;
+  private final Consumer<Offer> onAnswered;
+  private final EngineRequest request;
+  private final Requester requester;
+  private final EngineAdapter adapter;
+  private final EngineListener reply;
+  private final SynchronizationContext context =
+      new SynchronizationContext(
+          (thread, error) -> log.error("unexpected error in an engine attempt", error));
+
+  private StreamHandle current = StreamHandle.NONE;
+  private @Nullable EngineFailure failed;
+  private int allowed;
+  private boolean answering;
+  private boolean cancelled;
+
+  /**
+   * Gives the request to these engines, of which there is at least one.
+   *
+   * @param onAnswered receives the engine that begins a successful answer
+   */
+  EngineAttempts(
+      List<Offer> offers,
+      Consumer<Offer> onAnswered,
+      EngineRequest request,
+      Requester requester,
+      EngineAdapter adapter,
+      EngineListener reply) {
+    this.adapter = adapter;
+    this.offers = offers.iterator();
+    this.onAnswered = onAnswered;
+    this.request = request;
+    this.requester = requester;
+    this.reply = reply;
+  }
+
+  void start() {
+    context.execute(this::next);
+  }
+
+  private void next() {
+    Offer offer = offers.next();
+    current = StreamHandle.NONE;
+    try {
+      adapter.threads().execute(request.isLarge(), () -> adapt(offer));
+    } catch (RejectedExecutionException e) {
+      reply.onFailed(EngineFailure.noMemory());
+    }
+  }
+
+  /** Gives the request the form that the engine takes. Runs on any thread. */
+  private void adapt(Offer offer) {
+    try {
+      AdaptedRequest adapted = adapter.adapt(request, offer, requester);
+      context.execute(() -> send(offer, adapted));
+    } catch (MalformedException e) {
+      EngineFailure failure = new EngineFailure(Kind.REFUSED, String.valueOf(e.getMessage()), 0);
+      context.execute(() -> reply.onFailed(failure));
+    }
+  }
+
+  private void send(Offer offer, AdaptedRequest adapted) {
+    EngineRequest named = adapted.request();
+    if (cancelled) {
+      reply.onFailed(new EngineFailure(Kind.CANCELLED, "cancelled by the caller", 0));
+    } else if (named.sharesBodyWith(request) || requester.reserve(named.body().length)) {
+      current =
+          adapted
+              .relay()
+              .start(
+                  answer -> offer.engine().send(offer.model(), named, requester, answer),
+                  new Attempt(offer));
+      current.request(allowed);
+    } else {
+      reply.onFailed(EngineFailure.noMemory());
+    }
+  }
+
+  @Override
+  public void request(int chunks) {
+    context.execute(
+        () -> {
+          allowed += chunks;
+          current.request(chunks);
+        });
+  }
+
+  @Override
+  public void cancel() {
+    context.execute(
+        () -> {
+          cancelled = true;
+          current.cancel();
+        });
+  }
+
+  /** Passes on the answer of one engine, or lets the next one try. */
+  private final class Attempt implements EngineListener {
+    private final Offer offer;
+
+    Attempt(Offer offer) {
+      this.offer = offer;
+    }
+
+    @Override
+    public void onHead(int status, Map<String, String> headers) {
+      context.execute(
+          () -> {
+            answering = true;
+            if (status < FIRST_ERROR_STATUS) {
+              onAnswered.accept(offer);
+            }
+            reply.onHead(status, headers);
+          });
+    }
+
+    @Override
+    public void onChunk(byte[] bytes) {
+      context.execute(() -> reply.onChunk(bytes));
+    }
+
+    @Override
+    public void onCompleted() {
+      context.execute(reply::onCompleted);
+    }
+
+    @Override
+    public void onFailed(EngineFailure failure) {
+      context.execute(
+          () -> {
+            failed = failed == null ? failure : failed.or(failure);
+            if (answering || cancelled) {
+              reply.onFailed(failure);
+            } else if (offers.hasNext()) {
+              next();
+            } else {
+              reply.onFailed(failed);
+            }
+          });
+    }
+  }
+}

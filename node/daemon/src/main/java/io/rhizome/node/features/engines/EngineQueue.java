@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.engines;
+
+import io.grpc.SynchronizationContext;
+import io.rhizome.node.core.engines.DeferredCall;
+import io.rhizome.node.core.engines.EngineFailure;
+import io.rhizome.node.core.engines.EngineFailure.Kind;
+import io.rhizome.node.core.engines.EngineListener;
+import io.rhizome.node.core.engines.EngineModel;
+import io.rhizome.node.core.engines.Requester;
+import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.admission.Admission;
+import io.rhizome.scheduler.admission.EnginePace;
+import io.rhizome.scheduler.admission.EngineSlots;
+import io.rhizome.scheduler.admission.Ticket;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The requests for one model of an engine. Drives {@link Admission}, so that they wait here by
+ * class and tenant until the engine has a slot, and measures the answers. Thread-safe; no callback
+ * runs under the lock.
+ */
+final class EngineQueue {
+  private static final Logger log = LoggerFactory.getLogger(EngineQueue.class);
+
+  /** The most requests that wait. Further ones displace others, or are rejected as overload. */
+  static final int CAPACITY = 512;
+
+  /**
+   * A request gives up its slot if its client takes nothing for this long. The engine writes on
+   * into the connection's buffers, and its own slot becomes free without the node seeing it.
+   */
+  static final long STALL_NANOS = 2_000_000_000L;
+
+  private static final int FIRST_ERROR_STATUS = 400;
+
+  private final String engine;
+  private final LongSupplier clock;
+  private final EngineSlots slots = new EngineSlots();
+  private final Admission<Run> admission = new Admission<>(slots, CAPACITY);
+  private final EnginePace pace = new EnginePace();
+
+  /** The requests that wait or have a slot, the oldest first. */
+  private final Set<Run> runs = new LinkedHashSet<>();
+
+  /** Carries out decisions in order. A send that fails at once does not recurse into the next. */
+  private final SynchronizationContext decisions =
+      new SynchronizationContext(
+          (thread, error) -> log.error("unexpected error in the queue of an engine", error));
+
+  /** The number of {@link #runs} whose answer has begun. */
+  private int answering;
+
+  EngineQueue(String engine, LongSupplier clock) {
+    this.engine = engine;
+    this.clock = clock;
+  }
+
+  /**
+   * Queues a request.
+   *
+   * @param send gives the request to the engine, when its turn has come
+   */
+  StreamHandle offer(
+      EngineModel model,
+      Requester requester,
+      Function<EngineListener, StreamHandle> send,
+      EngineListener reply) {
+    Run run = new Run(model, requester, send, reply);
+    synchronized (this) {
+      slots.declare(model.slots());
+      runs.add(run);
+      schedule(admission.offer(clock.getAsLong(), run.ticket));
+    }
+    decisions.drain();
+    return run;
+  }
+
+  /** The load, with {@code others} requests at the engine for its other models. */
+  synchronized Load load(int others) {
+    return pace.load(clock.getAsLong(), runs.size() + others, runs.size() - answering);
+  }
+
+  /** The number of requests that have a slot. */
+  synchronized int running() {
+    return admission.running();
+  }
+
+  synchronized boolean isIdle() {
+    return runs.isEmpty();
+  }
+
+  /** Fails the requests whose answer has not begun, so that another engine gets them. */
+  void giveUpWaiting() {
+    List<Run> stuck = new ArrayList<>();
+    synchronized (this) {
+      // The newest go first, or they would be sent in place of the older ones.
+      runs.stream().filter(run -> !run.begun).forEach(run -> stuck.add(0, run));
+    }
+    stuck.forEach(Run::giveUp);
+  }
+
+  /** Takes the slots from requests whose clients have stalled. Call it a few times a second. */
+  void tick() {
+    synchronized (this) {
+      long now = clock.getAsLong();
+      for (Run run : List.copyOf(runs)) {
+        if (run.begun && run.demand <= 0 && now - run.progressNanos >= STALL_NANOS) {
+          run.leave(false);
+        }
+      }
+    }
+    decisions.drain();
+  }
+
+  /** Records the decisions under the lock. The caller drains {@link #decisions} outside it. */
+  private void schedule(Admission.Change<Run> change) {
+    for (Admission.Refused<Run> refused : change.refused()) {
+      refused.ticket().work().reject("the engine is busy: " + refused.why(), refused.retryNanos());
+    }
+    for (Ticket<Run> expired : change.expired()) {
+      expired.work().reject("the deadline passed in the queue for the engine", 0);
+    }
+    change.run().forEach(ticket -> ticket.work().start());
+  }
+
+  /** A request that waits for the engine or runs there. The lock of the queue guards its state. */
+  private final class Run implements StreamHandle, EngineListener {
+    private final Ticket<Run> ticket;
+    private final Function<EngineListener, StreamHandle> send;
+    private final EngineListener reply;
+    private final DeferredCall call = new DeferredCall();
+
+    /** False if the time of the answer says nothing about the model: it loads, or has failed. */
+    private boolean timed;
+
+    private EngineSlots.@Nullable Sent sent;
+    private long sentNanos;
+    private int position;
+    private int prefillsAhead;
+    private boolean begun;
+    private long begunNanos;
+
+    /** The chunks that the client is ready to take, and the time at which it took the last. */
+    private long demand;
+
+    private long progressNanos;
+    private volatile boolean givenUp;
+
+    Run(
+        EngineModel model,
+        Requester requester,
+        Function<EngineListener, StreamHandle> send,
+        EngineListener reply) {
+      this.ticket =
+          new Ticket<>(
+              model.ownName(),
+              requester.tenant(),
+              requester.priority(),
+              requester.deadlineNanos(),
+              this);
+      this.timed = model.loaded();
+      this.send = send;
+      this.reply = reply;
+    }
+
+    private void start() {
+      sentNanos = clock.getAsLong();
+      sent = slots.onSent(sentNanos);
+      position = admission.running();
+      prefillsAhead = position - 1 - answering;
+      decisions.executeLater(this::send);
+    }
+
+    private void send() {
+      try {
+        call.set(send.apply(this));
+      } catch (RuntimeException e) {
+        log.error("unexpected error in a request for {}", engine, e);
+        onFailed(new EngineFailure(Kind.REFUSED, "internal error", 0));
+      }
+    }
+
+    private void reject(String why, long retryNanos) {
+      runs.remove(this);
+      decisions.executeLater(
+          () -> reply.onFailed(new EngineFailure(Kind.OVERLOADED, why, retryNanos)));
+    }
+
+    /** Frees the slot, if the request still has it. */
+    private void leave(boolean complete) {
+      if (sent == null || !runs.remove(this)) {
+        return;
+      }
+      long now = clock.getAsLong();
+      boolean measured = begun && timed;
+      answering -= begun ? 1 : 0;
+      if (measured) {
+        pace.onEnd(begunNanos, now);
+      }
+      if (measured && complete) {
+        slots.onAnswered(now, sent);
+      } else {
+        slots.onDropped(sent);
+      }
+      schedule(admission.onEnd(now, ticket, measured && complete ? now - sentNanos : -1));
+    }
+
+    private void giveUp() {
+      givenUp = true;
+      cancel();
+    }
+
+    @Override
+    public void request(int chunks) {
+      synchronized (EngineQueue.this) {
+        demand += chunks;
+      }
+      call.request(chunks);
+    }
+
+    @Override
+    public void cancel() {
+      boolean waited;
+      synchronized (EngineQueue.this) {
+        waited = admission.cancel(ticket) && runs.remove(this);
+      }
+      if (waited) {
+        onFailed(new EngineFailure(Kind.CANCELLED, "the request was cancelled", 0));
+      } else {
+        call.cancel();
+      }
+    }
+
+    @Override
+    public void onHead(int status, Map<String, String> headers) {
+      synchronized (EngineQueue.this) {
+        begun = true;
+        begunNanos = clock.getAsLong();
+        progressNanos = begunNanos;
+        answering++;
+        timed &= status < FIRST_ERROR_STATUS;
+        if (timed && sent != null) {
+          pace.onBegin(position, prefillsAhead, begunNanos - sentNanos);
+          boolean whole = headers.getOrDefault("content-type", "").startsWith("application/json");
+          pace.onDelayed(prefillsAhead, begunNanos - sentNanos, !whole);
+          slots.onFirstByte(begunNanos, sent);
+          schedule(admission.onLimitChanged(begunNanos));
+        }
+      }
+      reply.onHead(status, headers);
+      decisions.drain();
+    }
+
+    @Override
+    public void onChunk(byte[] bytes) {
+      synchronized (EngineQueue.this) {
+        demand--;
+        progressNanos = clock.getAsLong();
+      }
+      reply.onChunk(bytes);
+    }
+
+    @Override
+    public void onCompleted() {
+      end(true);
+      reply.onCompleted();
+    }
+
+    @Override
+    public void onFailed(EngineFailure failure) {
+      end(false);
+      reply.onFailed(
+          givenUp ? new EngineFailure(Kind.BROKEN, "the engine does not answer", 0) : failure);
+    }
+
+    private void end(boolean complete) {
+      synchronized (EngineQueue.this) {
+        leave(complete);
+      }
+      decisions.drain();
+    }
+  }
+}

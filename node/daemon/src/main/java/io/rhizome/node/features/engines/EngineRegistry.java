@@ -1,0 +1,607 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.engines;
+
+import io.rhizome.gossip.Bytes;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.Residency;
+import io.rhizome.mesh.v1.EngineModelInfo;
+import io.rhizome.node.base.config.EngineEntry;
+import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.core.engines.AttachedEngines;
+import io.rhizome.node.core.engines.DeferredCall;
+import io.rhizome.node.core.engines.EngineFailure;
+import io.rhizome.node.core.engines.EngineListener;
+import io.rhizome.node.core.engines.EngineModel;
+import io.rhizome.node.core.engines.EnginePaths;
+import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.engines.ModelNaming;
+import io.rhizome.node.core.engines.Requester;
+import io.rhizome.node.core.engines.ResponseOrigin;
+import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.executor.ModelServer;
+import io.rhizome.node.executor.devices.Gpu;
+import io.rhizome.node.features.engines.tenants.TenantIsolation;
+import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.scheduler.Load;
+import io.rhizome.text.Excerpt;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * The engines attached to this node. Probes them, advertises their models, and sends each request
+ * to the engine that answers soonest.
+ */
+public final class EngineRegistry implements AttachedEngines, AutoCloseable {
+  private static final String SITE_UNKNOWN =
+      "the engine is not on the node's machine and has no site; name it with `engine add --site`, or with site= in the setting 'engines'";
+
+  private final EngineHttp http;
+  private final StartedEngines started;
+  private final TenantIsolation isolation;
+  private final Dependencies ports;
+  private final EngineFile file;
+  private final List<EngineSettings> configured;
+
+  /** Serializes changes. It is not this object's lock, which event loops take. */
+  private final Object changing = new Object();
+
+  private volatile List<AttachedEngine> engines = List.of();
+  private volatile List<Residency> advertised = List.of();
+  private volatile long seenVersion = -1;
+  private final GpuYield gpuYield;
+  private volatile boolean yielding;
+
+  /**
+   * The dependencies on the rest of the node.
+   *
+   * @param threads drive the connections, resolve host names and parse large requests
+   * @param membership the members and their advertisements
+   * @param machine the address of this machine, as other nodes know it
+   * @param advertise receives the models to advertise, whenever they change
+   * @param gpus the GPUs of this machine
+   * @param ownGpuWork whether a model of the node, GGUF included, has a request on a GPU now
+   * @param hasLocationRules whether a route restricts where a model may run, for any tenant
+   * @param meshKey the current key of the mesh
+   * @param clock monotonic nanoseconds
+   */
+  public record Dependencies(
+      ParserThreads threads,
+      Supplier<MembershipView> membership,
+      Supplier<String> machine,
+      Consumer<List<Residency>> advertise,
+      Supplier<List<Gpu>> gpus,
+      BooleanSupplier ownGpuWork,
+      Predicate<String> hasLocationRules,
+      Supplier<Bytes> meshKey,
+      LongSupplier clock) {}
+
+  private EngineRegistry(List<EngineEntry> entries, EngineFile file, Dependencies ports)
+      throws IOException {
+    this.ports = ports;
+    this.file = file;
+    this.isolation = new TenantIsolation(ports.meshKey());
+    this.gpuYield = new GpuYield(ports.clock().getAsLong());
+    this.http = new EngineHttp(ports.threads().loops(), ports.threads().blocking());
+    this.started = new StartedEngines(http, ports.clock());
+    this.configured = entries.stream().map(EngineSettings::of).toList();
+    configured.forEach(settings -> engines = with(newEngine(settings)));
+    file.read().forEach(settings -> engines = with(newEngine(settings)));
+  }
+
+  /**
+   * Attaches the engines of the settings, and those that operators attached earlier.
+   *
+   * @param kept the file of the latter
+   */
+  public static EngineRegistry open(
+      List<EngineEntry> entries, Path kept, DiskSeal seal, Dependencies ports) throws IOException {
+    return new EngineRegistry(entries, new EngineFile(kept, seal), ports);
+  }
+
+  private AttachedEngine newEngine(EngineSettings settings) {
+    return new AttachedEngine(settings, http, ports.clock());
+  }
+
+  /** Returns the engines with this one, in place of one with the same address. */
+  private List<AttachedEngine> with(AttachedEngine engine) {
+    return Stream.concat(without(engine.settings.address()).stream(), Stream.of(engine)).toList();
+  }
+
+  private List<AttachedEngine> without(EngineAddress address) {
+    return engines.stream().filter(engine -> !engine.settings.address().equals(address)).toList();
+  }
+
+  /**
+   * Attaches an engine durably, or replaces its settings. Blocks while it probes the engine.
+   *
+   * @param names maps mesh names to the engine's model names
+   * @param site the site of the engine; empty for none
+   * @param key the engine's API key; empty for none
+   */
+  public EngineStatus attach(
+      String url, Map<String, String> names, String site, String key, EngineScope scope)
+      throws EngineException, IOException {
+    EngineAddress address = parse(url);
+    requirePaths(scope.paths());
+    AttachedEngine engine =
+        newEngine(new EngineSettings(address, new TreeMap<>(names), site, key, scope));
+    engine.probe();
+    EngineReport report = engine.known().report();
+    if (report.state() != EngineState.READY && report.state() != EngineState.LOADING) {
+      String remedy =
+          report.state() == EngineState.UNREACHABLE
+              ? "; start the engine, or give the address by which this node reaches it"
+              : "";
+      throw new EngineException("cannot attach " + address + ": " + report.problem() + remedy);
+    }
+    requireNames(names, report);
+    requireListedModels(engine);
+    requireSite(engine);
+    synchronized (changing) {
+      replaceEngines(with(engine));
+    }
+    advertise();
+    return status(engine);
+  }
+
+  private static EngineAddress parse(String url) throws EngineException {
+    try {
+      return EngineAddress.parse(url);
+    } catch (IllegalArgumentException e) {
+      throw new EngineException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static void requireNames(Map<String, String> names, EngineReport report)
+      throws EngineException {
+    List<String> own = report.models().stream().map(EngineModel::ownName).toList();
+    for (Map.Entry<String, String> name : names.entrySet()) {
+      if (!ModelNaming.meshName(name.getKey()).equals(name.getKey())) {
+        throw new EngineException(
+            "%s cannot be the name of a model in the mesh: use at most 64 letters, digits, dots, dashes and underscores"
+                .formatted(Excerpt.of(name.getKey())));
+      }
+      if (report.state() == EngineState.READY && !own.contains(name.getValue())) {
+        throw new EngineException(
+            "the engine has no model %s; it has: %s"
+                .formatted(Excerpt.of(name.getValue()), String.join(", ", own)));
+      }
+    }
+  }
+
+  private static void requirePaths(List<String> paths) throws EngineException {
+    try {
+      paths.forEach(EngineEntry::requirePath);
+    } catch (IllegalArgumentException e) {
+      throw new EngineException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static void requireListedModels(AttachedEngine engine) throws EngineException {
+    AttachedEngine.Known known = engine.known();
+    for (String name : engine.settings.scope().only()) {
+      if (known.report().state() == EngineState.READY
+          && !known.models().containsKey(engine.settings.meshName(name))) {
+        throw new EngineException(
+            "--only: the engine has no model %s; it has: %s"
+                .formatted(Excerpt.of(name), String.join(", ", known.models().keySet())));
+      }
+    }
+  }
+
+  private void requireSite(AttachedEngine engine) throws EngineException {
+    for (String model : engine.known().models().keySet()) {
+      if (engine.settings.offers(model) && lacksSite(engine, model)) {
+        throw new EngineException(
+            "cannot attach %s: a Route restricts where '%s' may run, and %s"
+                .formatted(engine.settings.address(), model, SITE_UNKNOWN));
+      }
+    }
+  }
+
+  private boolean lacksSite(AttachedEngine engine, String model) {
+    return engine.settings.site().isEmpty()
+        && !isOnThisMachine(engine)
+        && ports.hasLocationRules().test(model);
+  }
+
+  private boolean isOnThisMachine(AttachedEngine engine) {
+    EngineAddress address = engine.settings.address();
+    return address.isOfThisMachine() || address.host().equalsIgnoreCase(ports.machine().get());
+  }
+
+  /** Detaches an engine; requests that it has go on. Blocks on disk. */
+  public void detach(String url) throws EngineException, IOException {
+    EngineAddress address = parse(url);
+    synchronized (changing) {
+      if (configured.stream().anyMatch(settings -> settings.address().equals(address))) {
+        throw new EngineException(
+            address + " is in the setting 'engines': remove it there and restart the node");
+      }
+      List<AttachedEngine> others = without(address);
+      if (others.size() == engines.size()) {
+        throw new EngineException(
+            "no engine is attached here as %s; `rhizome engine ls` lists them".formatted(address));
+      }
+      replaceEngines(others);
+    }
+    advertise();
+  }
+
+  /** Writes the list first, so that a change that cannot be stored has no effect. */
+  private void replaceEngines(List<AttachedEngine> next) throws IOException {
+    file.write(
+        next.stream()
+            .map(engine -> engine.settings)
+            .filter(settings -> !configured.contains(settings))
+            .toList());
+    engines = next;
+  }
+
+  /** The attached engines, for operators. */
+  public List<EngineStatus> list() {
+    return engines.stream().map(this::status).toList();
+  }
+
+  private EngineStatus status(AttachedEngine engine) {
+    EngineReport report = engine.known().report();
+    MembershipView members = ports.membership().get();
+    List<EngineStatus.Model> models = new ArrayList<>();
+    engine
+        .known()
+        .models()
+        .forEach(
+            (name, model) ->
+                models.add(
+                    new EngineStatus.Model(
+                        name,
+                        model,
+                        hidden(engine, residency(engine, name, model, members), members))));
+    return new EngineStatus(
+        engine.settings.address().toString(),
+        report.kind() == null ? "" : report.kind().toString(),
+        report.state(),
+        problem(engine),
+        engine.settings.site(),
+        engine.settings.scope(),
+        engine.running(),
+        models);
+  }
+
+  private String problem(AttachedEngine engine) {
+    String reported = engine.known().report().problem();
+    boolean excluded =
+        engine.known().models().keySet().stream()
+            .anyMatch(model -> engine.settings.offers(model) && lacksSite(engine, model));
+    return reported.isEmpty() && excluded ? "location rules exclude it: " + SITE_UNKNOWN : reported;
+  }
+
+  /** Starts due probes and updates the advertisement. Call it a few times a second. */
+  public void tick() {
+    started.tick();
+    for (AttachedEngine engine : engines) {
+      engine.tick(this::advertise, model -> isServedBesides(engine, model));
+    }
+    boolean before = yielding;
+    // Work for which one GPU is enough leaves the others free.
+    int busyPercent = ports.gpus().get().stream().mapToInt(Gpu::busyPercent).min().orElse(0);
+    int running = engines.stream().mapToInt(AttachedEngine::running).sum();
+    boolean ownWork = busyPercent > 0 && ports.ownGpuWork().getAsBoolean();
+    yielding = gpuYield.update(ports.clock().getAsLong(), busyPercent, running, ownWork);
+    if (yielding != before || ports.membership().get().version() != seenVersion) {
+      advertise();
+    }
+  }
+
+  @Override
+  public boolean yieldsGpu() {
+    return yielding;
+  }
+
+  @Override
+  public List<Residency> models() {
+    return advertised;
+  }
+
+  @Override
+  public Load load(String model) {
+    return offers(model).stream()
+        .map(Offer::load)
+        .min(Offer.SOONEST)
+        .orElseGet(() -> started.load(model));
+  }
+
+  @Override
+  public List<String> ownNames(String model) {
+    return engines.stream()
+        .filter(engine -> engine.settings.offers(model))
+        .flatMap(engine -> Stream.ofNullable(engine.known().listed().get(model)))
+        .flatMap(listed -> Stream.of(listed.ownName(), listed.requestName()))
+        .distinct()
+        .toList();
+  }
+
+  @Override
+  public List<EngineModelInfo> details() {
+    List<EngineModelInfo> all = new ArrayList<>();
+    for (Residency held : advertised) {
+      offers(held.model()).stream()
+          .flatMap(
+              offer ->
+                  Stream.ofNullable(
+                      offer.engine().known().report().details().get(offer.model().ownName())))
+          .min(Comparator.comparing(info -> !info.getLoaded()))
+          .ifPresent(info -> all.add(info.toBuilder().setModel(held.model()).build()));
+    }
+    return all;
+  }
+
+  @Override
+  public StreamHandle call(
+      String model, EngineRequest request, Requester requester, EngineListener reply) {
+    List<Offer> allowed = new ArrayList<>();
+    EngineFailure refusal = EngineFailure.noEngine(model);
+    for (Offer offer : offers(model)) {
+      Optional<String> objection = objectionToSite(offer.engine(), requester);
+      if (objection.isEmpty()) {
+        allowed.add(offer);
+      } else {
+        refusal = new EngineFailure(EngineFailure.Kind.REFUSED, objection.get(), 0);
+      }
+    }
+    if (allowed.isEmpty()) {
+      return refusal.report(reply);
+    }
+    return callAsTenant(model, allowed, request, requester, reply);
+  }
+
+  /** Edits a request for its tenant and sends it, off the event loops if its body is large. */
+  private StreamHandle callAsTenant(
+      String model,
+      List<Offer> offers,
+      EngineRequest request,
+      Requester requester,
+      EngineListener reply) {
+    Supplier<StreamHandle> start =
+        () ->
+            isolation.call(
+                request,
+                requester,
+                offers.get(0).model().contextTokens(),
+                reply,
+                (edited, answer) -> send(model, offers, edited, requester, answer));
+    DeferredCall call = new DeferredCall();
+    try {
+      ports.threads().execute(request.isLarge(), () -> call.set(start.get()));
+    } catch (RejectedExecutionException e) {
+      return EngineFailure.noMemory().report(reply);
+    }
+    return call;
+  }
+
+  private Optional<String> objectionToSite(AttachedEngine engine, Requester requester) {
+    String site = engine.settings.site();
+    if (!site.isEmpty()) {
+      return requester
+          .objectionToSite(site)
+          .map(rule -> "the engine's site '" + site + "': " + rule);
+    }
+    // The router has checked the location of this node.
+    return isOnThisMachine(engine)
+        ? Optional.empty()
+        : requester.objectionToSite("").map(rule -> rule + ", because " + SITE_UNKNOWN);
+  }
+
+  @Override
+  public StreamHandle callServer(
+      String model,
+      ModelServer server,
+      ModelServer.Instance instance,
+      EngineRequest request,
+      Requester requester,
+      EngineListener reply) {
+    List<Offer> offers = List.of(started.offer(model, server, instance));
+    return callAsTenant(model, offers, request, requester, reply);
+  }
+
+  private StreamHandle send(
+      String model,
+      List<Offer> offers,
+      EngineRequest request,
+      Requester requester,
+      EngineListener reply) {
+    List<Offer> open =
+        offers.stream()
+            .filter(offer -> EnginePaths.allows(request, offer.engine().settings.scope().paths()))
+            .toList();
+    if (open.isEmpty()) {
+      String why =
+          "engines get only inference requests, not %s; an operator allows a further path with `rhizome engine add --path`"
+              .formatted(Excerpt.of(request.method() + " " + request.path()));
+      return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0).report(reply);
+    }
+    ResponseOrigin named = ResponseOrigin.inRequest(request).orElse(null);
+    if (named != null) {
+      List<Offer> keeping =
+          open.stream()
+              .filter(offer -> origin(offer, model).engine().equals(named.engine()))
+              .toList();
+      if (keeping.isEmpty() && !request.insists() && isAtPeer(named, model)) {
+        return EngineFailure.declined(
+                "this node", model, "another node's engine keeps the response")
+            .report(reply);
+      }
+      open = keeping.isEmpty() ? open : keeping;
+    }
+    EngineChoice choice = new EngineChoice(open, requester.prompt());
+    RequestNeeds needs =
+        EnginePaths.runsModel(request) ? RequestNeeds.of(request.body()) : RequestNeeds.NONE;
+    // The needs are an estimate, and some engines shorten a prompt. So they only set the order.
+    List<Offer> ordered =
+        choice.ordered().stream()
+            .sorted(Comparator.comparing(offer -> !needs.objection(offer.model()).isEmpty()))
+            .toList();
+    Offer first = ordered.get(0);
+    String objection = needs.objection(first.model());
+    if (!objection.isEmpty() && !request.insists() && isServedByPeer(model)) {
+      return EngineFailure.declined("the engine", model, objection).report(reply);
+    }
+    EngineAttempts attempts =
+        new EngineAttempts(
+            ordered,
+            choice::onAnswered,
+            request,
+            requester,
+            new EngineAdapter(ports.threads(), offer -> origin(offer, model)),
+            reply);
+    attempts.start();
+    return attempts;
+  }
+
+  private ResponseOrigin origin(Offer offer, String model) {
+    MembershipView members = ports.membership().get();
+    return ResponseOrigin.of(
+        members.self(), residency(offer.engine(), model, offer.model(), members), model);
+  }
+
+  private boolean isAtPeer(ResponseOrigin origin, String model) {
+    MembershipView members = ports.membership().get();
+    return members.members().values().stream()
+        .anyMatch(member -> !member.id().equals(members.self()) && origin.isAt(member, model));
+  }
+
+  /** An engine that serves a model now. */
+  record Offer(AttachedEngine engine, EngineModel model, Load load) {
+    static final Comparator<Load> SOONEST =
+        Comparator.comparing(load -> load.queueNanos() + load.serviceNanos());
+  }
+
+  /** Returns whether an engine other than that, here or at another node, answers for a model. */
+  private boolean isServedBesides(AttachedEngine silent, String model) {
+    return offers(model).stream().anyMatch(offer -> offer.engine() != silent)
+        || isServedByPeer(model);
+  }
+
+  private boolean isServedByPeer(String model) {
+    MembershipView members = ports.membership().get();
+    return members.members().values().stream()
+        .filter(member -> member.status().usable() && !member.id().equals(members.self()))
+        .flatMap(member -> member.state().models().stream())
+        .anyMatch(held -> held.model().equals(model) && held.state().isServed());
+  }
+
+  /** The engines that serve a model, the one that answers soonest first. */
+  private List<Offer> offers(String model) {
+    List<Offer> offers = new ArrayList<>();
+    for (AttachedEngine engine : engines) {
+      EngineModel served = engine.known().models().get(model);
+      if (served != null && engine.settings.offers(model) && !yields(engine)) {
+        offers.add(new Offer(engine, served, engine.load(served)));
+      }
+    }
+    offers.sort(Comparator.comparing(Offer::load, Offer.SOONEST));
+    return offers;
+  }
+
+  private synchronized void advertise() {
+    MembershipView members = ports.membership().get();
+    seenVersion = members.version();
+    SortedMap<String, Residency> offered = new TreeMap<>();
+    for (AttachedEngine engine : engines) {
+      AttachedEngine.Known known = engine.known();
+      known
+          .listed()
+          .forEach(
+              (name, listed) -> {
+                EngineModel served = yields(engine) ? null : known.models().get(name);
+                Residency held =
+                    served == null
+                        ? EngineResidency.asAway(residency(engine, name, listed, members))
+                        : residency(engine, name, served, members);
+                if (hidden(engine, held, members).isEmpty()) {
+                  offered.merge(name, held, EngineRegistry::readierOne);
+                }
+              });
+    }
+    List<Residency> now =
+        offered.values().stream()
+            .sorted(Comparator.comparing(EngineResidency::isAway))
+            .limit(EngineInspector.MAX_MODELS)
+            .toList();
+    if (!now.equals(advertised)) {
+      advertised = now;
+      ports.advertise().accept(now);
+    }
+  }
+
+  private Residency residency(
+      AttachedEngine engine, String name, EngineModel model, MembershipView members) {
+    String site = engine.settings.site();
+    String address = engine.settings.address().seenFrom(ports.machine().get());
+    Residency held =
+        EngineResidency.of(name, site.isEmpty() ? ownSite(members) : site, address, model);
+    return engine.known().report().kind() == EngineKind.OPEN_INFERENCE
+        ? EngineResidency.asOpenInference(held)
+        : held;
+  }
+
+  private static String ownSite(MembershipView members) {
+    Member self = members.members().get(members.self());
+    return self == null ? "" : self.state().labels().getOrDefault("site", "");
+  }
+
+  /** The reason why a model is not offered to the mesh by this node; empty if it is. */
+  private String hidden(AttachedEngine engine, Residency model, MembershipView members) {
+    if (!engine.settings.offers(model.model())) {
+      return "not named by --only";
+    }
+    if (yields(engine) && model.state().isServed()) {
+      return GPU_BUSY;
+    }
+    for (Member member : members.members().values()) {
+      if (!member.status().usable()) {
+        continue;
+      }
+      for (Residency held : member.state().models()) {
+        boolean sameName = held.model().equals(model.model());
+        if (sameName && !EngineResidency.isEngineModel(held)) {
+          return "a stored model has this name; attach the engine with --name";
+        }
+        if (held.manifest().equals(model.manifest()) && member.id().compareTo(members.self()) < 0) {
+          return "offered by "
+              + member.state().labels().getOrDefault("name", member.id().shortName());
+        }
+      }
+    }
+    return "";
+  }
+
+  private boolean yields(AttachedEngine engine) {
+    return yielding && engine.settings.address().isOfThisMachine();
+  }
+
+  private static Residency readierOne(Residency some, Residency other) {
+    return some.state() == Residency.State.READY || !other.state().isServed() ? some : other;
+  }
+
+  @Override
+  public void close() {
+    http.close();
+  }
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.engines;
+
+import io.rhizome.node.base.config.EngineEntry;
+import io.rhizome.node.core.engines.ModelNaming;
+import java.util.Collections;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * An engine as its operator attached it.
+ *
+ * @param names the engine's names of models by the names that they are to have in the mesh; others
+ *     get theirs from {@link ModelNaming}
+ * @param site the place of the engine; empty if its operator named none
+ * @param key its API key; empty for none
+ * @param scope the models and paths that the mesh may use
+ */
+record EngineSettings(
+    EngineAddress address,
+    SortedMap<String, String> names,
+    String site,
+    String key,
+    EngineScope scope) {
+  EngineSettings {
+    names = Collections.unmodifiableSortedMap(new TreeMap<>(names));
+  }
+
+  static EngineSettings of(EngineEntry entry) {
+    return new EngineSettings(
+        EngineAddress.parse(entry.url()),
+        Collections.emptySortedMap(),
+        entry.site(),
+        "",
+        new EngineScope(entry.only(), entry.paths()));
+  }
+
+  /** Returns whether the operator lets the engine answer for this name of the mesh. */
+  boolean offers(String meshName) {
+    return scope.only().isEmpty()
+        || scope.only().stream().map(this::meshName).anyMatch(meshName::equals);
+  }
+
+  /** The name in the mesh of a model that the engine calls {@code ownName}. */
+  String meshName(String ownName) {
+    return names.entrySet().stream()
+        .filter(name -> name.getValue().equals(ownName))
+        .map(Map.Entry::getKey)
+        .findFirst()
+        .orElseGet(() -> ModelNaming.meshName(ownName));
+  }
+}

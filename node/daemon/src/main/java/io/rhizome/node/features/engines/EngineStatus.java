@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.engines;
+
+import io.rhizome.node.core.engines.EngineModel;
+import java.util.List;
+
+/**
+ * An attached engine, for operators.
+ *
+ * @param kind what it is, for people
+ * @param problem why it is not ready, and the remedy; empty if it is
+ * @param site the place of the engine; empty if its operator named none
+ * @param scope the models and paths that the mesh may use
+ * @param running the requests that it has from this node
+ */
+public record EngineStatus(
+    String url,
+    String kind,
+    EngineState state,
+    String problem,
+    String site,
+    EngineScope scope,
+    int running,
+    List<Model> models) {
+  public EngineStatus {
+    models = List.copyOf(models);
+  }
+
+  /**
+   * A model that the engine has.
+   *
+   * @param name in the mesh
+   * @param hidden why the node does not offer it to the mesh; empty if it does
+   */
+  public record Model(String name, EngineModel model, String hidden) {}
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.engines;
+
+import io.rhizome.node.core.engines.EngineModel;
+import io.rhizome.node.executor.ModelServer;
+import io.rhizome.node.features.engines.EngineRegistry.Offer;
+import io.rhizome.scheduler.Load;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+
+/**
+ * Sends requests to the servers that the executor started, and measures them like attached engines.
+ * Thread-safe; does not block.
+ */
+final class StartedEngines {
+  private final EngineHttp http;
+  private final LongSupplier clock;
+  private final Map<ModelServer.Instance, Started> byInstance = new ConcurrentHashMap<>();
+
+  private record Started(ModelServer server, AttachedEngine engine, EngineModel model) {
+    Offer offer() {
+      return new Offer(engine, model, engine.load(model));
+    }
+  }
+
+  StartedEngines(EngineHttp http, LongSupplier clock) {
+    this.http = http;
+    this.clock = clock;
+  }
+
+  /** Returns the offer of a server's running process. */
+  Offer offer(String model, ModelServer server, ModelServer.Instance instance) {
+    return byInstance.computeIfAbsent(instance, first -> connect(model, server, first)).offer();
+  }
+
+  private Started connect(String model, ModelServer server, ModelServer.Instance instance) {
+    EngineSettings settings =
+        new EngineSettings(
+            EngineAddress.parse(instance.url()),
+            new TreeMap<>(),
+            "",
+            instance.key(),
+            EngineScope.DEFAULT);
+    return new Started(
+        server,
+        new AttachedEngine(settings, http, clock),
+        new EngineModel(model, true, instance.contextTokens(), false, true, instance.slots()));
+  }
+
+  /** Returns the load of a model's busiest version. */
+  Load load(String model) {
+    return byInstance.values().stream()
+        .filter(started -> started.model().ownName().equals(model))
+        .map(started -> started.offer().load())
+        .max(Offer.SOONEST)
+        .orElse(Load.UNKNOWN);
+  }
+
+  /** Frees the slots of stalled requests, and forgets the processes that have ended. */
+  void tick() {
+    byInstance.values().forEach(started -> started.engine().tickQueues());
+    byInstance
+        .entrySet()
+        .removeIf(
+            entry -> !entry.getValue().server().instance().equals(Optional.of(entry.getKey())));
+  }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.engines.tenants;
+
+import io.rhizome.gossip.Bytes;
+import io.rhizome.node.core.engines.EngineFailure;
+import io.rhizome.node.core.engines.EngineListener;
+import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.core.engines.Requester;
+import io.rhizome.node.core.engines.ResponseOrigin;
+import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.protocol.MalformedException;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Separates the tenants of an engine, which sees them all as one client. {@link TenantRequest}
+ * edits their requests, and {@link ResponseIdFilter} the answers that the engine may store.
+ * Requests without a tenant pass unchanged. Thread-safe; does not block.
+ */
+public final class TenantIsolation {
+  /** Conversations outlast this many rotations of the mesh key, unless the node restarts. */
+  private static final int MAX_EARLIER_KEYS = 3;
+
+  private final Supplier<Bytes> meshKey;
+  private List<Bytes> keys = List.of();
+
+  public TenantIsolation(Supplier<Bytes> meshKey) {
+    this.meshKey = meshKey;
+  }
+
+  /**
+   * Sends a request in the name of its tenant, or fails it.
+   *
+   * @param contextTokens the context of the engine's model; 0 if it is unknown
+   * @param send gives a request to the engines
+   */
+  public StreamHandle call(
+      EngineRequest request,
+      Requester requester,
+      int contextTokens,
+      EngineListener reply,
+      BiFunction<EngineRequest, EngineListener, StreamHandle> send) {
+    if (requester.tenant().isEmpty()) {
+      return send.apply(request, reply);
+    }
+    TenantRequest own =
+        new TenantRequest(
+            request, requester, new TenantIds(keys(), requester.tenant()), contextTokens);
+    if (own.namesForeignResponse()) {
+      String why = "the path's id is not a response of tenant '%s'".formatted(requester.tenant());
+      return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0, ResponseOrigin.notFound(why))
+          .report(reply);
+    }
+    EngineRequest edited;
+    try {
+      edited = own.edit();
+    } catch (MalformedException e) {
+      return new EngineFailure(EngineFailure.Kind.UNSUITABLE, String.valueOf(e.getMessage()), 0)
+          .report(reply);
+    }
+    if (!edited.sharesBodyWith(request) && !requester.reserve(edited.body().length)) {
+      return EngineFailure.noMemory().report(reply);
+    }
+    if (!request.path().startsWith("/v1/responses")) {
+      return send.apply(edited, reply);
+    }
+    return new FilteredReply(reply, ResponseIdFilter.ALL_IDS, own::tenantId)
+        .start(answer -> send.apply(edited, answer));
+  }
+
+  private synchronized List<Bytes> keys() {
+    Bytes current = meshKey.get();
+    if (keys.isEmpty() || !keys.get(0).equals(current)) {
+      keys = Stream.concat(Stream.of(current), keys.stream().limit(MAX_EARLIER_KEYS)).toList();
+    }
+    return keys;
+  }
+}

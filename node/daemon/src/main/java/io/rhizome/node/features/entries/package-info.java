@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Tells clients that move at which nodes they may enter the mesh. Start reading at {@link
+ * io.rhizome.node.features.entries.EntriesFeature}. Depends on the shared parts only.
+ */
+@NullMarked
+package io.rhizome.node.features.entries;
+
+import org.jspecify.annotations.NullMarked;

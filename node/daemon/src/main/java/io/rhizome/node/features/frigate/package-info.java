@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Answers the ZeroMQ detector of the video recorder Frigate. Depends on {@code pipelines.steps},
+ * which calls the model through the ingress. Start reading at {@link
+ * io.rhizome.node.features.frigate.FrigateProtocol}.
+ */
+@NullMarked
+package io.rhizome.node.features.frigate;
+
+import org.jspecify.annotations.NullMarked;

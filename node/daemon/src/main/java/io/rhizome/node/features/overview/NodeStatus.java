@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.overview;
+
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.ProcessMemory;
+import io.rhizome.node.base.runtime.Version;
+import io.rhizome.node.core.cluster.Membership;
+import io.rhizome.node.core.cluster.NodeAdvertisement;
+import io.rhizome.node.core.members.KnownMembers;
+import io.rhizome.node.core.mesh.PeerPaths;
+import io.rhizome.node.executor.local.LocalExecutor;
+import io.rhizome.node.request.serving.Serving;
+import io.rhizome.node.request.serving.forward.GpuMessages;
+import io.rhizome.scheduler.Load;
+import io.rhizome.v1.StatusResponse;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** The status that a node reports to operators. Thread-safe. */
+public final class NodeStatus {
+  private final long startedNanos = System.nanoTime();
+  private final NodeId id;
+  private final NodeAdvertisement advertisement;
+  private final Membership membership;
+  private final KnownMembers members;
+  private final Serving serving;
+  private final LocalExecutor executor;
+  private final Supplier<List<Problem>> problems;
+
+  public NodeStatus(
+      NodeId id,
+      NodeAdvertisement advertisement,
+      Membership membership,
+      KnownMembers members,
+      Serving serving,
+      LocalExecutor executor,
+      Supplier<List<Problem>> problems) {
+    this.id = id;
+    this.advertisement = advertisement;
+    this.membership = membership;
+    this.members = members;
+    this.serving = serving;
+    this.executor = executor;
+    this.problems = problems;
+  }
+
+  public StatusResponse now() {
+    List<Problem> faults = problems.get();
+    Load load = serving.load();
+    MembershipView view = membership.get();
+    long usable =
+        view.members().values().stream().filter(member -> member.status().usable()).count();
+    return StatusResponse.newBuilder()
+        .setNodeId(id.toString())
+        .setName(advertisement.labels().getOrDefault("name", id.shortName()))
+        .setVersion(Version.NUMBER)
+        .setUptimeMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNanos))
+        .setMeshAddress(advertisement.mesh().toString())
+        .setApiAddress(advertisement.api().toString())
+        .addAllRelays(PeerPaths.relayNames(view, id))
+        .setMembersUsable((int) usable)
+        .setMembersKnown(members.all().size())
+        .setInFlight(load.inFlight())
+        .setLimit(load.limit())
+        .setQueueMicros(TimeUnit.NANOSECONDS.toMicros(load.queueNanos()))
+        .setServiceMicros(TimeUnit.NANOSECONDS.toMicros(load.serviceNanos()))
+        .setRssBytes(ProcessMemory.rssBytes())
+        .setServed(serving.counters().served())
+        .setForwarded(serving.counters().forwarded())
+        .setFailed(serving.counters().failed())
+        .setRetries(serving.counters().retries())
+        .addAllEngines(executor.backends())
+        .setCores(Runtime.getRuntime().availableProcessors())
+        .addAllGpus(GpuMessages.toMessages(executor.gpus()))
+        .addAllWarnings(faults.stream().map(Problem::text).toList())
+        .addAllProblems(faults.stream().map(Problem::toMessage).toList())
+        .build();
+  }
+}

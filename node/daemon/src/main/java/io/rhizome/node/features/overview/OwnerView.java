@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.overview;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Relaying;
+import io.rhizome.node.core.members.KnownMember;
+import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.reports.MeshReports;
+import io.rhizome.node.reports.ReportOwners;
+import io.rhizome.node.reports.ReportingNode;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Derives the owners of sites and regions from the membership and from policy. Thread-safe. */
+final class OwnerView implements Supplier<ReportOwners> {
+  /** Links change their class without a new version of the membership. */
+  private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final FeatureContext node;
+  private volatile @Nullable Latest latest;
+
+  private record Latest(long version, long madeNanos, ReportOwners owners) {}
+
+  OwnerView(FeatureContext node) {
+    this.node = node;
+  }
+
+  /** The local node, which is known before policy has admitted it. */
+  ReportingNode self() {
+    String name = node.advertisement().labels().getOrDefault("name", node.id().shortName());
+    return new ReportingNode(node.id(), name, node.traffic().site(), "", true, true, false);
+  }
+
+  @Override
+  public ReportOwners get() {
+    MembershipView view = node.membership().get();
+    Latest known = latest;
+    long now = System.nanoTime();
+    if (known == null
+        || known.version() != view.version()
+        || now - known.madeNanos() > MAX_AGE_NANOS) {
+      List<ReportingNode> nodes =
+          node.members().all().stream().map(member -> describe(member, view)).toList();
+      known = new Latest(view.version(), now, new ReportOwners(nodes, node.links()::isMetered));
+      latest = known;
+    }
+    return known.owners();
+  }
+
+  /** Relays and reports came with the same release, so one mark in gossip tells of both. */
+  private ReportingNode describe(KnownMember member, MembershipView view) {
+    Relaying relaying = view.member(member.id()).map(Member::relaying).orElse(null);
+    return new ReportingNode(
+        member.id(),
+        member.name(),
+        member.site(),
+        node.routing().regionOf(member.site()).orElse(member.region()),
+        member.present(),
+        relaying == null || relaying.supported() || member.id().equals(node.id()),
+        relaying != null && relaying.dialsOutOnly());
+  }
+
+  /** See {@link MeshReports#maySeeSamples}. */
+  boolean maySeeSamples(NodeId other) {
+    MembershipView view = node.membership().get();
+    return other.equals(node.id())
+        || (get()
+                .node(other)
+                .filter(known -> known.site().equals(node.traffic().site()))
+                .isPresent()
+            && view.member(node.id())
+                .flatMap(
+                    self -> view.member(other).map(peer -> node.routing().mayCarry(self, peer)))
+                .orElse(false));
+  }
+
+  /** True if a node left of its own accord. */
+  boolean hasLeft(NodeId other) {
+    return node.membership().get().member(other).map(Member::status).orElse(null)
+        == Member.Status.LEFT;
+  }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.overview;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.request.api.json.RequestFields;
+import io.rhizome.node.request.ports.rest.RestRoutes;
+import io.rhizome.v1.EventQuery;
+import io.rhizome.v1.ReportQuery;
+import io.rhizome.v1.ReportServiceGrpc;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** The routes that translate to calls of {@link ReportService}, and the metrics of the mesh. */
+public final class ReportEndpoints {
+  private final RestRoutes routes;
+  private final Supplier<CompletableFuture<String>> metrics;
+  private final ReportServiceGrpc.ReportServiceStub reports;
+
+  /**
+   * Creates the routes.
+   *
+   * @param metrics renders the metrics of the mesh in Prometheus's text format
+   */
+  public ReportEndpoints(RestRoutes routes, Supplier<CompletableFuture<String>> metrics) {
+    this.routes = routes;
+    this.metrics = metrics;
+    this.reports =
+        ReportServiceGrpc.newStub(routes.channels().local())
+            .withMaxInboundMessageSize(Integer.MAX_VALUE);
+  }
+
+  public void add() {
+    routes.adminGet("reports", routes.observe(this::reports));
+    routes.adminGet("events", routes.observe(this::events));
+    routes.metricsGet("/metrics/mesh", metrics);
+  }
+
+  private CompletableFuture<JsonNode> reports(JsonNode parameters) {
+    RequestFields fields =
+        new RequestFields(
+            parameters,
+            "site",
+            "region",
+            "from_millis",
+            "to_millis",
+            "step_minutes",
+            "by_site",
+            "model",
+            "live");
+    ReportQuery.Builder query =
+        ReportQuery.newBuilder()
+            .setFromMillis(fields.whole("from_millis"))
+            .setToMillis(fields.whole("to_millis"))
+            .setStepMinutes(count(fields, "step_minutes"))
+            .setBySite(flag(fields, "by_site"))
+            .setModel(fields.text("model"))
+            .setLive(flag(fields, "live"));
+    ifSet(fields, "site", query::setSite);
+    ifSet(fields, "region", query::setRegion);
+    return routes.call(reports::getReports, query.build());
+  }
+
+  private CompletableFuture<JsonNode> events(JsonNode parameters) {
+    RequestFields fields =
+        new RequestFields(
+            parameters, "site", "region", "from_millis", "to_millis", "kind", "limit");
+    EventQuery.Builder query =
+        EventQuery.newBuilder()
+            .setFromMillis(fields.whole("from_millis"))
+            .setToMillis(fields.whole("to_millis"))
+            .setKind(fields.text("kind"))
+            .setLimit(count(fields, "limit"));
+    ifSet(fields, "site", query::setSite);
+    ifSet(fields, "region", query::setRegion);
+    return routes.call(reports::listEvents, query.build());
+  }
+
+  private static void ifSet(RequestFields fields, String name, Consumer<String> setter) {
+    if (!fields.text(name).isEmpty()) {
+      setter.accept(fields.text(name));
+    }
+  }
+
+  private static int count(RequestFields fields, String name) {
+    return (int) Math.min(fields.whole(name), Integer.MAX_VALUE);
+  }
+
+  private static boolean flag(RequestFields fields, String name) {
+    String text = fields.text(name);
+    if (!text.matches("|true|false")) {
+      throw new IllegalArgumentException(
+          "%s must be true or false, not '%.32s'".formatted(name, text));
+    }
+    return text.equals("true");
+  }
+}

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The reports, events and live activity of the mesh: the driver of the roll-ups, their files, and
+ * the services that the console, {@code rhizome status}, {@code top} and {@code events} call. The
+ * protocol is in {@code io.rhizome.node.reports}. Start reading at {@link
+ * io.rhizome.node.features.overview.OverviewFeature}. Depends on {@code sites}, {@code models} and
+ * {@code serving}.
+ */
+@NullMarked
+package io.rhizome.node.features.overview;
+
+import org.jspecify.annotations.NullMarked;

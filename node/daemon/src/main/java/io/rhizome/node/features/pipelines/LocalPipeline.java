@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.PipelineClaims.Claim;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.features.pipelines.Ownership.Health;
+import io.rhizome.node.features.pipelines.sinks.SinkQueue;
+import io.rhizome.node.features.pipelines.sinks.SinkQueues;
+import io.rhizome.v1.PipelineInfo;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This node's part in one version of a pipeline: it runs the pipeline while it is the owner, and
+ * delivers its queued results at all times. The driver's thread changes it; any thread may read it.
+ */
+final class LocalPipeline implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(LocalPipeline.class);
+
+  /** A pipeline is behind if it drops more than this share of its inputs, or lags this long. */
+  private static final double MAX_DROPPED_SHARE = 0.25;
+
+  private static final long MAX_LAG_SECONDS = 30;
+
+  /** The wait for the last results of a changed pipeline. It is well below the owner's lease. */
+  private static final long FINISH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  final PipelineSpec spec;
+  final PipelineStats stats;
+  final MessageIdKeeper messageIds;
+
+  private final Ownership ownership;
+  private final RunFactory factory;
+  private final SinkQueues sinks;
+  private volatile @Nullable Running running;
+
+  /** The latest failure of the source here. It lasts until the source works at any node. */
+  private volatile String sourceFault = "";
+
+  private volatile boolean withoutNode;
+  private volatile boolean queuesUnread;
+
+  /** The results that each sink has taken, by its name. */
+  private final Map<String, Sent> sent = new ConcurrentHashMap<>();
+
+  private record Sent(long total, long inLastRound) {}
+
+  private record Running(SourceReader reader, PipelineRun run, RecentResults recent) {}
+
+  /**
+   * Opens the queues of earlier runs.
+   *
+   * @param previous the closed earlier version, whose ownership and counts go on; null if none
+   */
+  LocalPipeline(
+      PipelineSpec spec, @Nullable LocalPipeline previous, RunFactory factory, long nowNanos) {
+    this.spec = spec;
+    this.factory = factory;
+    ownership =
+        previous != null && previous.spec.site().equals(spec.site()) && spec.source() != null
+            ? previous.ownership
+            : new Ownership(factory.self(), spec.name(), nowNanos);
+    stats = previous == null ? new PipelineStats(nowNanos) : previous.stats;
+    messageIds = previous == null ? factory.messageIds(spec, nowNanos) : previous.messageIds;
+    sinks = factory.sinks(spec);
+    try {
+      sinks.recover();
+    } catch (IOException e) {
+      queuesUnread = true;
+      setSourceFault(describeQueueFailure(e));
+    }
+  }
+
+  /** Starts or stops the pipeline, and returns the claim to send to the other candidates. */
+  Optional<Claim> onRound(long nowNanos, List<NodeId> candidates) {
+    stats.onRound(nowNanos);
+    for (SinkQueue queue : sinks.list()) {
+      long total = queue.info().getSent();
+      sent.merge(
+          queue.spec().name(),
+          new Sent(total, total),
+          (before, now) -> new Sent(total, total - before.total()));
+    }
+    Running now = running;
+    if (now != null && !now.run().isAlive()) {
+      stop();
+      now = null;
+    }
+    Health health = now == null ? Health.CONNECTING : now.reader().health();
+    if (now != null && health == Health.FAILED) {
+      setSourceFault(now.reader().fault());
+    } else if (now == null && ownership.isOwner() && !start()) {
+      health = Health.FAILED;
+    }
+    boolean wasFlowing = ownership.isFlowing();
+    Optional<Claim> claim = ownership.onRound(nowNanos, candidates, health);
+    if (health == Health.FLOWING && !wasFlowing) {
+      log.info("pipeline {} runs here", spec.name());
+      factory.recordStart(spec);
+    }
+    follow();
+    return claim;
+  }
+
+  /** Notes whether this node is at the pipeline's site, and no node there may run it. */
+  void setWithoutNode(boolean none) {
+    withoutNode = none;
+  }
+
+  void onClaim(long nowNanos, NodeId from, Claim claim) {
+    ownership.onClaim(nowNanos, from, claim);
+    follow();
+  }
+
+  Optional<Claim> release(long nowNanos) {
+    stop();
+    return ownership.release(nowNanos);
+  }
+
+  private void follow() {
+    if (ownership.isFlowing()) {
+      sourceFault = "";
+    }
+    if (!ownership.isOwner()) {
+      stop();
+    } else if (running == null) {
+      start();
+    }
+  }
+
+  /** Returns false if the queues cannot be opened. */
+  private boolean start() {
+    try {
+      RecentResults recent = new RecentResults();
+      ResultPublisher publisher =
+          new ResultPublisher(
+              spec.name(),
+              factory.nodeName(),
+              Objects.requireNonNull(spec.source()),
+              sinks.openAll(),
+              recent);
+      PipelineRun run =
+          new PipelineRun(spec, input -> factory.startSteps(spec, input), publisher, stats);
+      running =
+          new Running(
+              new SourceReader(spec.name(), factory.source(spec, messageIds.ids), run, stats),
+              run,
+              recent);
+      return true;
+    } catch (IOException e) {
+      setSourceFault(describeQueueFailure(e));
+      return false;
+    }
+  }
+
+  private static String describeQueueFailure(IOException failure) {
+    return "the queues of its sinks cannot be opened: " + failure;
+  }
+
+  private void setSourceFault(String fault) {
+    if (sourceFault.isEmpty()) {
+      log.warn("pipeline {}: {}", spec.name(), fault);
+    }
+    sourceFault = fault;
+  }
+
+  private void stop() {
+    Running now = running;
+    if (now != null) {
+      running = null;
+      now.run().close();
+      now.reader().close();
+      stats.onStopped();
+    }
+  }
+
+  /** The open queues. */
+  List<SinkQueue> queues() {
+    return sinks.list();
+  }
+
+  /** False if queues on the disk could not be opened, so that their results are not counted. */
+  boolean hasReadQueues() {
+    return !queuesUnread || sinks.list().size() == spec.sinks().size();
+  }
+
+  /** True if a queue has only the results that its sink will take within a round. */
+  boolean isFlowing(SinkQueue queue) {
+    Sent recent = sent.get(queue.spec().name());
+    return recent != null
+        && queue.size() <= recent.inLastRound()
+        && queue.info().getFault().isEmpty();
+  }
+
+  /** Stops the source, and gives the sinks that work a moment for their last results. */
+  void finishDeliveries() {
+    stop();
+    long began = System.nanoTime();
+    while (sinks.list().stream().anyMatch(queue -> queue.size() > 0 && isFlowing(queue))
+        && System.nanoTime() - began < FINISH_NANOS) {
+      LockSupport.parkNanos(FINISH_NANOS / 100);
+    }
+  }
+
+  /** Returns a sink's queue, and opens it if this node has never run the pipeline. */
+  Optional<SinkQueue> openQueue(String sink) throws IOException {
+    return sinks.openAll().stream().filter(queue -> queue.spec().name().equals(sink)).findFirst();
+  }
+
+  /** The latest results; empty unless this node is the owner. */
+  Optional<RecentResults> recent() {
+    return Optional.ofNullable(running).map(Running::recent);
+  }
+
+  /** Describes this node's part. The owner and the state are empty unless it runs the pipeline. */
+  PipelineInfo info() {
+    PipelineInfo.Builder info = stats.info().setName(spec.name());
+    String node = factory.nodeName();
+    Running now = running;
+    if (now != null) {
+      info.setOwner(node)
+          .setState(state(now.reader()))
+          .setLagMillis(Math.max(info.getLagMillis(), stuckMillis()));
+    }
+    ownProblems().forEach(problem -> info.addFaults(node + ": " + problem.text()));
+    sinks.list().forEach(sink -> info.addSinks(sink.info().setNode(node)));
+    return info.build();
+  }
+
+  private String state(SourceReader reader) {
+    if (reader.health() == Health.FAILED || !stats.stepFault().isEmpty()) {
+      return "failing";
+    }
+    if (reader.hasEnded() && stuckMillis() == 0) {
+      return "ended";
+    }
+    return reader.health() == Health.FLOWING ? "running" : "connecting";
+  }
+
+  private long stuckMillis() {
+    Running now = running;
+    return now == null
+        ? 0
+        : TimeUnit.NANOSECONDS.toMillis(now.run().oldestAgeNanos(System.nanoTime()));
+  }
+
+  List<Problem> problems() {
+    List<Problem> problems = ownProblems();
+    sinks.list().forEach(sink -> sink.problem(spec.site()).ifPresent(problems::add));
+    return problems;
+  }
+
+  private List<Problem> ownProblems() {
+    List<Problem> problems = new ArrayList<>();
+    String source = sourceFault;
+    String steps = stats.stepFault();
+    long droppedPercent = Math.round(100 * stats.droppedShare());
+    String capacity = "lower source.fps, raise concurrency, or add copies of its models";
+    if (withoutNode) {
+      problems.add(
+          problem(
+              ProblemKind.PIPELINE_DOWN,
+              "has no node: its `nodes` selects none that is up at its site",
+              "start such a node, or change `nodes`"));
+    } else if (!source.isEmpty()) {
+      problems.add(
+          problem(
+              ProblemKind.PIPELINE_DOWN,
+              "cannot read its source: " + source,
+              "check the source, its address and its secret"));
+    } else if (!steps.isEmpty()) {
+      problems.add(
+          problem(
+              ProblemKind.PIPELINE_DOWN,
+              "gets no results: " + steps,
+              "see `rhizome pipeline tail " + spec.name() + "`"));
+    } else if (droppedPercent > 100 * MAX_DROPPED_SHARE) {
+      problems.add(
+          problem(
+              ProblemKind.PIPELINE_BEHIND,
+              "drops " + droppedPercent + "% of its inputs",
+              capacity));
+    } else if (stuckMillis() > TimeUnit.SECONDS.toMillis(MAX_LAG_SECONDS)) {
+      problems.add(
+          problem(
+              ProblemKind.PIPELINE_BEHIND,
+              "lags by more than " + MAX_LAG_SECONDS + " s",
+              "check its sinks, or add copies of its models"));
+    }
+    String escalation = stats.escalationFault();
+    if (!escalation.isEmpty()) {
+      problems.add(
+          problem(
+              ProblemKind.PIPELINE_ESCALATION,
+              "cannot escalate: " + escalation,
+              "the first answers stand until the second model answers"));
+    }
+    return problems;
+  }
+
+  private Problem problem(ProblemKind kind, String fault, String remedy) {
+    return kind.of(spec.name(), spec.site(), "pipeline " + spec.name() + " " + fault, remedy);
+  }
+
+  @Override
+  public void close() {
+    stop();
+    sinks.close();
+  }
+}

@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.MessageSerials;
+import io.rhizome.mesh.v1.PipelineClaims;
+import io.rhizome.mesh.v1.PipelineClaims.Claim;
+import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
+import io.rhizome.node.base.runtime.RoundDriver;
+import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.features.pipelines.sinks.SetAsideQueues;
+import io.rhizome.node.features.pipelines.steps.CalledPipeline;
+import io.rhizome.node.policy.ParsedResources;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.Resource;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps this node's pipelines in line with policy, and exchanges their claims once a second. All
+ * changes happen on one thread. Thread-safe; only {@link #close} blocks.
+ */
+final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(PipelineDriver.class);
+  private static final JsonMapper JSON = JsonMapper.builder().build();
+  private static final String KIND = Kind.PIPELINE.text();
+  private static final Duration CLAIM_LIMIT = Duration.ofSeconds(2);
+
+  private final FeatureContext node;
+  private final PipelineSites sites;
+  private final RunFactory factory;
+  private final SetAsideQueues setAside;
+  private final RoundDriver rounds = new RoundDriver("pipelines", this);
+  private final ParsedResources<Optional<PipelineSpec>> parsed =
+      new ParsedResources<>(KIND, PipelineDriver::parse);
+  private final AtomicBoolean policyChanged = new AtomicBoolean();
+  private volatile SortedMap<String, LocalPipeline> pipelines = new TreeMap<>();
+  private volatile boolean everUsed;
+  private volatile boolean stopping;
+  private volatile boolean scanned;
+
+  /** The end of the time in which this node runs no source, because it hands over its queues. */
+  private @Nullable Long heldUntilNanos;
+
+  PipelineDriver(FeatureContext node, PipelineSites sites) {
+    this.node = node;
+    this.sites = sites;
+    this.factory = new RunFactory(node);
+    this.setAside = new SetAsideQueues(factory.queueDirectory());
+  }
+
+  /** Begins to follow policy. A node that has never had a pipeline starts no thread. */
+  void start() {
+    everUsed = Files.exists(factory.queueDirectory());
+    var unused =
+        PolicyWatcher.ofKinds(
+            node.policy(),
+            KIND::equals,
+            policy -> {
+              if (everUsed || !policy.list(KIND).isEmpty()) {
+                everUsed = true;
+                if (!policyChanged.getAndSet(true)) {
+                  rounds.execute(this::applyPolicy);
+                }
+              }
+            });
+  }
+
+  private static Optional<PipelineSpec> parse(Resource resource) {
+    try {
+      return Optional.of(PipelineSpec.read(resource.key().name(), JSON.readTree(resource.body())));
+    } catch (JsonProcessingException | IllegalArgumentException e) {
+      log.warn("this release cannot run {}: {}", resource.key(), e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  private void applyPolicy() {
+    policyChanged.set(false);
+    if (stopping) {
+      return;
+    }
+    PolicySnapshot policy = node.policy().snapshot();
+    Map<String, Optional<PipelineSpec>> specs = parsed.of(policy);
+    SortedMap<String, LocalPipeline> next = new TreeMap<>();
+    for (LocalPipeline old : pipelines.values()) {
+      if (Optional.of(old.spec).equals(specs.get(old.spec.name()))) {
+        next.put(old.spec.name(), old);
+      } else {
+        old.finishDeliveries();
+        old.close();
+        if (!specs.containsKey(old.spec.name())) {
+          old.messageIds.deleteFile();
+        }
+      }
+    }
+    specs.values().stream()
+        .flatMap(Optional::stream)
+        .forEach(
+            spec ->
+                next.computeIfAbsent(
+                    spec.name(),
+                    name ->
+                        new LocalPipeline(spec, pipelines.get(name), factory, System.nanoTime())));
+    pipelines = next;
+    offerAsModels();
+    // Version 0 means that the node has no complete policy yet.
+    if (policy.version() > 0) {
+      try {
+        setAside.scan(next.values().stream().map(pipeline -> pipeline.spec).toList());
+        scanned = true;
+      } catch (IOException e) {
+        scanned = false;
+        log.warn("cannot read the queues of removed sinks: {}", e.toString());
+      }
+    }
+    rounds.wake();
+  }
+
+  private void offerAsModels() {
+    Map<String, CalledPipeline> called = new HashMap<>();
+    Map<String, String> firstSteps = new HashMap<>();
+    for (LocalPipeline pipeline : pipelines.values()) {
+      PipelineSpec spec = pipeline.spec;
+      if (spec.source() == null) {
+        called.put(spec.name(), factory.called(spec, pipeline.stats));
+        firstSteps.put(spec.name(), spec.steps().get(0).model());
+      }
+    }
+    node.served().setFirstSteps(firstSteps);
+    node.ingress().setComposedModels(called);
+  }
+
+  /** All pipelines that this release can read, by name. */
+  SortedMap<String, LocalPipeline> pipelines() {
+    return pipelines;
+  }
+
+  /** False while the disk may have results that are neither in an open queue nor set aside. */
+  boolean knowsAllQueues() {
+    return !everUsed
+        || (scanned && pipelines.values().stream().allMatch(LocalPipeline::hasReadQueues));
+  }
+
+  SetAsideQueues setAside() {
+    return setAside;
+  }
+
+  /** The thread on which pipelines and their queues change. */
+  RoundDriver thread() {
+    return rounds;
+  }
+
+  /** Gives up all pipelines, and takes none for this long. Call it on {@link #thread}. */
+  void holdSources(Duration time) {
+    heldUntilNanos = System.nanoTime() + time.toNanos();
+    runRound();
+  }
+
+  /** Call it on {@link #thread}. */
+  boolean holdsSources() {
+    return stopping || (heldUntilNanos != null && System.nanoTime() - heldUntilNanos < 0);
+  }
+
+  @Override
+  public boolean hasWork() {
+    return !stopping && !pipelines.isEmpty();
+  }
+
+  @Override
+  public long intervalNanos() {
+    return TimeUnit.SECONDS.toNanos(1);
+  }
+
+  @Override
+  public void runRound() {
+    Map<NodeId, PipelineClaims.Builder> claims = new HashMap<>();
+    for (LocalPipeline pipeline : pipelines.values()) {
+      List<NodeId> candidates =
+          pipeline.spec.source() == null ? List.of() : sites.candidates(pipeline.spec);
+      pipeline.setWithoutNode(
+          pipeline.spec.source() != null
+              && candidates.isEmpty()
+              && sites.isAtSite(pipeline.spec, node.id()));
+      long now = System.nanoTime();
+      Optional<MessageSerials> serials = pipeline.messageIds.onRound(now);
+      Claim claim =
+          (holdsSources() ? pipeline.release(now) : pipeline.onRound(now, candidates)).orElse(null);
+      for (NodeId peer : candidates) {
+        if (claim != null && !peer.equals(node.id())) {
+          PipelineClaims.Builder toPeer =
+              claims.computeIfAbsent(peer, first -> PipelineClaims.newBuilder());
+          toPeer.putByPipeline(pipeline.spec.name(), claim);
+          serials.ifPresent(notes -> toPeer.putSerials(pipeline.spec.name(), notes));
+        }
+      }
+    }
+    claims.forEach(this::send);
+  }
+
+  /** A lost claim needs no handling: the next round sends another, or the lease ends. */
+  private void send(NodeId peer, PipelineClaims.Builder claims) {
+    var unused =
+        node.peers()
+            .call(
+                peer,
+                PipelinePeerServiceGrpc.getClaimMethod(),
+                claims.build(),
+                PeerCalls.within(CLAIM_LIMIT));
+  }
+
+  void onClaims(NodeId from, PipelineClaims claims) {
+    var unused =
+        rounds.submit(
+            () -> {
+              claims
+                  .getByPipelineMap()
+                  .forEach(
+                      (name, claim) ->
+                          onClaim(from, name, claim, claims.getSerialsMap().get(name)));
+              return true;
+            });
+  }
+
+  private void onClaim(NodeId from, String name, Claim claim, @Nullable MessageSerials serials) {
+    LocalPipeline pipeline = pipelines.get(name);
+    if (pipeline != null
+        && !stopping
+        && (claim == Claim.RELEASED || sites.candidates(pipeline.spec).contains(from))) {
+      long now = System.nanoTime();
+      // An owner of release 0.3 sends no notes, and outdates ours all the same.
+      if (serials != null || claim == Claim.FLOWING) {
+        pipeline.messageIds.onNotes(
+            now, Objects.requireNonNullElse(serials, MessageSerials.getDefaultInstance()));
+      }
+      pipeline.onClaim(now, from, claim);
+    }
+  }
+
+  /** Hands this node's pipelines to other nodes. */
+  void drain() {
+    stopping = true;
+    if (everUsed) {
+      rounds.execute(this::runRound);
+    }
+  }
+
+  /** Stops all sources and sinks for good. The queues stay on disk. */
+  void stopWork() {
+    stopping = true;
+    rounds.execute(() -> pipelines.values().forEach(LocalPipeline::close));
+  }
+
+  @Override
+  public void close() {
+    stopping = true;
+    rounds.close();
+    pipelines.values().forEach(LocalPipeline::close);
+  }
+}

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines;
+
+import io.rhizome.gossip.Backoff;
+import io.rhizome.node.base.runtime.WorkerThread;
+import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.features.pipelines.PipelineStats.Outcome;
+import io.rhizome.node.features.pipelines.sources.SourceInput;
+import io.rhizome.node.features.pipelines.sources.StillFrames;
+import io.rhizome.node.features.pipelines.steps.StepResult;
+import io.rhizome.node.request.api.ApiErrors;
+import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.ServingError;
+import java.lang.ref.SoftReference;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes the inputs of a source through the steps to the sinks. Its thread starts their steps, and
+ * finishes them in the order of their arrival: it publishes a result, and only then acknowledges
+ * its input. Thread-safe.
+ */
+final class PipelineRun implements AutoCloseable {
+  /** Errors that blame the input. After any other, a message or a file's frame runs again. */
+  private static final Set<ErrorCode> FINAL =
+      Set.of(
+          ErrorCode.INVALID,
+          ErrorCode.UNSUITABLE,
+          ErrorCode.TOO_LARGE,
+          ErrorCode.MODEL_FAILED,
+          ErrorCode.INTERNAL);
+
+  /** Errors that come from an outage, or from an input that runs too long or ends its node. */
+  private static final Set<ErrorCode> AMBIGUOUS =
+      Set.of(ErrorCode.DEADLINE_EXCEEDED, ErrorCode.MAY_HAVE_RUN);
+
+  /** An input is given up after this many such errors in a row, if another runs after each. */
+  static final int MAX_LONE_FAILURES = 5;
+
+  private static final Backoff RETRY_MILLIS = new Backoff(50, 2_000);
+
+  private final boolean live;
+  private final @Nullable StillFrames still;
+  private final Function<SourceInput, CompletableFuture<StepResult>> steps;
+  private final ResultPublisher publisher;
+  private final PipelineStats stats;
+  private final WorkerThread thread;
+
+  /** Guarded by this object, whose monitor also announces each change. */
+  private final InputWindow<Task> window;
+
+  private @Nullable StepResult lastResult;
+
+  /**
+   * The latest input that passed all steps. No budget covers it, so it yields if memory is short.
+   */
+  private SoftReference<@Nullable SourceInput> lastKept = new SoftReference<>(null);
+
+  /** An input, and its steps; null before they start, and for a frame that is skipped. */
+  private static final class Task {
+    final SourceInput input;
+    volatile @Nullable CompletableFuture<StepResult> result;
+
+    Task(SourceInput input) {
+      this.input = input;
+    }
+
+    boolean isDone() {
+      CompletableFuture<StepResult> started = result;
+      return started == null || started.isDone();
+    }
+  }
+
+  /**
+   * Starts a run.
+   *
+   * @param steps starts the steps of an input; does not block, and its result can be cancelled
+   */
+  PipelineRun(
+      PipelineSpec spec,
+      Function<SourceInput, CompletableFuture<StepResult>> steps,
+      ResultPublisher publisher,
+      PipelineStats stats) {
+    this.steps = steps;
+    this.publisher = publisher;
+    this.stats = stats;
+    live = Objects.requireNonNull(spec.source()).isLive();
+    still =
+        spec.source() instanceof PipelineSpec.Video video && video.skipUnchanged()
+            ? new StillFrames()
+            : null;
+    window = new InputWindow<>(spec.concurrency(), live);
+    thread = new WorkerThread("pipeline-" + spec.name(), this::work);
+    thread.start();
+  }
+
+  /** Takes an input. Blocks while the window is full, unless the source is live. */
+  synchronized void offer(SourceInput input) throws InterruptedException {
+    Task task = new Task(input);
+    Optional<Task> before = window.waiting();
+    InputWindow.Offer offer;
+    while ((offer = window.offer(task)) == InputWindow.Offer.REFUSED) {
+      wait();
+    }
+    if (offer == InputWindow.Offer.REPLACED) {
+      stats.count(Outcome.DROPPED);
+      before.orElseThrow().input.acknowledge().run();
+    }
+    notifyAll();
+  }
+
+  /** Returns the age of the oldest input that runs, or 0. */
+  synchronized long oldestAgeNanos(long nowNanos) {
+    return window.oldest().map(task -> nowNanos - task.input.arrivedNanos()).orElse(0L);
+  }
+
+  /** False after a defect has ended the run's thread. */
+  boolean isAlive() {
+    return thread.isAlive();
+  }
+
+  private void work() throws InterruptedException {
+    while (true) {
+      Task next;
+      boolean finished;
+      synchronized (this) {
+        while (true) {
+          Optional<Task> done = window.oldest().filter(Task::isDone);
+          finished = done.isPresent();
+          next = done.or(window::start).orElse(null);
+          if (next != null) {
+            break;
+          }
+          wait();
+        }
+        notifyAll();
+      }
+      if (finished) {
+        finish(next);
+      } else if (still == null || !still.isUnchanged(next.input.content())) {
+        var unused = start(next).whenComplete((result, failure) -> wake());
+      }
+    }
+  }
+
+  private synchronized void wake() {
+    notifyAll();
+  }
+
+  private CompletableFuture<StepResult> start(Task task) {
+    String oversize = task.input.oversize();
+    CompletableFuture<StepResult> result =
+        oversize.isEmpty()
+            ? steps.apply(task.input)
+            : CompletableFuture.failedFuture(new RefusedException(ErrorCode.TOO_LARGE, oversize));
+    task.result = result;
+    return result;
+  }
+
+  private void finish(Task task) throws InterruptedException {
+    CompletableFuture<StepResult> result = task.result;
+    if (result != null) {
+      publish(task, result);
+    } else {
+      stats.count(Outcome.UNCHANGED);
+      if (lastResult != null) {
+        publisher.publish(task.input, lastResult, true);
+      }
+    }
+    task.input.acknowledge().run();
+    stats.setLag(System.nanoTime() - task.input.arrivedNanos());
+    synchronized (this) {
+      window.removeOldest();
+    }
+  }
+
+  private void publish(Task task, CompletableFuture<StepResult> first) throws InterruptedException {
+    CompletableFuture<StepResult> attempt = first;
+    int loneFailures = 0;
+    for (long retryMillis = RETRY_MILLIS.first(); ; retryMillis = RETRY_MILLIS.next(retryMillis)) {
+      try {
+        StepResult result = attempt.get();
+        stats.onResult(result, System.nanoTime());
+        lastResult = result;
+        lastKept = result.kept() ? new SoftReference<>(task.input) : lastKept;
+        publisher.publish(task.input, result, false);
+        return;
+      } catch (ExecutionException e) {
+        ServingError error = ApiErrors.of(Objects.requireNonNull(e.getCause()));
+        boolean blamesInput = FINAL.contains(error.code());
+        // The error may quote the input, which only operators may see.
+        stats.onFailure(
+            blamesInput && task.input.oversize().isEmpty()
+                ? "the models refuse the inputs or fail on them"
+                : error.message());
+        boolean failedAlone = !live && AMBIGUOUS.contains(error.code()) && runsAnother(task);
+        loneFailures = failedAlone ? loneFailures + 1 : 0;
+        if (live || blamesInput || loneFailures == MAX_LONE_FAILURES) {
+          fail(task, error);
+          return;
+        }
+        Thread.sleep(retryMillis);
+        attempt = start(task);
+      }
+    }
+  }
+
+  /** Tests the steps with another input than the one that failed, and discards the result. */
+  private boolean runsAnother(Task failed) throws InterruptedException {
+    SourceInput other =
+        Optional.ofNullable(lastKept.get()).or(() -> inputAfter(failed)).orElse(null);
+    if (other == null) {
+      return false;
+    }
+    CompletableFuture<StepResult> probe = steps.apply(other);
+    try {
+      return probe.get().kept();
+    } catch (ExecutionException e) {
+      // The steps fail for other inputs too, which the caller has recorded as their fault.
+      return false;
+    } finally {
+      probe.cancel(false);
+    }
+  }
+
+  private synchronized Optional<SourceInput> inputAfter(Task oldest) {
+    return window.running().stream()
+        .filter(task -> !task.equals(oldest) && task.input.oversize().isEmpty())
+        .map(task -> task.input)
+        .findFirst();
+  }
+
+  private void fail(Task task, ServingError error) throws InterruptedException {
+    stats.count(Outcome.FAILED);
+    lastResult = null;
+    if (still != null) {
+      still.reset();
+    }
+    publisher.publishError(task.input, error);
+  }
+
+  /** Abandons the running inputs, which stay unacknowledged. Blocks. */
+  @Override
+  public void close() {
+    thread.close();
+    List<Task> abandoned;
+    synchronized (this) {
+      abandoned = window.running();
+    }
+    abandoned.stream()
+        .map(task -> task.result)
+        .filter(Objects::nonNull)
+        .forEach(result -> result.cancel(false));
+  }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.request.ingress.Sender;
+import io.rhizome.node.request.routing.PolicyRouting;
+import io.rhizome.node.request.serving.names.ModelNames;
+import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.scheduler.Place;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.RouteRules;
+import io.rhizome.scheduler.placement.PlacementNode;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Answers where a pipeline may run, and where its inputs and results may be. Thread-safe. */
+record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing, ModelNames names) {
+
+  /** The usable nodes of a pipeline's site that may become its owner, in rendezvous order. */
+  List<NodeId> candidates(PipelineSpec spec) {
+    return Ownership.candidates(
+        spec.name(),
+        usableAtSite(spec)
+            .filter(
+                member ->
+                    spec.selects(
+                        PlacementNode.labels(
+                            member.state().labels(), routing.place(member, member))))
+            .map(Member::id)
+            .toList());
+  }
+
+  boolean isAtSite(PipelineSpec spec, NodeId node) {
+    return usableAtSite(spec).anyMatch(member -> member.id().equals(node));
+  }
+
+  private Stream<Member> usableAtSite(PipelineSpec spec) {
+    return membership.get().members().values().stream()
+        .filter(member -> member.status().usable())
+        .filter(member -> member.state().labels().getOrDefault("site", "").equals(spec.site()));
+  }
+
+  /**
+   * Returns the route's rule that keeps a pipeline's frames and results from a node.
+   *
+   * @param used the names of the pipeline and of all models that see its inputs
+   */
+  Optional<String> objectionToShow(Collection<String> used, String tenant, NodeId node) {
+    Member member = membership.get().member(node).orElse(null);
+    Place place = member == null ? Place.UNKNOWN : routing.place(member, member);
+    return used.stream()
+        .map(name -> rules(names.current(name, 0), tenant).closedFor("").objectionToPass(place))
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+
+  /**
+   * Returns a refusal if a step would escape the routes of its pipeline, or of the pipeline that
+   * read the input. A request carries one alias only, so a step that names an alias cannot carry
+   * the pipeline's name too.
+   */
+  Optional<String> objectionToRun(PipelineSpec spec, Sender.Step steps) {
+    Optional<String> own = findLaxStep(spec, steps, new Target(spec.name(), 0, steps.pipeline()));
+    return steps.calledAs().isEmpty() || steps.readBy().isEmpty()
+        ? own
+        : own.or(() -> findLaxStep(spec, steps, new Target(steps.readBy(), 0)));
+  }
+
+  private Optional<String> findLaxStep(PipelineSpec spec, Sender.Step steps, Target pipeline) {
+    String tenant = steps.caller().tenant();
+    RouteRules wanted = rules(pipeline, tenant);
+    return spec.models().stream()
+        .filter(
+            model ->
+                !rules(names.current(model, 0).orAlias(steps.pipeline()), tenant)
+                    .confinesLike(wanted))
+        .findFirst()
+        .map(
+            model ->
+                "a Route restricts pipeline '%s' more than its step '%s'; add the same Route for that name"
+                    .formatted(pipeline.model(), model));
+  }
+
+  private RouteRules rules(Target target, String tenant) {
+    return routing.rules(target.entering(0).withClient(new Request.Client(tenant, "", "")));
+  }
+}

@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
+import io.rhizome.mesh.v1.QueuedResults;
+import io.rhizome.mesh.v1.QueuedResultsTaken;
+import io.rhizome.node.core.cluster.NodeAdvertisement;
+import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.features.pipelines.sinks.SinkQueue;
+import io.rhizome.v1.Backlog;
+import io.rhizome.v1.Backlogs;
+import io.rhizome.v1.HandOverRequest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves the queued results of a node that retires, and takes those of others. Results go only to a
+ * node that may run their pipeline, because another may not reach the sinks or know their secrets.
+ * A batch leaves its queue once the other node has it on disk. The sinks deliver meanwhile, so a
+ * result may arrive twice, with the same id. Thread-safe; the work runs on the driver's thread.
+ */
+final class QueueHandover {
+  /** The sources start again after this time without a call, as when a command was interrupted. */
+  private static final Duration HOLD_TIME = Duration.ofMinutes(1);
+
+  private static final Duration BATCH_LIMIT = Duration.ofSeconds(20);
+  private static final int BATCH_RESULTS = 1_024;
+  private static final long BATCH_BYTES = 256 << 10;
+
+  private final FeatureContext node;
+  private final PipelineDriver driver;
+  private final PipelineSites sites;
+  private final PipelineViews views;
+  private final BacklogSurvey survey;
+
+  /** The queues with a batch on its way, and the last failure of each, by {@link #key}. */
+  private final Set<String> moving = new HashSet<>();
+
+  private final Map<String, String> obstacles = new HashMap<>();
+
+  QueueHandover(
+      FeatureContext node,
+      PipelineDriver driver,
+      PipelineSites sites,
+      PipelineViews views,
+      BacklogSurvey survey) {
+    this.node = node;
+    this.driver = driver;
+    this.sites = sites;
+    this.views = views;
+    this.survey = survey;
+  }
+
+  /** Stops the sources, begins to move the queues, and returns what is left. */
+  CompletableFuture<Backlogs> handOver(HandOverRequest request) {
+    return driver.thread().submit(() -> request.getCancel() ? cancel() : proceed());
+  }
+
+  private Backlogs cancel() {
+    driver.holdSources(Duration.ZERO);
+    obstacles.clear();
+    return survey.own();
+  }
+
+  private Backlogs proceed() {
+    driver.holdSources(HOLD_TIME);
+    Backlogs.Builder left = survey.own().toBuilder();
+    for (LocalPipeline pipeline : driver.pipelines().values()) {
+      PipelineSpec spec = pipeline.spec;
+      List<NodeId> heirs = heirs(spec);
+      if (spec.source() != null && heirs.isEmpty() && sites.candidates(spec).contains(node.id())) {
+        left.addStrandedPipelines(spec.name());
+      }
+      for (SinkQueue queue : pipeline.queues()) {
+        if (queue.size() > 0 && moving.add(key(spec.name(), queue.spec().name()))) {
+          new Move(pipeline, queue, heirs).sendBatch();
+        }
+      }
+    }
+    for (Backlog.Builder backlog : left.getBacklogsBuilderList()) {
+      backlog.setObstacle(
+          backlog.getSetAside()
+              ? "policy has no such sink; see `rhizome status`"
+              : obstacles.getOrDefault(key(backlog.getPipeline(), backlog.getSink()), ""));
+    }
+    return left.build();
+  }
+
+  private static String key(String pipeline, String sink) {
+    return pipeline + "/" + sink;
+  }
+
+  private List<NodeId> heirs(PipelineSpec spec) {
+    MembershipView view = node.membership().get();
+    return sites.candidates(spec).stream()
+        .filter(peer -> !peer.equals(node.id()))
+        .filter(peer -> view.member(peer).filter(NodeAdvertisement::isRetiring).isEmpty())
+        .toList();
+  }
+
+  /** One attempt to empty a queue. It goes on to the next heir when one fails. */
+  private final class Move {
+    private final LocalPipeline pipeline;
+    private final SinkQueue queue;
+    private final String key;
+    private final Deque<NodeId> heirs;
+    private final List<String> refusals = new ArrayList<>();
+
+    Move(LocalPipeline pipeline, SinkQueue queue, List<NodeId> heirs) {
+      this.pipeline = pipeline;
+      this.queue = queue;
+      this.key = key(pipeline.spec.name(), queue.spec().name());
+      this.heirs = new ArrayDeque<>(heirs);
+    }
+
+    /** False after a change of the document, whose new queue owns the files. */
+    private boolean isCurrent() {
+      return driver.holdsSources() && pipeline.queues().contains(queue);
+    }
+
+    void sendBatch() {
+      if (heirs.isEmpty()) {
+        obstacles.put(
+            key,
+            refusals.isEmpty()
+                ? "no other node that is up may run the pipeline"
+                : String.join("; ", refusals));
+        moving.remove(key);
+        return;
+      }
+      try {
+        SinkQueue.Batch batch = queue.read(BATCH_RESULTS, BATCH_BYTES);
+        if (batch.results().isEmpty()) {
+          moving.remove(key);
+          return;
+        }
+        views.requireAllowedAt(pipeline.spec, heirs.getFirst());
+        QueuedResults.Builder results =
+            QueuedResults.newBuilder()
+                .setPipeline(pipeline.spec.name())
+                .setSink(queue.spec().name());
+        batch.results().forEach(result -> results.addResults(ByteString.copyFrom(result)));
+        var unused =
+            node.peers()
+                .call(
+                    heirs.getFirst(),
+                    PipelinePeerServiceGrpc.getTakeResultsMethod(),
+                    results.build(),
+                    PeerCalls.within(BATCH_LIMIT))
+                .whenCompleteAsync((taken, failure) -> onAnswer(batch, failure), driver.thread());
+      } catch (IOException | StatusRuntimeException e) {
+        tryNextHeir(e);
+      }
+    }
+
+    private void onAnswer(SinkQueue.Batch batch, @Nullable Throwable failure) {
+      if (!isCurrent()) {
+        moving.remove(key);
+      } else if (failure != null) {
+        tryNextHeir(failure);
+      } else {
+        try {
+          queue.remove(batch);
+          obstacles.remove(key);
+          sendBatch();
+        } catch (IOException e) {
+          tryNextHeir(e);
+        }
+      }
+    }
+
+    private void tryNextHeir(Throwable failure) {
+      NodeId heir = heirs.removeFirst();
+      refusals.add(
+          node.enrolled().current().name(heir).orElse(heir.shortName())
+              + ": "
+              + (BacklogSurvey.isUnimplemented(failure)
+                  ? "it runs an earlier release; upgrade it"
+                  : Objects.requireNonNullElse(
+                      Status.fromThrowable(failure).getDescription(), failure.toString())));
+      sendBatch();
+    }
+  }
+
+  /** Forces another node's results to this node's queue. */
+  CompletableFuture<QueuedResultsTaken> take(QueuedResults results) {
+    return driver.thread().submit(() -> append(results));
+  }
+
+  private QueuedResultsTaken append(QueuedResults results) {
+    LocalPipeline pipeline = views.find(results.getPipeline());
+    if (driver.holdsSources()) {
+      throw refusal("it is leaving too");
+    }
+    if (!sites.candidates(pipeline.spec).contains(node.id())) {
+      throw refusal("it may not run the pipeline");
+    }
+    views.requireAllowedAt(pipeline.spec, node.id());
+    try {
+      pipeline
+          .openQueue(results.getSink())
+          .orElseThrow(() -> refusal("its policy has no such sink"))
+          .appendAll(results.getResultsList().stream().map(ByteString::toByteArray).toList());
+    } catch (IOException e) {
+      throw refusal(String.valueOf(e.getMessage()));
+    }
+    return QueuedResultsTaken.getDefaultInstance();
+  }
+
+  private static StatusRuntimeException refusal(String reason) {
+    return Status.FAILED_PRECONDITION.withDescription(reason).asRuntimeException();
+  }
+}

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.executor.steps.MediaFormat;
+import io.rhizome.node.features.pipelines.sinks.LabelChanges;
+import io.rhizome.node.features.pipelines.sinks.SinkQueue;
+import io.rhizome.node.features.pipelines.sources.SourceInput;
+import io.rhizome.node.features.pipelines.steps.StepResult;
+import io.rhizome.node.request.serving.reply.ServingError;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.List;
+
+/** Writes the results of one run as JSON, and hands each to the sinks that want it. Blocks. */
+final class ResultPublisher {
+  /** A label in a video is gone after this long. In messages, it is gone with the next one. */
+  private static final long GONE_AFTER_MILLIS = 2_000;
+
+  private static final JsonMapper JSON = JsonMapper.builder().build();
+
+  private final String pipeline;
+  private final String node;
+  private final PipelineSpec.Origin source;
+  private final List<Feed> feeds;
+  private final RecentResults recent;
+
+  private record Feed(SinkQueue queue, LabelChanges changes) {}
+
+  ResultPublisher(
+      String pipeline,
+      String node,
+      PipelineSpec.Origin source,
+      List<SinkQueue> sinks,
+      RecentResults recent) {
+    this.pipeline = pipeline;
+    this.node = node;
+    this.source = source;
+    this.recent = recent;
+    long goneAfterMillis = source instanceof PipelineSpec.Video ? GONE_AFTER_MILLIS : 0;
+    feeds = sinks.stream().map(sink -> new Feed(sink, new LabelChanges(goneAfterMillis))).toList();
+  }
+
+  /**
+   * Publishes a result. On return it is on disk, unless a live source's queue was full.
+   *
+   * @param repeated true if the result is that of an earlier frame, which looked the same
+   */
+  void publish(SourceInput input, StepResult result, boolean repeated) throws InterruptedException {
+    ObjectNode json = result.writeTo(describe(input));
+    boolean wanted = result.kept() && !repeated;
+    if (wanted) {
+      recent.add(json.toString());
+    }
+    if (isImage(input)) {
+      recent.setFrame(input.content(), json.toString());
+    }
+    for (Feed feed : feeds) {
+      if (feed.queue().spec().changes()) {
+        publishChange(feed, input, result, json);
+      } else if (wanted) {
+        append(feed, input, json);
+      }
+    }
+  }
+
+  private void publishChange(Feed feed, SourceInput input, StepResult result, ObjectNode json)
+      throws InterruptedException {
+    LabelChanges.Change change =
+        feed.changes().observe(input.topic(), result.labels(), input.timeMillis()).orElse(null);
+    if (change == null) {
+      return;
+    }
+    ObjectNode changed = json.deepCopy();
+    change.appeared().forEach(changed.putArray("appeared")::add);
+    change.gone().forEach(changed.putArray("gone")::add);
+    change.present().forEach(changed.putArray("present")::add);
+    if (append(feed, input, changed)) {
+      feed.changes().reported(input.topic(), change);
+    }
+  }
+
+  /**
+   * Publishes the error of an input. A live source's errors reach no sink: the next frame follows.
+   */
+  void publishError(SourceInput input, ServingError error) throws InterruptedException {
+    ObjectNode json = describe(input).put("error", error.message());
+    recent.add(json.toString());
+    for (Feed feed : feeds) {
+      if (!source.isLive() && !feed.queue().spec().changes()) {
+        append(feed, input, json);
+      }
+    }
+  }
+
+  private ObjectNode describe(SourceInput input) {
+    ObjectNode json = JsonNodeFactory.instance.objectNode();
+    json.put("id", input.id()).put("pipeline", pipeline).put("node", node);
+    if (source instanceof PipelineSpec.Video && !source.isLive()) {
+      return json.put("positionMillis", input.timeMillis());
+    }
+    json.put("time", Instant.ofEpochMilli(input.timeMillis()).toString());
+    return input.topic().isEmpty() ? json : json.put("topic", input.topic());
+  }
+
+  private boolean append(Feed feed, SourceInput input, ObjectNode json)
+      throws InterruptedException {
+    ObjectNode record =
+        feed.queue().spec().snapshot() && isImage(input)
+            ? json.deepCopy().put("snapshot", input.content().toByteArray())
+            : json;
+    byte[] bytes = encode(record);
+    if (!feed.queue().canHold(bytes)) {
+      // The input is acknowledged next, so the sink must hear of it.
+      String error =
+          "the result has %d bytes, more than the queue of sink '%s' holds; raise its queueMb"
+              .formatted(bytes.length, feed.queue().spec().name());
+      bytes = encode(json.deepCopy().put("error", error));
+      if (!feed.queue().canHold(bytes)) {
+        bytes = encode(describe(input).put("error", error));
+      }
+    }
+    return feed.queue().append(bytes, !source.isLive());
+  }
+
+  /** Writes the bytes directly, because a text would copy a large snapshot several times more. */
+  private static byte[] encode(ObjectNode json) {
+    try {
+      return JSON.writeValueAsBytes(json);
+    } catch (JsonProcessingException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static boolean isImage(SourceInput input) {
+    ByteBuffer content = input.content().asReadOnlyByteBuffer();
+    return MediaFormat.isDecoded(content)
+        && MediaFormat.of(content).filter(MediaFormat::isImage).isPresent();
+  }
+}

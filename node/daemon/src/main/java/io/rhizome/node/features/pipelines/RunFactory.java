@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.access.Caller;
+import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.features.pipelines.mqtt.MessageIds;
+import io.rhizome.node.features.pipelines.sinks.SinkQueues;
+import io.rhizome.node.features.pipelines.sources.InputMemory;
+import io.rhizome.node.features.pipelines.sources.InputSource;
+import io.rhizome.node.features.pipelines.sources.MqttSource;
+import io.rhizome.node.features.pipelines.sources.SourceInput;
+import io.rhizome.node.features.pipelines.sources.VideoSource;
+import io.rhizome.node.features.pipelines.steps.CalledPipeline;
+import io.rhizome.node.features.pipelines.steps.IngressCalls;
+import io.rhizome.node.features.pipelines.steps.StepInput;
+import io.rhizome.node.features.pipelines.steps.StepResult;
+import io.rhizome.node.features.pipelines.steps.StepRun;
+import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.ingress.RequestHints;
+import io.rhizome.node.request.ingress.Sender;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+
+/** Connects the parts of a pipeline to this node. */
+final class RunFactory {
+  /** The inputs of all sources get one part in this many of the heap. */
+  private static final int HEAP_PARTS = 8;
+
+  private final FeatureContext node;
+  private final InputMemory memory;
+  private final PipelineSites sites;
+  private final IngressCalls.Dependencies calls;
+
+  RunFactory(FeatureContext node) {
+    this.node = node;
+    memory =
+        new InputMemory(
+            Runtime.getRuntime().maxMemory() / HEAP_PARTS, node.config().request().maxBytes());
+    sites = new PipelineSites(node.membership(), node.routing(), node.names());
+    calls =
+        new IngressCalls.Dependencies(
+            node.ingress(),
+            node.serving().inFlightBytes(),
+            node.blocking(),
+            node.config().request().maxBytes());
+  }
+
+  NodeId self() {
+    return node.id();
+  }
+
+  String nodeName() {
+    return node.advertisement().labels().getOrDefault("name", node.id().shortName());
+  }
+
+  /** The directory with a directory of queues for each pipeline. */
+  Path queueDirectory() {
+    return node.config().data().resolve("pipelines");
+  }
+
+  SinkQueues sinks(PipelineSpec spec) {
+    return new SinkQueues(spec, queueDirectory().resolve(spec.name()), node.secrets());
+  }
+
+  MessageIdKeeper messageIds(PipelineSpec spec, long nowNanos) {
+    Path file = node.config().data().resolve("message-ids").resolve(spec.name());
+    return new MessageIdKeeper(file, node.blocking(), nowNanos);
+  }
+
+  InputSource source(PipelineSpec spec, MessageIds ids) {
+    String identity = node.enrolled().current().mesh().orElse("") + "/" + spec.name();
+    return spec.source() instanceof PipelineSpec.Subscription topic
+        ? new MqttSource(identity, topic, node.secrets(), ids, memory)
+        : new VideoSource(
+            identity,
+            (PipelineSpec.Video) Objects.requireNonNull(spec.source()),
+            node.config().data().resolve("videos").toAbsolutePath(),
+            node.secrets(),
+            memory);
+  }
+
+  /** Starts the steps of an input, as requests of the pipeline's tenant from this node's region. */
+  CompletableFuture<StepResult> startSteps(PipelineSpec spec, SourceInput input) {
+    String region = node.enrolled().current().labels(node.id()).getOrDefault("region", "");
+    Sender.Step sender =
+        new Sender.Step(
+            new Caller(spec.tenant(), region, null),
+            new RequestHints(spec.priority(), ""),
+            "",
+            spec.name(),
+            null);
+    String refusal = sites.objectionToRun(spec, sender).orElse(null);
+    if (refusal != null) {
+      return CompletableFuture.failedFuture(new RefusedException(ErrorCode.FORBIDDEN, refusal));
+    }
+    long deadlineNanos = System.nanoTime() + node.config().request().defaultTimeout().toNanos();
+    IngressCalls ingress = new IngressCalls(calls, sender, deadlineNanos);
+    List<String> fields =
+        spec.source() instanceof PipelineSpec.Subscription topic ? topic.fields() : List.of();
+    CompletableFuture<StepResult> result =
+        StepRun.start(spec.steps(), new StepInput.Payload(input.content(), fields), ingress);
+    var unused =
+        result.whenComplete(
+            (done, failure) -> {
+              if (failure instanceof CancellationException) {
+                ingress.cancel();
+              }
+            });
+    return result;
+  }
+
+  CalledPipeline called(PipelineSpec spec, PipelineStats stats) {
+    return new CalledPipeline(
+        spec,
+        calls,
+        steps -> sites.objectionToRun(spec, steps),
+        result -> stats.onResult(result, System.nanoTime()));
+  }
+
+  void recordStart(PipelineSpec spec) {
+    node.events()
+        .record(
+            "pipeline-started",
+            spec.name(),
+            spec.site(),
+            "Pipeline %s reads its source at node %s.".formatted(spec.name(), nodeName()));
+  }
+}

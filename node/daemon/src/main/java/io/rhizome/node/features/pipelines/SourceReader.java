@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines;
+
+import io.rhizome.node.base.runtime.WorkerThread;
+import io.rhizome.node.features.pipelines.Ownership.Health;
+import io.rhizome.node.features.pipelines.sources.InputSource;
+import io.rhizome.node.features.pipelines.sources.SourceInput;
+import java.io.IOException;
+import java.util.Objects;
+
+/** Reads a source on its own thread, and connects again after each failure. Thread-safe. */
+final class SourceReader implements InputSource.Receiver, AutoCloseable {
+  private static final long RETRY_MILLIS = 2_000;
+
+  private final InputSource source;
+  private final PipelineRun run;
+  private final PipelineStats stats;
+  private final WorkerThread thread;
+  private volatile Health health = Health.CONNECTING;
+  private volatile String fault = "";
+  private volatile boolean ended;
+
+  SourceReader(String pipeline, InputSource source, PipelineRun run, PipelineStats stats) {
+    this.source = source;
+    this.run = run;
+    this.stats = stats;
+    thread = new WorkerThread("source-" + pipeline, this::read);
+    thread.start();
+  }
+
+  private void read() throws InterruptedException {
+    while (!ended) {
+      try {
+        source.read(this);
+        ended = true;
+      } catch (IOException | RuntimeException e) {
+        fault = Objects.requireNonNullElse(e.getMessage(), e.toString());
+        health = Health.FAILED;
+        Thread.sleep(RETRY_MILLIS);
+      }
+    }
+  }
+
+  @Override
+  public void onFlowing() {
+    health = Health.FLOWING;
+  }
+
+  @Override
+  public void receive(SourceInput input) throws InterruptedException {
+    run.offer(input);
+  }
+
+  @Override
+  public void onDropped() {
+    stats.count(PipelineStats.Outcome.DROPPED);
+  }
+
+  /**
+   * The state of the source. A file that has ended keeps flowing, so that no node plays it again.
+   */
+  Health health() {
+    return health;
+  }
+
+  /** The cause of the latest failure. */
+  String fault() {
+    return fault;
+  }
+
+  boolean hasEnded() {
+    return ended;
+  }
+
+  @Override
+  public void close() {
+    thread.interrupt();
+    source.close();
+    thread.close();
+  }
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines.mqtt;
+
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.rhizome.node.base.outbound.Authorities;
+import io.rhizome.node.base.secret.NodeSecrets;
+import io.rhizome.node.core.resources.PipelineSpec.Broker;
+import io.rhizome.node.features.pipelines.mqtt.PublishWindow.Outgoing;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One connection to a broker, which is never reopened. One thread calls its methods, which block.
+ * {@link BrokerSession} bounds every wait. No error holds the password.
+ */
+public final class BrokerConnection implements AutoCloseable {
+  private static final int CONNECT_MILLIS = 5_000;
+  private static final int PORT = 1883;
+  private static final int TLS_PORT = 8883;
+
+  /** One thread serves all connections. It starts with the first. */
+  private static final EventLoopGroup LOOP =
+      new MultiThreadIoEventLoopGroup(
+          1, new DefaultThreadFactory("rhizome-mqtt", true), NioIoHandler.newFactory());
+
+  private final Broker broker;
+  private final String clientId;
+  private final String password;
+  private @Nullable SessionDriver driver;
+
+  /** Prepares a connection, and reads its password. */
+  public BrokerConnection(Broker broker, String clientId, NodeSecrets secrets) throws IOException {
+    this.broker = broker;
+    this.clientId = clientId;
+    String secret = broker.login().passwordSecret();
+    password = secret.isEmpty() ? "" : secrets.read(secret);
+  }
+
+  /** Connects without a session, to publish. */
+  public void connect() throws IOException, InterruptedException {
+    open(null);
+  }
+
+  /** Resumes or begins the client's persistent session, and subscribes at QoS 1. */
+  public void subscribe(String filter, Subscriber subscriber, MessageIds ids)
+      throws IOException, InterruptedException {
+    open(new BrokerSession.Reading(filter, subscriber, ids));
+  }
+
+  private void open(BrokerSession.@Nullable Reading reading)
+      throws IOException, InterruptedException {
+    SslContext tls = broker.url().getScheme().equals("mqtts") ? createTls() : null;
+    String host = broker.url().getHost().replaceAll("^\\[|]$", "");
+    int port = broker.url().getPort() > 0 ? broker.url().getPort() : tls == null ? PORT : TLS_PORT;
+    InetSocketAddress address = new InetSocketAddress(host, port);
+    if (address.isUnresolved()) {
+      throw new IOException("broker %s: its host name is unknown".formatted(broker.url()));
+    }
+    Channel channel = new NioSocketChannel();
+    channel.config().setConnectTimeoutMillis(CONNECT_MILLIS);
+    if (tls != null) {
+      channel.pipeline().addLast(tls.newHandler(channel.alloc(), host, port));
+    }
+    Packets packets = new Packets(broker.version5());
+    SessionDriver opening = new SessionDriver(channel, packets, reading);
+    channel.pipeline().addLast(opening);
+    Future<?> registered = LOOP.register(channel);
+    driver = opening;
+    await(registered);
+    await(channel.connect(address));
+    opening.start(packets.connect(clientId, reading != null, broker.login().username(), password));
+    await(opening.session.ready);
+  }
+
+  private SslContext createTls() throws IOException {
+    return SslContextBuilder.forClient()
+        .trustManager(Authorities.shared().trustManagers(broker.ca()))
+        .endpointIdentificationAlgorithm("HTTPS")
+        .build();
+  }
+
+  /** Publishes at QoS 1, and returns when the broker has acknowledged all messages. */
+  public void publish(String topic, List<byte[]> payloads)
+      throws IOException, InterruptedException {
+    SessionDriver open = Objects.requireNonNull(driver);
+    List<Outgoing> messages =
+        payloads.stream().map(one -> new Outgoing(topic, one, new CompletableFuture<>())).toList();
+    open.execute(() -> messages.forEach(open.session::publish));
+    await(
+        CompletableFuture.allOf(
+            messages.stream().map(Outgoing::done).toArray(CompletableFuture<?>[]::new)));
+  }
+
+  /** True unless the connection is open. */
+  public boolean isLost() {
+    return driver == null || !driver.session.ready.isDone() || driver.session.lost.isDone();
+  }
+
+  /** Throws if the connection has ended. */
+  public void requireOpen() throws IOException, InterruptedException {
+    if (driver != null && driver.session.lost.isDone()) {
+      await(driver.session.lost);
+    }
+  }
+
+  private void await(Future<?> answer) throws IOException, InterruptedException {
+    try {
+      answer.get();
+    } catch (ExecutionException e) {
+      Throwable root = rootCause(e);
+      String cause = Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
+      throw new IOException("broker " + broker.url() + ": " + cause, e);
+    }
+  }
+
+  private static Throwable rootCause(Throwable failure) {
+    Throwable root = failure;
+    while (root.getCause() != null) {
+      root = root.getCause();
+    }
+    return root;
+  }
+
+  /** Disconnects without waiting. The broker keeps all messages that are not acknowledged. */
+  @Override
+  public void close() {
+    if (driver != null) {
+      driver.close();
+    }
+  }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines.sinks;
+
+import io.rhizome.node.base.queue.Outlet;
+import io.rhizome.node.base.queue.Receipt;
+import io.rhizome.node.base.secret.NodeSecrets;
+import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.features.pipelines.mqtt.BrokerConnection;
+import java.io.IOException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/** Publishes results at QoS 1. */
+final class MqttOutlet implements Outlet {
+  private final PipelineSpec.Topic topic;
+  private final NodeSecrets secrets;
+  private @Nullable BrokerConnection connection;
+
+  MqttOutlet(PipelineSpec.Topic topic, NodeSecrets secrets) {
+    this.topic = topic;
+    this.secrets = secrets;
+  }
+
+  /** Brokers commonly allow 20 messages in flight. */
+  @Override
+  public int batchSize() {
+    return 20;
+  }
+
+  /**
+   * A broker refuses a message with a reason code, or by closing the connection, which is all that
+   * MQTT 3.1.1 offers. The end of a connection counts as a refusal only if the connection is new.
+   */
+  @Override
+  public Receipt deliver(List<byte[]> results) throws IOException, InterruptedException {
+    BrokerConnection open = connection;
+    boolean isNew = false;
+    if (open == null || open.isLost()) {
+      close();
+      String clientId =
+          "rhizome" + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
+      open = new BrokerConnection(topic.broker(), clientId, secrets);
+      connection = open;
+      open.connect();
+      isNew = true;
+    }
+    try {
+      open.publish(topic.topic(), results);
+      return Receipt.ACCEPTED;
+    } catch (IOException e) {
+      if (open.isLost() && !isNew) {
+        throw e;
+      }
+      return Receipt.refused(String.valueOf(e.getMessage()));
+    }
+  }
+
+  @Override
+  public void close() {
+    if (connection != null) {
+      connection.close();
+      connection = null;
+    }
+  }
+}

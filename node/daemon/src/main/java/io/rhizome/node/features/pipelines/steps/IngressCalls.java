@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines.steps;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.protobuf.UnsafeByteOperations;
+import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.executor.steps.ImageException;
+import io.rhizome.node.executor.steps.UprightImage;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.ingress.Ingress;
+import io.rhizome.node.request.ingress.IngressBody;
+import io.rhizome.node.request.ingress.Sender;
+import io.rhizome.node.request.ingress.TensorBody;
+import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.Reply;
+import io.rhizome.node.request.serving.reply.ServingError;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Makes the calls of one {@link StepRun} as requests that enter at this node. Thread-safe. */
+public final class IngressCalls implements StepRun.Calls, Cancellable {
+  /** A request's own error says more than a time-out here, so it gets this much longer to come. */
+  private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  private final Dependencies parts;
+  private final Sender sender;
+  private final long deadlineNanos;
+  private volatile Cancellable current = () -> {};
+  private volatile boolean cancelled;
+  private volatile @Nullable UprightImage decoded;
+
+  /**
+   * The shared parts of a node.
+   *
+   * @param maxBytes the size limit of a request
+   */
+  public record Dependencies(
+      Ingress ingress, InFlightBytes memory, Executor blocking, int maxBytes) {}
+
+  /** Creates the calls of an input whose steps must end by the deadline. */
+  public IngressCalls(Dependencies parts, Sender sender, long deadlineNanos) {
+    this.parts = parts;
+    this.sender = sender;
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  @Override
+  public CompletableFuture<ModelInferResponse> infer(
+      String model, StepInput input, @Nullable Duration limit) {
+    long leftNanos = deadlineNanos - System.nanoTime();
+    // An escalation leaves time to answer without it.
+    long timeoutNanos =
+        limit == null ? leftNanos : Math.min(TimeUnit.NANOSECONDS.convert(limit), leftNanos / 2);
+    StepReply reply = new StepReply(model);
+    if (cancelled || timeoutNanos <= 0) {
+      reply.expire();
+      return reply.response;
+    }
+    Body body =
+        new Body(
+            new IngressBody.Name(model, 0),
+            input,
+            timeoutNanos,
+            parts.maxBytes(),
+            parts.memory().hold());
+    Cancellable call = parts.ingress().infer(sender, body, reply);
+    current = call;
+    // The lookup of a model's metadata does not know the deadline.
+    var unused =
+        reply
+            .response
+            .copy()
+            .orTimeout(timeoutNanos + Math.min(GRACE_NANOS, timeoutNanos / 2), TimeUnit.NANOSECONDS)
+            .whenComplete(
+                (response, failure) -> {
+                  if (failure instanceof TimeoutException) {
+                    reply.expire();
+                    call.cancel();
+                  }
+                });
+    return reply.response;
+  }
+
+  @Override
+  public CompletableFuture<StepInput> crop(StepInput image, JsonNode box) {
+    return CompletableFuture.completedFuture(image)
+        .thenApplyAsync(whole -> cropNow(whole, box), parts.blocking());
+  }
+
+  private StepInput cropNow(StepInput whole, JsonNode box) {
+    try {
+      UprightImage image = decoded;
+      if (image == null) {
+        image = UprightImage.decode(whole.file().asReadOnlyByteBuffer());
+        decoded = image;
+      }
+      byte[] jpeg =
+          image.crop(
+              box.path("xmin").asInt(),
+              box.path("ymin").asInt(),
+              box.path("xmax").asInt(),
+              box.path("ymax").asInt());
+      return new StepInput.Payload(UnsafeByteOperations.unsafeWrap(jpeg), List.of());
+    } catch (ImageException | MalformedException | IOException e) {
+      throw new CompletionException(
+          new MalformedException("a box cannot be cut out of the input: " + e.getMessage(), e));
+    }
+  }
+
+  @Override
+  public void cancel() {
+    cancelled = true;
+    current.cancel();
+  }
+
+  private record Body(
+      Name name, StepInput input, long timeoutNanos, int maxBytes, InFlightBytes.Hold hold)
+      implements TensorBody {
+    @Override
+    public boolean isLarge() {
+      return input.isLarge();
+    }
+
+    @Override
+    public boolean needsMetadata() {
+      return true;
+    }
+
+    @Override
+    public byte[] encode(Target target, ModelMetadataResponse model)
+        throws MalformedException, RefusedException {
+      return TensorBody.encode(input.toRequest(model, maxBytes, hold), target, maxBytes, hold);
+    }
+
+    @Override
+    public void release() {
+      hold.release();
+    }
+  }
+
+  private final class StepReply implements Reply {
+    final CompletableFuture<ModelInferResponse> response = new CompletableFuture<>();
+    private final String model;
+
+    StepReply(String model) {
+      this.model = model;
+    }
+
+    @Override
+    public void answer(InputStream answer) {
+      try (answer) {
+        int bytes = answer.available();
+        if (bytes > StepAnswer.MAX_BYTES) {
+          fail(
+              new ServingError(
+                  ErrorCode.TOO_LARGE,
+                  "model '%s' answered with %d bytes, and a step reads %d at most; give it a task or --postprocess"
+                      .formatted(model, bytes, StepAnswer.MAX_BYTES)));
+          return;
+        }
+        ModelInferResponse parsed = ModelInferResponse.parseFrom(answer);
+        if (bytes <= ParserThreads.SMALL_BYTES) {
+          response.complete(parsed);
+        } else {
+          parts.blocking().execute(() -> response.complete(parsed));
+        }
+      } catch (IOException | RejectedExecutionException e) {
+        response.completeExceptionally(e);
+      }
+    }
+
+    @Override
+    public void fail(ServingError error) {
+      response.completeExceptionally(new RefusedException(error.code(), error.message()));
+    }
+
+    void expire() {
+      fail(
+          new ServingError(
+              ErrorCode.DEADLINE_EXCEEDED, "model '" + model + "' did not answer in time"));
+    }
+  }
+}

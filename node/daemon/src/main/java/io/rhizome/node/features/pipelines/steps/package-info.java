@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Runs the steps of a pipeline on one input: models, conditions and cascades. Depends on {@code
+ * ingress} and {@code resources}. Start reading at {@link
+ * io.rhizome.node.features.pipelines.steps.StepRun}.
+ */
+@NullMarked
+package io.rhizome.node.features.pipelines.steps;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.placement;
+
+import io.rhizome.node.request.serving.Serving;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.placement.MovingRates;
+import io.rhizome.scheduler.placement.VersionKey;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Measures the requests that enter at this node and those that run on it. Placement thread only.
+ */
+final class DemandMeter {
+  private final Serving serving;
+  private final MovingRates demand;
+  private final MovingRates busySeconds;
+  private final MovingRates runs;
+
+  /** The requests since the last update. Request threads write it. */
+  private final Map<VersionKey, Double> entered = new ConcurrentHashMap<>();
+
+  private final Map<VersionKey, Totals> totals = new HashMap<>();
+
+  private record Totals(long runs, long nanos) {}
+
+  DemandMeter(Serving serving, long nowNanos) {
+    this.serving = serving;
+    demand = new MovingRates(nowNanos);
+    busySeconds = new MovingRates(nowNanos);
+    runs = new MovingRates(nowNanos);
+  }
+
+  /** Begins or ends counting requests. */
+  void setCounting(boolean counting) {
+    serving.counters().observeEntries(counting ? this::count : null);
+  }
+
+  /** Counts a request, unless its client made up the model or the version. */
+  private void count(Request request) {
+    VersionKey key = new VersionKey(request.model(), request.version());
+    if (entered.containsKey(key)
+        || (entered.size() < MovingRates.MAX_KEYS
+            && !serving.holders(key.model()).all(key.version()).isEmpty())) {
+      entered.merge(key, 1.0, Double::sum);
+    }
+  }
+
+  void update(long nowNanos) {
+    Map<VersionKey, Double> requests = new HashMap<>();
+    List.copyOf(entered.keySet()).forEach(key -> requests.put(key, entered.remove(key)));
+    demand.update(nowNanos, requests);
+
+    Map<VersionKey, Double> seconds = new HashMap<>();
+    Map<VersionKey, Double> answered = new HashMap<>();
+    serving
+        .counters()
+        .models()
+        .forEach(
+            (model, counters) -> {
+              VersionKey key = new VersionKey(model.model(), model.version());
+              Totals now = new Totals(counters.succeeded(), counters.inferNanos());
+              Totals before = Objects.requireNonNullElse(totals.put(key, now), now);
+              seconds.put(key, (now.nanos() - before.nanos()) / 1e9);
+              answered.put(key, (double) (now.runs() - before.runs()));
+            });
+    busySeconds.update(nowNanos, seconds);
+    runs.update(nowNanos, answered);
+  }
+
+  Map<VersionKey, Double> requestsPerSecond() {
+    return demand.perSecond();
+  }
+
+  double busyCores(VersionKey key) {
+    return busySeconds.perSecond().getOrDefault(key, 0.0);
+  }
+
+  /** The mean run time of recent requests; 0 if there were none. */
+  double serviceSeconds(VersionKey key) {
+    return busyCores(key) / runs.perSecond().getOrDefault(key, Double.POSITIVE_INFINITY);
+  }
+}

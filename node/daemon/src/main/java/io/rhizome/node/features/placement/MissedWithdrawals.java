@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.placement;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.core.members.KnownMember;
+import io.rhizome.scheduler.placement.VersionKey;
+import io.rhizome.store.DurableFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Remembers the unloads and removals that a holder missed, so that they are repeated when it is
+ * back. Thread-safe. A method that changes the entries writes a small file.
+ */
+final class MissedWithdrawals {
+  private static final Logger log = LoggerFactory.getLogger(MissedWithdrawals.class);
+
+  /** The most entries. The oldest are forgotten. */
+  static final int MAX_ENTRIES = 1_024;
+
+  /**
+   * The ticks in a row after which an entry ends, if its node is back or the version is served
+   * again. They outlast a node's start, and the copies that placement makes of its copy meanwhile.
+   */
+  static final int LAST_TICKS = 15;
+
+  private static final Pattern LINE =
+      Pattern.compile("([a-z2-7]{51}[aq]) (unload|rm) (\\S+) (\\d{1,18})");
+
+  private final Path file;
+  private final Supplier<List<KnownMember>> members;
+
+  /** The ticks that each entry has used up. */
+  private final Map<Entry, Integer> entries = new LinkedHashMap<>();
+
+  /** The unload of a version, or its removal if {@code deleteFiles} is true. */
+  record Withdrawal(VersionKey key, boolean deleteFiles) {
+    private boolean affects(KnownMember member) {
+      return holds(member, held -> deleteFiles || held.state().isServed());
+    }
+
+    private boolean isServedBy(KnownMember member) {
+      return holds(member, held -> held.state().isServed());
+    }
+
+    private boolean holds(KnownMember member, Predicate<Residency> how) {
+      return member.models().stream()
+          .filter(held -> held.model().equals(key.model()) && held.version() == key.version())
+          .anyMatch(how);
+    }
+  }
+
+  private record Entry(NodeId node, Withdrawal withdrawal) {
+    String line() {
+      VersionKey key = withdrawal.key();
+      String command = withdrawal.deleteFiles() ? "rm" : "unload";
+      return node + " " + command + " " + key.model() + " " + key.version() + "\n";
+    }
+  }
+
+  /** Reads the file. Lines that are not understood are skipped. */
+  MissedWithdrawals(Path file, Supplier<List<KnownMember>> members) throws IOException {
+    this.file = file;
+    this.members = members;
+    if (Files.exists(file)) {
+      for (String line : Files.readAllLines(file, StandardCharsets.ISO_8859_1)) {
+        Matcher parts = LINE.matcher(line);
+        if (parts.matches()) {
+          VersionKey key = new VersionKey(parts.group(3), Long.parseLong(parts.group(4)));
+          Withdrawal withdrawal = new Withdrawal(key, parts.group(2).equals("rm"));
+          entries.put(new Entry(NodeId.parse(parts.group(1)), withdrawal), 0);
+        }
+      }
+    }
+  }
+
+  /** Notes the withdrawals for their holders that are away, or are among the {@code silent}. */
+  synchronized void add(List<Withdrawal> withdrawals, Collection<NodeId> silent) {
+    boolean changed = false;
+    for (KnownMember member : members.get()) {
+      for (Withdrawal withdrawal : withdrawals) {
+        if ((!member.present() || silent.contains(member.id())) && withdrawal.affects(member)) {
+          changed |= entries.put(new Entry(member.id(), withdrawal), 0) == null;
+        }
+      }
+    }
+    while (entries.size() > MAX_ENTRIES) {
+      entries.remove(entries.keySet().iterator().next());
+    }
+    if (changed) {
+      save();
+    }
+  }
+
+  /** Lets time pass, and returns the withdrawals to repeat now. */
+  synchronized Set<Withdrawal> tick() {
+    if (entries.isEmpty()) {
+      return Set.of();
+    }
+    List<KnownMember> all = members.get();
+    List<KnownMember> present = all.stream().filter(KnownMember::present).toList();
+    Set<Withdrawal> due = new LinkedHashSet<>();
+    for (Map.Entry<Entry, Integer> each : entries.entrySet()) {
+      NodeId node = each.getKey().node();
+      Withdrawal withdrawal = each.getKey().withdrawal();
+      boolean back = present.stream().anyMatch(member -> member.id().equals(node));
+      boolean retired = all.stream().noneMatch(member -> member.id().equals(node));
+      if (back && present.stream().anyMatch(withdrawal::affects)) {
+        due.add(withdrawal);
+      }
+      boolean ending = back || retired || present.stream().anyMatch(withdrawal::isServedBy);
+      each.setValue(ending ? each.getValue() + 1 : 0);
+    }
+    if (entries.values().removeIf(ticks -> ticks >= LAST_TICKS)) {
+      save();
+    }
+    return due;
+  }
+
+  /** Tolerates a failed write, since unloads must work on a full disk. */
+  private void save() {
+    String text = String.join("", entries.keySet().stream().map(Entry::line).toList());
+    try {
+      DurableFiles.replace(file, text.getBytes(StandardCharsets.ISO_8859_1));
+    } catch (IOException e) {
+      log.warn("{} is not saved, so an absent node may keep its copy: {}", file, e.getMessage());
+    }
+  }
+}

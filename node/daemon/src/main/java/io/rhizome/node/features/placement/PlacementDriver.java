@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.placement;
+
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.events.EventSink;
+import io.rhizome.node.base.runtime.RoundDriver;
+import io.rhizome.scheduler.placement.IntentRunner;
+import io.rhizome.scheduler.placement.Move;
+import io.rhizome.scheduler.placement.NodeReport;
+import io.rhizome.scheduler.placement.PlacementAgent;
+import io.rhizome.scheduler.placement.PlacementNode;
+import io.rhizome.scheduler.placement.PlacementTiming;
+import io.rhizome.scheduler.placement.PlacementView;
+import io.rhizome.scheduler.placement.ShardOwner;
+import io.rhizome.scheduler.placement.Shards;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Drives {@link PlacementAgent} and {@link ShardOwner} on one thread. Without Placement documents
+ * the thread does not run and nothing is sent or counted. Thread-safe.
+ */
+public final class PlacementDriver implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(PlacementDriver.class);
+
+  private final PlacementView view;
+  private final LivePlacementPolicy policy;
+  private final LocalReplicas replicas;
+  private final PlacementPeers peers;
+  private final CopyCounts counts;
+  private final EventSink events;
+  private final IntentRunner runner = new IntentRunner(new ReplicaHost());
+  private final PlacementAgent agent;
+  private final ShardOwner owner;
+  private final RoundDriver thread = new RoundDriver("placement", new PlacementRounds());
+  private volatile boolean started;
+  private volatile boolean progressed;
+
+  /** Creates a driver that does nothing before {@link #start}. */
+  PlacementDriver(
+      PlacementView view,
+      LivePlacementPolicy policy,
+      LocalReplicas replicas,
+      PlacementPeers peers,
+      CopyCounts counts,
+      EventSink events) {
+    this.counts = counts;
+    this.events = events;
+    this.view = view;
+    this.policy = policy;
+    this.replicas = replicas;
+    this.peers = peers;
+    agent = new PlacementAgent(view, policy, this::send, runner);
+    owner = new ShardOwner(view, policy);
+  }
+
+  /** Takes part in placement. Call it after the node has loaded the models of its last run. */
+  public void start() {
+    started = true;
+    onPolicyChange();
+  }
+
+  /** Begins the rounds if policy has got its first Placement. */
+  public void onPolicyChange() {
+    thread.wake();
+  }
+
+  private void send(PlacementAgent.Call call) {
+    NodeId self = view.membership().self();
+    CompletableFuture<ShardOwner.Answer> answer =
+        call.owner().equals(self)
+            ? onReport(self, call.shards(), call.report(), false)
+            : peers.report(self, call);
+    var unused =
+        answer.whenComplete(
+            (reply, error) ->
+                thread.execute(
+                    () -> {
+                      if (error == null) {
+                        agent.onAnswer(System.nanoTime(), call, reply);
+                      } else {
+                        log.debug(
+                            "owner {} does not answer: {}",
+                            call.owner().shortName(),
+                            error.toString());
+                        agent.onFailure(call);
+                      }
+                    }));
+  }
+
+  /** Answers a report. Fails if this node does not plan, so that the next node takes over. */
+  CompletableFuture<ShardOwner.Answer> onReport(
+      NodeId from, Shards shards, NodeReport report, boolean standing) {
+    return thread.isRunning() && policy.isEnforcing()
+        ? thread.submit(() -> owner.onReport(System.nanoTime(), from, shards, report, standing))
+        : CompletableFuture.failedFuture(
+            new IllegalStateException("this node enforces no Placement"));
+  }
+
+  /** Lets the next round report to an owner that asks for it. */
+  CompletableFuture<?> onReportWanted(NodeId owner) {
+    return thread.submit(
+        () -> {
+          agent.onReportWanted(owner);
+          return owner;
+        });
+  }
+
+  /** The report of this node for all models. */
+  CompletableFuture<NodeReport> report() {
+    return thread.submit(agent::report).orTimeout(PlacementPeers.SURVEY_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Asks all living nodes for their reports. Blocks for a few seconds at most. */
+  List<PlacementNode> survey() {
+    MembershipView members = view.membership();
+    Map<NodeId, NodeReport> reports = new ConcurrentHashMap<>();
+    List<CompletableFuture<Void>> calls =
+        members.members().keySet().stream()
+            .map(
+                id ->
+                    (id.equals(members.self()) ? report() : peers.reportOf(id))
+                        .thenAccept(report -> reports.put(id, report)))
+            .toList();
+    // A node whose call fails appears as not reporting.
+    calls.forEach(call -> call.exceptionally(error -> null).join());
+    return PlacementNode.of(view, reports, model -> true);
+  }
+
+  @Override
+  public void close() {
+    thread.close();
+  }
+
+  private final class PlacementRounds implements RoundDriver.Rounds {
+    @Override
+    public boolean hasWork() {
+      return started && policy.hasDocuments();
+    }
+
+    @Override
+    public void runRound() {
+      replicas.meter.update(System.nanoTime());
+      if (progressed) {
+        progressed = false;
+        runner.onProgress();
+      }
+      owner.onRound(System.nanoTime()).forEach(peers::wantReport);
+      if (policy.isEnforcing()) {
+        agent.onRound(System.nanoTime());
+      }
+      counts.onRound();
+    }
+
+    @Override
+    public long intervalNanos() {
+      return PlacementTiming.roundNanos(view.membership());
+    }
+
+    @Override
+    public void onRunning(boolean running) {
+      replicas.meter.setCounting(running);
+      if (!running) {
+        counts.clear();
+      }
+    }
+  }
+
+  private final class ReplicaHost implements IntentRunner.Host {
+    @Override
+    public NodeReport measure() {
+      return replicas.measure();
+    }
+
+    @Override
+    public void begin(Move intent) {
+      log.info("placement: {} {}: {}", intent.action(), intent.key(), intent.reason().text());
+      var unused =
+          replicas
+              .execute(intent, () -> progressed = true)
+              .whenComplete((done, error) -> thread.execute(() -> end(intent, error)));
+    }
+
+    private void end(Move intent, @Nullable Throwable error) {
+      String message = error == null ? null : String.valueOf(error.getMessage());
+      if (message != null) {
+        log.warn("placement: {} {} failed: {}", intent.action(), intent.key(), message);
+      }
+      record(intent, message);
+      runner.onEnded(intent, message);
+    }
+
+    private void record(Move intent, @Nullable String error) {
+      String done =
+          switch (intent.action()) {
+            case LOAD -> "loaded";
+            case STORE, FETCH -> "stored";
+            case UNLOAD -> "unloaded";
+          };
+      MembershipView members = view.membership();
+      Map<String, String> labels =
+          members
+              .member(members.self())
+              .map(self -> (Map<String, String>) self.state().labels())
+              .orElse(Map.of());
+      String node = labels.getOrDefault("name", members.self().shortName());
+      events.record(
+          error == null ? "model-" + done : "model-move-failed",
+          intent.key().model(),
+          labels.getOrDefault("site", ""),
+          error == null
+              ? "Placement %s %s on %s: %s."
+                  .formatted(done, intent.key(), node, intent.reason().text())
+              : "%s could not be %s on %s: %s".formatted(intent.key(), done, node, error));
+    }
+  }
+}

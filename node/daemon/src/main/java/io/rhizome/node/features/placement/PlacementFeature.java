@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.placement;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.BackgroundTask;
+import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.core.models.Models;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.features.sites.SitesFeature;
+import io.rhizome.node.request.api.NamedModels;
+import io.rhizome.node.request.ports.grpc.PublicService;
+import io.rhizome.node.request.ports.rest.RestRoutes;
+import io.rhizome.scheduler.Holders;
+import io.rhizome.scheduler.placement.Obstacle;
+import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
+import io.rhizome.store.Manifest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Loads and unloads models on this node, as the Placement documents of policy ask. */
+public final class PlacementFeature implements Feature {
+  private static final Duration REPEAT_PERIOD = Duration.ofSeconds(2);
+
+  private final FeatureContext node;
+  private final LivePlacementPolicy rules;
+  private final LocalReplicas replicas;
+  private final PlacementDriver driver;
+  private final PlacementService service;
+  private final CopyWithdrawal withdrawal;
+  private final CopyCounts counts;
+  private final PushWarnings pushWarnings;
+  private volatile Function<String, Optional<RolloutVersions>> versions = model -> Optional.empty();
+
+  public PlacementFeature(FeatureContext node, SitesFeature sites) throws IOException {
+    this.node = node;
+    PlacementFacts facts =
+        new PlacementFacts(
+            node.membership(),
+            node.policy(),
+            node.routing(),
+            node.models(),
+            node.executor(),
+            sites.accounts(),
+            sites.inventory(),
+            node.links(),
+            node.workers());
+    rules =
+        new LivePlacementPolicy(
+            node.policy(), node.routing(), facts, model -> versions.apply(model));
+    CopyMarks marks = new CopyMarks(node.config().data().resolve("copy-marks"), System::nanoTime);
+    PlacementPeers peers = new PlacementPeers(node.peers());
+    Function<String, Holders> holders = node.serving()::holders;
+    MissedWithdrawals missed =
+        new MissedWithdrawals(
+            node.config().data().resolve("missed-withdrawals"), node.members()::all);
+    withdrawal =
+        new CopyWithdrawal(
+            node.models(), rules, marks, missed, node.membership(), peers, node.blocking());
+    counts = new CopyCounts(rules, node.membership(), holders);
+    pushWarnings = new PushWarnings(rules, node.membership(), holders);
+    replicas =
+        new LocalReplicas(
+            node.models(),
+            node.serving(),
+            facts,
+            rules,
+            marks,
+            node.config().data().resolve("drained"));
+    driver =
+        node.shutdown()
+            .add(new PlacementDriver(facts, rules, replicas, peers, counts, node.events()));
+    service =
+        new PlacementService(
+            new PlacementControl(driver, rules, replicas, facts, node.advertisement()),
+            new NamedModels(node.models(), node.names(), node.serving().missing()));
+    node.models().setLoadRules(rules::loadRules);
+    node.models().setByHand(new Models.Removals(withdrawal::unload, withdrawal::remove));
+    OldVersions old =
+        new OldVersions(node.models(), rules, node.policy(), node.membership(), holders);
+    node.models().room().setPolicy(old::expendable, old::isHeldElsewhere, this::recordDeletion);
+    rules.watch(
+        () -> {
+          node.serving().view().setFailover(rules);
+          driver.onPolicyChange();
+        });
+  }
+
+  private void recordDeletion(Manifest deleted) {
+    Map<String, String> labels = node.advertisement().labels();
+    node.events()
+        .record(
+            "model-deleted",
+            deleted.name(),
+            labels.getOrDefault("site", ""),
+            "The old version %d of %s was deleted from %s."
+                .formatted(
+                    deleted.version(),
+                    deleted.name(),
+                    labels.getOrDefault("name", node.id().shortName())));
+  }
+
+  public PushWarnings pushWarnings() {
+    return pushWarnings;
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    counts.bindTo(registry);
+  }
+
+  @Override
+  public List<Problem> problems() {
+    List<Problem> problems = new ArrayList<>(counts.problems());
+    rules.ruleProblem().ifPresent(problems::add);
+    node.models().room().problem().ifPresent(problems::add);
+    return problems;
+  }
+
+  /** Sets the source of the two versions between which a model is moving. Call it before start. */
+  public void followVersions(Function<String, Optional<RolloutVersions>> source) {
+    versions = source;
+  }
+
+  /** Returns the reason why this node must not load a model, if there is one. */
+  public Optional<Obstacle> obstacleToLoad(String model) {
+    return replicas.obstacleToLoad(model);
+  }
+
+  @Override
+  public List<PeerService> peerServices() {
+    return List.of(PeerService.of(new PlacementPeerService(driver, withdrawal)));
+  }
+
+  @Override
+  public List<PublicService> publicServices() {
+    return List.of(
+        PublicService.of(service, PlacementService.PERMISSIONS).blockingOn(node.blocking()));
+  }
+
+  @Override
+  public void addRoutes(RestRoutes routes) {
+    PlacementEndpoints.add(routes, service);
+  }
+
+  @Override
+  public void start() {
+    driver.start();
+    node.loops()
+        .every(REPEAT_PERIOD, new BackgroundTask(node.blocking(), withdrawal::repeatMissed)::start);
+  }
+
+  @Override
+  public void drain() {
+    driver.close();
+  }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.placement;
+
+import io.grpc.CallOptions;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.GetReportRequest;
+import io.rhizome.mesh.v1.PlacementPeerServiceGrpc;
+import io.rhizome.mesh.v1.ReportShardsRequest;
+import io.rhizome.mesh.v1.WantReportRequest;
+import io.rhizome.mesh.v1.WithdrawCopiesRequest;
+import io.rhizome.mesh.v1.WithdrawCopiesResponse;
+import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.scheduler.placement.NodeReport;
+import io.rhizome.scheduler.placement.PlacementAgent;
+import io.rhizome.scheduler.placement.ShardOwner;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** Calls the {@link PlacementPeerService} of other nodes. Thread-safe; does not block. */
+final class PlacementPeers {
+  static final long SURVEY_SECONDS = 3;
+
+  private final PeerCalls calls;
+
+  PlacementPeers(PeerCalls calls) {
+    this.calls = calls;
+  }
+
+  /** Sends a report and returns the intents for this node. */
+  CompletableFuture<ShardOwner.Answer> report(NodeId self, PlacementAgent.Call call) {
+    ReportShardsRequest request =
+        ReportShardsRequest.newBuilder()
+            .setShards(call.shards().bits())
+            .setReport(PlacementMessages.encode(call.report()))
+            .setStanding(call.standing())
+            .build();
+    return calls
+        .call(
+            call.owner(),
+            PlacementPeerServiceGrpc.getReportShardsMethod(),
+            request,
+            within(Duration.ofNanos(call.expiresNanos() - System.nanoTime())))
+        .thenApply(response -> PlacementMessages.decode(response, self));
+  }
+
+  /** Asks a node to report. If the call fails, the owner asks again. */
+  void wantReport(NodeId node) {
+    var unused =
+        calls.call(
+            node,
+            PlacementPeerServiceGrpc.getWantReportMethod(),
+            WantReportRequest.getDefaultInstance(),
+            within(Duration.ofSeconds(SURVEY_SECONDS)));
+  }
+
+  CompletableFuture<NodeReport> reportOf(NodeId node) {
+    return calls
+        .call(
+            node,
+            PlacementPeerServiceGrpc.getGetReportMethod(),
+            GetReportRequest.getDefaultInstance(),
+            within(Duration.ofSeconds(SURVEY_SECONDS)))
+        .thenApply(PlacementMessages::decode);
+  }
+
+  CompletableFuture<WithdrawCopiesResponse> withdraw(NodeId node, WithdrawCopiesRequest request) {
+    return calls.call(
+        node,
+        PlacementPeerServiceGrpc.getWithdrawCopiesMethod(),
+        request,
+        within(Duration.ofSeconds(SURVEY_SECONDS)));
+  }
+
+  private static CallOptions within(Duration timeout) {
+    return PeerCalls.within(timeout).withMaxInboundMessageSize(PlacementMessages.MAX_BYTES);
+  }
+}

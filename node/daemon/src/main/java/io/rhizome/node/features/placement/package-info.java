@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Runs {@link io.rhizome.scheduler.placement} on a real node.
+ *
+ * <p>Start with {@link io.rhizome.node.features.placement.PlacementDriver}, which owns the thread.
+ * {@link io.rhizome.node.features.placement.PlacementDocuments} turns policy into rules, and {@link
+ * io.rhizome.node.features.placement.PlacementFacts} supplies measurements. Depends on sites,
+ * models and serving. {@link io.rhizome.node.features.placement.PlacementFeature} plugs it into the
+ * node.
+ */
+@NullMarked
+package io.rhizome.node.features.placement;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.quorum;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.fleet.FleetNode;
+import io.rhizome.node.core.members.KnownMembers;
+import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.quorum.peers.EpochExchangeService;
+import io.rhizome.node.features.quorum.peers.FeedPace;
+import io.rhizome.node.features.quorum.peers.GrpcVoterTransport;
+import io.rhizome.node.features.quorum.peers.PolicyFeedService;
+import io.rhizome.node.features.quorum.peers.RaftService;
+import io.rhizome.node.features.quorum.peers.VotingEpoch;
+import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.request.ports.grpc.PublicService;
+import io.rhizome.node.request.ports.rest.RestRoutes;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Takes part in the replication of policy, and offers policy to operators. */
+public final class PolicyFeature implements Feature {
+  private final String mesh;
+  private final QuorumMember quorum;
+  private final PolicyService service;
+  private final Epochs epochs;
+  private final GrpcVoterTransport voters;
+  private final PolicyFeedService feed;
+  private final @Nullable BootstrapProposer founder;
+  private final KnownMembers members;
+
+  public PolicyFeature(
+      NodeId self,
+      String mesh,
+      QuorumMember quorum,
+      PolicyStore store,
+      BooleanSupplier awaited,
+      Epochs epochs,
+      GrpcVoterTransport voters,
+      Function<NodeId, FeedPace> pace,
+      Predicate<NodeId> metered,
+      @Nullable BootstrapProposer founder,
+      KnownMembers members) {
+    this.mesh = mesh;
+    this.quorum = quorum;
+
+    this.epochs = epochs;
+    this.voters = voters;
+    this.feed =
+        new PolicyFeedService(
+            self,
+            quorum.store(),
+            new VotingEpoch(epochs, quorum::voterEpoch),
+            pace,
+            quorum.thread());
+    this.service =
+        new PolicyService(
+            mesh,
+            metered,
+            store,
+            new PolicyRecoveryPort(epochs::current, quorum::recover),
+            awaited);
+    this.founder = founder;
+    this.members = members;
+  }
+
+  @Override
+  public List<PeerService> peerServices() {
+    return List.of(
+        PeerService.of(feed),
+        PeerService.of(new EpochExchangeService(epochs, quorum.store()::status)),
+        PeerService.of(new RaftService(voters, quorum::acceptInvitation)));
+  }
+
+  @Override
+  public List<PublicService> publicServices() {
+    return List.of(PublicService.of(service, PolicyService.PERMISSIONS));
+  }
+
+  /** See {@link PolicyService#refuseLosses}. */
+  public void refuseLosses(PolicyService.Losses losses) {
+    service.refuseLosses(losses);
+  }
+
+  @Override
+  public void addRoutes(RestRoutes routes) {
+    new PolicyEndpoints(routes, mesh, service::readable, () -> FleetNode.all(members)).add();
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    new PolicyMetrics(quorum.store()::status).bindTo(registry);
+  }
+
+  /**
+   * Starts to follow or vote. Returns once a voter has replayed its log, so that no later feature
+   * starts on an older copy. The first nodes of a mesh also propose its first policy.
+   */
+  @Override
+  public void start() throws InterruptedException {
+    quorum.start();
+    CountDownLatch replayed = new CountDownLatch(1);
+    var unused = quorum.replayed().thenRun(replayed::countDown);
+    replayed.await();
+    if (founder != null) {
+      founder.start();
+    }
+  }
+
+  @Override
+  public void drain() {
+    feed.drain();
+  }
+
+  /** Goes on: a leader must commit its own removal, and only voters can refute a false report. */
+  @Override
+  public void stopWork() {}
+}

@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.quorum;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.resources.PolicyErrors;
+import io.rhizome.node.core.resources.ResourceRules;
+import io.rhizome.node.features.quorum.peers.ProposalResponder;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.EpochStatement;
+import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyRecord;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.request.ports.grpc.AccessGuard;
+import io.rhizome.node.request.ports.grpc.MethodPermissions;
+import io.rhizome.v1.GetPolicyRequest;
+import io.rhizome.v1.GetPolicyResponse;
+import io.rhizome.v1.PolicyServiceGrpc;
+import io.rhizome.v1.PolicyStatusRequest;
+import io.rhizome.v1.PolicyStatusResponse;
+import io.rhizome.v1.ProposeRequest;
+import io.rhizome.v1.ProposeResponse;
+import io.rhizome.v1.RecoverRequest;
+import io.rhizome.v1.RecoverResponse;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/**
+ * The mesh's policy for operators and their tools, on the public port. {@code GetPolicy} and {@code
+ * Recover} must stand behind an {@link AccessGuard}. Does not block.
+ */
+public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase {
+  /** The permissions of this service's methods. */
+  public static final MethodPermissions PERMISSIONS =
+      MethodPermissions.forOperators()
+          // A proposal carries its own proof and needs no key.
+          .open(64 << 10, PolicyServiceGrpc.getProposeMethod())
+          .allow(Permission.OBSERVE, PolicyServiceGrpc.getPolicyStatusMethod())
+          .allow(Permission.READ_POLICY, PolicyServiceGrpc.getGetPolicyMethod());
+
+  /** The kind whose bodies are secret. */
+  private static final String SECRET_KIND = EnrollmentKind.MESH_KEY.text();
+
+  private static final String HIDDEN = "{}";
+
+  private static final int PART_BYTES = 256 << 10;
+
+  /** A status travels in the call's trailers, which are small. */
+  private static final int MAX_NAMED_LOSSES = 8;
+
+  private final String mesh;
+  private final Predicate<NodeId> metered;
+  private final PolicyStore store;
+  private final BooleanSupplier awaited;
+  private final PolicyRecoveryPort recovery;
+  private final ResourceRules rules = new ResourceRules();
+  private volatile Losses losses = proposal -> CompletableFuture.completedFuture(List.of());
+
+  /** Names the data that a proposal would strand. */
+  @FunctionalInterface
+  public interface Losses {
+    /** Does not block, and does not fail. */
+    CompletableFuture<List<String>> of(Proposal proposal);
+  }
+
+  /**
+   * Creates the service.
+   *
+   * @param mesh the mesh id, which proposals must name
+   * @param metered tests whether the link to a node is priced, capped or thin
+   * @param awaited true while this node has no complete policy
+   */
+  public PolicyService(
+      String mesh,
+      Predicate<NodeId> metered,
+      PolicyStore store,
+      PolicyRecoveryPort recovery,
+      BooleanSupplier awaited) {
+    this.awaited = awaited;
+    this.mesh = mesh;
+    this.metered = metered;
+    this.store = store;
+    this.recovery = recovery;
+  }
+
+  @Override
+  public void propose(ProposeRequest request, StreamObserver<ProposeResponse> observer) {
+    var unused =
+        lossesOf(request)
+            .whenComplete(
+                (lost, failure) -> {
+                  if (failure != null) {
+                    observer.onError(PolicyErrors.toStatus(failure));
+                  } else if (lost.isEmpty()) {
+                    ProposalResponder.answer(store, this::check, request, observer);
+                  } else {
+                    observer.onError(
+                        Status.FAILED_PRECONDITION
+                            .withDescription(describe(lost))
+                            .asRuntimeException());
+                  }
+                });
+  }
+
+  /** Refuses proposals with such losses, unless they are forced. */
+  public void refuseLosses(Losses found) {
+    losses = found;
+  }
+
+  private CompletableFuture<List<String>> lossesOf(ProposeRequest request) {
+    try {
+      if (!request.getForce()) {
+        Proposal proposal = PolicyCodec.proposal(request.getProposal().toByteArray());
+        return losses.of(proposal);
+      }
+    } catch (IllegalArgumentException malformed) {
+      // The responder refuses it, and says why.
+    }
+    return CompletableFuture.completedFuture(List.of());
+  }
+
+  private static String describe(List<String> lost) {
+    int shown = Math.min(lost.size(), MAX_NAMED_LOSSES);
+    return String.join(". ", lost.subList(0, shown))
+        + (shown < lost.size() ? ". There are %d more".formatted(lost.size() - shown) : "")
+        + ". Wait until they are delivered, or set `force` in the request, as --force does";
+  }
+
+  private void check(Proposal proposal) throws PolicyException {
+    for (Change change : proposal.changes()) {
+      if (EnrollmentKind.of(change.key().kind()).isEmpty()) {
+        rules.check(change);
+      }
+    }
+  }
+
+  @Override
+  public void getPolicy(GetPolicyRequest request, StreamObserver<GetPolicyResponse> observer) {
+    byte[] image;
+    try {
+      image = PolicyCodec.encode(withoutSecrets(readable()));
+    } catch (StatusRuntimeException e) {
+      observer.onError(e);
+      return;
+    }
+    var parts = (ServerCallStreamObserver<GetPolicyResponse>) observer;
+    parts.setOnReadyHandler(new ImageSender(image, parts));
+  }
+
+  /**
+   * Returns the policy, or throws, so that no backup or plan takes a missing one for an empty one.
+   */
+  PolicyImage readable() {
+    if (awaited.getAsBoolean()) {
+      throw Status.UNAVAILABLE
+          .withDescription(
+              "this node does not have the mesh's policy yet; try again in a moment, or ask another node")
+          .asRuntimeException();
+    }
+    return store.image();
+  }
+
+  /** Sends a policy image in parts whenever the stream is ready. */
+  private static final class ImageSender implements Runnable {
+    private final byte[] image;
+    private final ServerCallStreamObserver<GetPolicyResponse> out;
+    private int sent;
+
+    ImageSender(byte[] image, ServerCallStreamObserver<GetPolicyResponse> out) {
+      this.image = image;
+      this.out = out;
+    }
+
+    @Override
+    public void run() {
+      if (sent == image.length) {
+        return;
+      }
+      while (out.isReady() && sent < image.length) {
+        int size = Math.min(PART_BYTES, image.length - sent);
+        out.onNext(
+            GetPolicyResponse.newBuilder()
+                .setPart(UnsafeByteOperations.unsafeWrap(image, sent, size))
+                .build());
+        sent += size;
+      }
+      if (sent == image.length) {
+        out.onCompleted();
+      }
+    }
+  }
+
+  private static PolicyImage withoutSecrets(PolicyImage image) {
+    SortedMap<ResourceKey, Resource> resources = new TreeMap<>(image.snapshot().resources());
+    resources.replaceAll(
+        (key, resource) ->
+            secret(key)
+                ? new Resource(
+                    key, resource.version(), HIDDEN, resource.author(), resource.stampMillis())
+                : resource);
+    return new PolicyImage(
+        new PolicySnapshot(image.snapshot().version(), resources),
+        image.records().stream().map(PolicyService::withoutSecrets).toList());
+  }
+
+  private static PolicyRecord withoutSecrets(PolicyRecord record) {
+    return new PolicyRecord(
+        record.version(),
+        record.id(),
+        record.author(),
+        record.stampMillis(),
+        record.changes().stream().filter((Change change) -> !secret(change.key())).toList());
+  }
+
+  private static boolean secret(ResourceKey key) {
+    return key.kind().equals(SECRET_KIND);
+  }
+
+  @Override
+  public void policyStatus(
+      PolicyStatusRequest request, StreamObserver<PolicyStatusResponse> observer) {
+    PolicyStatus status = store.status();
+    PolicyStatusResponse.Builder answer =
+        PolicyStatusResponse.newBuilder()
+            .setRole(status.role().name())
+            .setLeader(status.leader().map(NodeId::toString).orElse(""))
+            .setTerm(status.term())
+            .setVersion(status.version())
+            .setMesh(mesh);
+    status.voters().forEach(voter -> answer.addVoters(voter.toString()));
+    status.voters().stream()
+        .filter(metered)
+        .forEach(voter -> answer.addMeteredVoters(voter.toString()));
+    recovery
+        .current()
+        .get()
+        .ifPresent(epoch -> answer.setEpoch(epoch.number()).setEpochNode(epoch.node().toString()));
+    if (status.ageNanos() != Long.MAX_VALUE) {
+      answer.setAgeMillis(TimeUnit.NANOSECONDS.toMillis(status.ageNanos()));
+    }
+    observer.onNext(answer.build());
+    observer.onCompleted();
+  }
+
+  @Override
+  public void recover(RecoverRequest request, StreamObserver<RecoverResponse> observer) {
+    EpochStatement order;
+    try {
+      order = PolicyCodec.epoch(request.getEpoch().toByteArray());
+    } catch (IllegalArgumentException e) {
+      observer.onError(
+          Status.INVALID_ARGUMENT.withDescription("epoch: " + e.getMessage()).asRuntimeException());
+      return;
+    }
+    var unused =
+        recovery
+            .recover()
+            .apply(order)
+            .whenComplete(
+                (version, failure) -> {
+                  if (failure != null) {
+                    observer.onError(PolicyErrors.toStatus(failure));
+                  } else {
+                    observer.onNext(RecoverResponse.newBuilder().setVersion(version).build());
+                    observer.onCompleted();
+                  }
+                });
+  }
+}

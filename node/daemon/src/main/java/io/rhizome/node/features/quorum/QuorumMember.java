@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.quorum;
+
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.cluster.NodeAdvertisement;
+import io.rhizome.node.policy.ElapsedTime;
+import io.rhizome.node.policy.EpochStatement;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicySource.Voting;
+import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.policy.PolicyStatus.Role;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.VotingPolicyStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages this node's role in the policy quorum. A node starts as a follower. It becomes a voter if
+ * it founds the mesh, if a known voter invites it, or if it was a voter before the restart; see
+ * {@link QuorumDriver}. The leader invites other nodes until there are enough voters. Thread-safe.
+ */
+public final class QuorumMember implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(QuorumMember.class);
+  private static final long LOST_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long TICK_MILLIS = 1_000;
+
+  private final NodeId self;
+  private final QuorumDependencies ports;
+  private final ScheduledExecutorService thread;
+  private final PolicyStores stores;
+  private final PolicySnapshotWriter snapshots;
+  private final VoterPlanner planner;
+  private final VoterReconciler reconciler;
+  private final QuorumDriver driver;
+
+  /**
+   * Reads the copy of policy that is on disk.
+   *
+   * @param blocking where work on disk is done; may reject tasks
+   */
+  public QuorumMember(QuorumConfig config, QuorumDependencies ports, Executor blocking)
+      throws IOException {
+    this(
+        config,
+        ports,
+        blocking,
+        Executors.newSingleThreadScheduledExecutor(
+            new DefaultThreadFactory("rhizome-policy", true)),
+        System::nanoTime,
+        new ElapsedTime());
+  }
+
+  QuorumMember(
+      QuorumConfig config,
+      QuorumDependencies ports,
+      Executor blocking,
+      ScheduledExecutorService thread,
+      LongSupplier nanoTime,
+      LongSupplier elapsedNanos)
+      throws IOException {
+    this.self = config.self();
+    this.ports = ports;
+    this.thread = thread;
+    Files.createDirectories(config.directory());
+    PolicyCopyFile copy = new PolicyCopyFile(config.directory().resolve("copy"), config.seal());
+    stores = new PolicyStores(ports.source(), copy, thread, elapsedNanos);
+    snapshots = new PolicySnapshotWriter(stores, blocking, nanoTime);
+    planner =
+        new VoterPlanner(
+            self, ports.enrolled(), ports.links(), config.replaceVoterAfter().toNanos(), nanoTime);
+    EpochExchange exchange = new EpochExchange(ports.exchange());
+    reconciler = new VoterReconciler(self, planner, exchange, ports, this::resign);
+    driver = new QuorumDriver(config, ports, stores, planner, exchange, blocking, thread, nanoTime);
+  }
+
+  /** Starts following or voting. Until then the node serves the policy that it last saved. */
+  public void start() {
+    driver.start();
+    repeat(TICK_MILLIS, driver::tick);
+    repeat(TICK_MILLIS, snapshots::tick);
+    repeat(TICK_MILLIS, this::checkVoters);
+  }
+
+  /**
+   * Completes once {@link #store} shows what this node's log holds, or the voter has failed to get
+   * that far. The copy of a voter that was killed lacks the last seconds.
+   */
+  public CompletionStage<Void> replayed() {
+    return driver.replayed();
+  }
+
+  /** Returns this node's replica of policy. */
+  public PolicyStore store() {
+    return stores.active();
+  }
+
+  /** Returns the policy thread, which must not be blocked. */
+  public ScheduledExecutorService thread() {
+    return thread;
+  }
+
+  /**
+   * Repeats a short task on the policy thread with a fixed delay. An exception is logged and does
+   * not cancel later runs.
+   */
+  public void repeat(long pauseMillis, Runnable task) {
+    var unused =
+        thread.scheduleWithFixedDelay(
+            () -> {
+              try {
+                task.run();
+              } catch (RuntimeException e) {
+                log.warn("a periodic policy task failed and will be retried: {}", e.toString());
+              }
+            },
+            pauseMillis,
+            pauseMillis,
+            TimeUnit.MILLISECONDS);
+  }
+
+  /** Returns the epoch label of this node's voter. */
+  public String voterEpoch() {
+    return stores.voterEpoch();
+  }
+
+  /**
+   * Accepts an invitation to join the given voters.
+   *
+   * @return false if the sender is not a known voter
+   */
+  public boolean acceptInvitation(NodeId by, List<NodeId> voters) {
+    if (!store().status().voters().contains(by)) {
+      return false;
+    }
+    driver.on(state -> state.onInvited(voters));
+    return true;
+  }
+
+  /**
+   * Makes this node the only voter of a new epoch, on an operator's order.
+   *
+   * @return the first version of the epoch, or a {@link PolicyException}, after which the order may
+   *     be retried
+   */
+  public CompletionStage<Long> recover(EpochStatement order) {
+    return driver.recover(order);
+  }
+
+  /**
+   * As {@link VotingPolicyStore#handOver}, if this node has a vote. Blocks until that has ended.
+   */
+  public void handOver() throws InterruptedException {
+    VotingPolicyStore voter = stores.voter();
+    if (voter != null) {
+      CountDownLatch done = new CountDownLatch(1);
+      var unused = voter.handOver().thenRun(done::countDown);
+      done.await();
+    }
+  }
+
+  private void checkVoters() {
+    SortedMap<NodeId, Member> usable = new TreeMap<>(ports.membership().get().members());
+    usable.values().removeIf(member -> !member.status().usable());
+    PolicyStatus status = store().status();
+    planner.observe(usable.keySet(), status.voters());
+    planner.setLeaving(
+        usable.values().stream().filter(NodeAdvertisement::isRetiring).map(Member::id).toList());
+    VotingPolicyStore voter = stores.voter();
+    if (voter == null || !driver.hasVote()) {
+      return;
+    }
+    // The store stays a follower until the voter has caught up, which a removed voter never does.
+    PolicyStatus own = voter.status();
+    if (own.role() == Role.VOTER && own.ageNanos() >= LOST_NANOS) {
+      // Another voter may be the leader and may have removed this node.
+      SortedSet<NodeId> others = new TreeSet<>(status.voters());
+      others.addAll(own.voters());
+      others.remove(self);
+      VoterSetQuery.ask(ports.source(), others, voting -> onVoting(voting, voter, others));
+    } else if (status.role() == Role.LEADER) {
+      reconciler.tick(usable.keySet(), status, store().snapshot(), voter);
+    }
+  }
+
+  /**
+   * Resigns if this voter was replaced while it was away. Only the leader's answer is
+   * authoritative, and the leader may be a voter that this node does not know yet.
+   */
+  private void onVoting(Voting voting, VotingPolicyStore voter, Set<NodeId> asked) {
+    if (voting.voters().contains(self)) {
+      return;
+    }
+    if (voter.isDecided(voting)) {
+      resign(voter, voting.voters());
+      return;
+    }
+    SortedSet<NodeId> unknown = new TreeSet<>(voting.voters());
+    unknown.removeAll(asked);
+    SortedSet<NodeId> all = new TreeSet<>(asked);
+    all.addAll(unknown);
+    VoterSetQuery.ask(ports.source(), unknown, answer -> onVoting(answer, voter, all));
+  }
+
+  private void resign(VotingPolicyStore voter, Collection<NodeId> remaining) {
+    driver.on(state -> stores.voter() == voter ? state.onLostVote(remaining) : List.of());
+  }
+
+  @Override
+  public void close() {
+    snapshots.write();
+    stores.close();
+    thread.shutdown();
+  }
+}

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.quorum;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.features.quorum.QuorumState.StoredVote;
+import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.policy.EpochStatement;
+import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyException.Code;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyStatus;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the files that make a recovery crash-safe. An epoch's initial image is saved before the
+ * epoch is declared, and stays until this node's voter has committed it. The file name contains the
+ * epoch number, so the image of an undeclared epoch cannot start another one.
+ *
+ * @param policy the policy directory
+ * @param directory the voter's directory
+ */
+record Recovery(NodeId self, Path policy, VoterDirectory directory, Epochs epochs, DiskSeal seal) {
+  private static final Logger log = LoggerFactory.getLogger(Recovery.class);
+  private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /** Throws unless the order is valid and a recovery is needed. */
+  void check(EpochStatement order, PolicyStatus status) throws PolicyException {
+    if (!order.node().equals(self)) {
+      throw new PolicyException(
+          Code.INVALID, "the order is for node " + order.node() + "; this is node " + self);
+    }
+    if (!epochs.isAuthentic(order)) {
+      throw new PolicyException(Code.DENIED, "no operator of this mesh signed the order");
+    }
+    long known = epochs.current().map(EpochStatement::number).orElse(0L);
+    if (order.number() <= known) {
+      throw new PolicyException(
+          Code.CONFLICT,
+          "the order is for epoch %d, and epoch %d is known here already: sign a higher one"
+              .formatted(order.number(), known));
+    }
+    if (status.overdueNanos() < CURRENT_NANOS) {
+      throw new PolicyException(
+          Code.CONFLICT,
+          "a majority of the voters is reachable, so no recovery is needed; a lost voter is"
+              + " replaced automatically");
+    }
+  }
+
+  private PolicyCopyFile image(EpochStatement epoch) {
+    return new PolicyCopyFile(policy.resolve("recovering-" + epoch.number()), seal);
+  }
+
+  /** The file of an earlier release, which did not name the epoch. */
+  private PolicyCopyFile unnumberedImage() {
+    return new PolicyCopyFile(policy.resolve("recovering"), seal);
+  }
+
+  /** Saves an epoch's initial image. */
+  void prepare(EpochStatement order, PolicyImage begun) throws IOException {
+    image(order).save(PolicyCodec.encode(begun));
+  }
+
+  /** Declares the epoch, which permanently fences the previous voters. */
+  void declare(EpochStatement order) throws IOException {
+    if (epochs.learnEpoch(order) != Epochs.Standing.SAME) {
+      throw new IOException("the order cannot be kept on disk, or a newer one is known");
+    }
+  }
+
+  /** The vote on disk, and whether a recovery has to be finished first. */
+  StoredVote load() throws IOException {
+    String label = directory.exists() ? directory.label() : "";
+    Optional<EpochStatement> mine = epochs.current().filter(epoch -> epoch.node().equals(self));
+    if (directory.exists() && !directory.hasLog()) {
+      directory.delete(); // No voter was ever opened in it.
+    }
+    boolean finished = directory.exists() && label.equals(epochs.label());
+    if (finished) {
+      deleteImages();
+    }
+    boolean recovering = !finished && mine.isPresent() && unfinished(mine.get()).isPresent();
+    return new StoredVote(directory.exists(), label, recovering);
+  }
+
+  /** Returns the epoch's initial image if this node's recovery is unfinished. */
+  Optional<PolicyImage> unfinished(EpochStatement epoch) throws IOException {
+    PolicyCopyFile file = image(epoch);
+    if (!Files.exists(file.file())) {
+      file = unnumberedImage();
+    }
+    try {
+      return file.load().map(PolicyCodec::image);
+    } catch (IllegalArgumentException e) {
+      Path aside = file.file().resolveSibling(file.file().getFileName() + ".damaged");
+      Files.move(file.file(), aside, StandardCopyOption.REPLACE_EXISTING);
+      log.error(
+          "the policy that epoch {} was to begin with is damaged ({}) and kept in {}: order the"
+              + " recovery again with: rhizome policy recover --from NODE",
+          epoch.number(),
+          e.getMessage(),
+          aside);
+      return Optional.empty();
+    }
+  }
+
+  /** Builds the error for a failed order. */
+  static PolicyException failed(String reason, Throwable cause) {
+    return new PolicyException(
+        Code.FAILED,
+        "policy is not recovered: %s; remove the cause, and repeat the command unless `rhizome policy status` shows the new epoch by then"
+            .formatted(reason),
+        cause);
+  }
+
+  /** Completes the recovery after the voter has committed the image. */
+  void finish(EpochStatement epoch) throws IOException {
+    directory.label(epoch.label());
+    deleteImages();
+  }
+
+  private void deleteImages() throws IOException {
+    if (epochs.current().isPresent()) {
+      Files.deleteIfExists(image(epochs.current().get()).file());
+    }
+    Files.deleteIfExists(unnumberedImage().file());
+  }
+}

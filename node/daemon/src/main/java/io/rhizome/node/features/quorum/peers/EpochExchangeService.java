@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.quorum.peers;
+
+import com.google.protobuf.ByteString;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.mesh.v1.AcquaintRequest;
+import io.rhizome.mesh.v1.AcquaintResponse;
+import io.rhizome.mesh.v1.AcquaintanceServiceGrpc;
+import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.PolicyStatus;
+import java.util.function.Supplier;
+
+/**
+ * Receives a peer's epoch and returns this node's epoch, voters and policy version. Thread-safe.
+ */
+public final class EpochExchangeService
+    extends AcquaintanceServiceGrpc.AcquaintanceServiceImplBase {
+  private final Epochs epochs;
+  private final Supplier<PolicyStatus> status;
+
+  public EpochExchangeService(Epochs epochs, Supplier<PolicyStatus> status) {
+    this.epochs = epochs;
+    this.status = status;
+  }
+
+  @Override
+  public void acquaint(AcquaintRequest request, StreamObserver<AcquaintResponse> observer) {
+    epochs.learnEpoch(request.getEpoch().toByteArray());
+    PolicyStatus now = status.get();
+    AcquaintResponse.Builder answer =
+        AcquaintResponse.newBuilder()
+            .setEpoch(ByteString.copyFrom(epochs.encoded()))
+            .setVersion(now.version());
+    now.voters().forEach(voter -> answer.addVoters(ByteString.copyFrom(voter.bytes())));
+    observer.onNext(answer.build());
+    observer.onCompleted();
+  }
+}

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.quorum.peers;
+
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.Context;
+import io.grpc.ManagedChannel;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.ClientResponseObserver;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.FollowPolicyRequest;
+import io.rhizome.mesh.v1.FollowPolicyResponse;
+import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
+import io.rhizome.mesh.v1.Voters;
+import io.rhizome.node.core.mesh.MeshChannels;
+import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.node.core.mesh.link.LinkProfile;
+import io.rhizome.node.core.resources.PolicyErrors;
+import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyLimits;
+import io.rhizome.node.policy.PolicySource;
+import io.rhizome.node.policy.Proposal;
+import io.rhizome.v1.ProposeRequest;
+import io.rhizome.v1.ProposeResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Reaches voters over {@link MeshChannels}. */
+public final class GrpcPolicySource implements PolicySource {
+  private static final int MAX_MESSAGE_BYTES =
+      2 * (PolicyLimits.MAX_STATE_BYTES + PolicyLimits.MAX_RECORDS_BYTES);
+  private static final Duration PROPOSE_TIMEOUT = Duration.ofSeconds(10);
+
+  private final Function<NodeId, @Nullable ManagedChannel> channels;
+  private final Function<NodeId, LinkProfile> links;
+  private final PeerCalls calls;
+  private final Epochs epochs;
+  private final Executor threads;
+
+  /**
+   * Creates the source.
+   *
+   * @param epochs used to reject voters of an older epoch
+   * @param threads processes responses, which may block
+   */
+  public GrpcPolicySource(MeshChannels channels, Epochs epochs, Executor threads) {
+    this(channels::to, channels.links()::to, epochs, threads);
+  }
+
+  /** Creates a source whose {@code channels} function returns null for an unreachable node. */
+  GrpcPolicySource(
+      Function<NodeId, @Nullable ManagedChannel> channels,
+      Function<NodeId, LinkProfile> links,
+      Epochs epochs,
+      Executor threads) {
+    this.channels = channels;
+    this.links = links;
+    this.calls = new PeerCalls(channels);
+    this.epochs = epochs;
+    this.threads = threads;
+  }
+
+  @Override
+  public Runnable follow(NodeId voter, long after, Listener listener) {
+    ManagedChannel channel = channels.apply(voter);
+    if (channel == null) {
+      listener.onEnd("the node is not a usable member");
+      return () -> {};
+    }
+    Receiver receiver = new Receiver(listener);
+    FollowPolicyRequest request =
+        FollowPolicyRequest.newBuilder()
+            .setAfter(after)
+            .setTakesRareHeartbeats(true)
+            .setEpoch(ByteString.copyFrom(epochs.encoded()))
+            .build();
+    CallOptions options =
+        PeerCalls.standing().withExecutor(threads).withMaxInboundMessageSize(MAX_MESSAGE_BYTES);
+    Context.ROOT.run(
+        () ->
+            ClientCalls.asyncServerStreamingCall(
+                channel.newCall(PolicyFeedServiceGrpc.getFollowMethod(), options),
+                request,
+                receiver));
+    return receiver::cancel;
+  }
+
+  @Override
+  public Duration allow(NodeId voter, Duration onLan) {
+    return links.apply(voter).allow(onLan);
+  }
+
+  @Override
+  public CompletionStage<Long> propose(NodeId voter, Proposal proposal) {
+    ProposeRequest request =
+        ProposeRequest.newBuilder()
+            .setProposal(ByteString.copyFrom(PolicyCodec.encode(proposal)))
+            .build();
+    return PeerCalls.convert(
+        calls.call(
+            voter,
+            PolicyFeedServiceGrpc.getProposeMethod(),
+            request,
+            PeerCalls.within(PROPOSE_TIMEOUT).withExecutor(threads)),
+        ProposeResponse::getVersion,
+        PolicyErrors::fromStatus);
+  }
+
+  /** Receives one voter's policy feed. */
+  private final class Receiver
+      implements ClientResponseObserver<FollowPolicyRequest, FollowPolicyResponse> {
+    private final Listener listener;
+    private volatile @Nullable ClientCallStreamObserver<FollowPolicyRequest> call;
+
+    Receiver(Listener listener) {
+      this.listener = listener;
+    }
+
+    @Override
+    public void beforeStart(ClientCallStreamObserver<FollowPolicyRequest> started) {
+      call = started;
+    }
+
+    void cancel() {
+      ClientCallStreamObserver<FollowPolicyRequest> running = call;
+      if (running != null) {
+        running.cancel("another voter is followed", null);
+      }
+    }
+
+    @Override
+    public void onNext(FollowPolicyResponse response) {
+      try {
+        switch (response.getNewsCase()) {
+          case VOTERS -> onVoting(response.getVoters());
+          case IMAGE -> listener.onImage(PolicyCodec.image(response.getImage().toByteArray()));
+          case RECORD -> listener.onRecord(PolicyCodec.record(response.getRecord().toByteArray()));
+          case NEWS_NOT_SET -> {}
+        }
+      } catch (IllegalArgumentException e) {
+        cancel();
+        listener.onEnd("the peer sent a malformed response: " + e.getMessage());
+      }
+    }
+
+    private void onVoting(Voters voters) {
+      if (epochs.learnEpoch(voters.getEpoch().toByteArray()) == Epochs.Standing.SAME) {
+        listener.onVoting(
+            new Voting(voters(voters), voters.getCurrent(), voters.getLeadsIn(), newest(voters)));
+      } else {
+        cancel();
+        listener.onEnd("the voter's epoch is superseded or not signed by an operator");
+      }
+    }
+
+    private static @Nullable Newest newest(Voters voters) {
+      return voters.hasNewest()
+          ? new Newest(
+              voters.getNewest().getVersion(),
+              TimeUnit.MILLISECONDS.toNanos(voters.getNewest().getAgeMillis()),
+              TimeUnit.MILLISECONDS.toNanos(voters.getNewest().getNextWithinMillis()))
+          : null;
+    }
+
+    private static List<NodeId> voters(Voters voters) {
+      return voters.getVotersList().stream().map(id -> NodeId.of(id.toByteArray())).toList();
+    }
+
+    @Override
+    public void onError(Throwable error) {
+      listener.onEnd(String.valueOf(error.getMessage()));
+    }
+
+    @Override
+    public void onCompleted() {
+      listener.onEnd("the voter closed the stream");
+    }
+  }
+}

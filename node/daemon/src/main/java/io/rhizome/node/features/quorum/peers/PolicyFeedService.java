@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.quorum.peers;
+
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.FollowPolicyRequest;
+import io.rhizome.mesh.v1.FollowPolicyResponse;
+import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
+import io.rhizome.node.core.mesh.CallingPeer;
+import io.rhizome.node.core.resources.PolicyErrors;
+import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.PolicyStatus.Role;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.v1.ProposeRequest;
+import io.rhizome.v1.ProposeResponse;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Streams policy to followers and accepts their proposals, while this node is a voter. */
+public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedServiceImplBase {
+  private static final int MAX_FOLLOWERS = 4_096;
+  private static final long REPEAT_MILLIS = 1_000;
+
+  private final NodeId self;
+  private final PolicyStore store;
+  private final VotingEpoch epoch;
+  private final Function<NodeId, FeedPace> pace;
+  private final FollowerStreams streams = new FollowerStreams(MAX_FOLLOWERS);
+
+  /**
+   * Creates the service.
+   *
+   * @param epoch the epoch in which this node votes
+   * @param pace gives the pace of a follower that takes rare heartbeats
+   * @param thread sends the heartbeats; the caller shuts it down
+   */
+  public PolicyFeedService(
+      NodeId self,
+      PolicyStore store,
+      VotingEpoch epoch,
+      Function<NodeId, FeedPace> pace,
+      ScheduledExecutorService thread) {
+    this.self = self;
+    this.store = store;
+    this.epoch = epoch;
+    this.pace = pace;
+    var unused =
+        thread.scheduleWithFixedDelay(
+            streams::sendHeartbeats, REPEAT_MILLIS, REPEAT_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  @Override
+  public void follow(FollowPolicyRequest request, StreamObserver<FollowPolicyResponse> observer) {
+    Epochs.Standing standing = epoch.epochs().learnEpoch(request.getEpoch().toByteArray());
+    if (store.status().role() == Role.FOLLOWER || epoch.isSuperseded()) {
+      observer.onError(PolicyErrors.noVote(self));
+      return;
+    }
+    if (standing == Epochs.Standing.UNPROVEN) {
+      observer.onError(
+          Status.PERMISSION_DENIED
+              .withDescription("no operator of this mesh signed your epoch")
+              .asRuntimeException());
+      return;
+    }
+    NodeId follower = CallingPeer.KEY.get();
+    FollowerStream stream =
+        new FollowerStream(
+            store,
+            epoch,
+            request.getAfter(),
+            () -> request.getTakesRareHeartbeats() ? pace.apply(follower) : FeedPace.USUAL,
+            (ServerCallStreamObserver<FollowPolicyResponse>) observer);
+    if (!streams.add(stream)) {
+      observer.onError(
+          Status.UNAVAILABLE
+              .withDescription("this voter has too many followers, or is stopping")
+              .asRuntimeException());
+      return;
+    }
+    stream.start(() -> streams.remove(stream));
+  }
+
+  @Override
+  public void propose(ProposeRequest request, StreamObserver<ProposeResponse> observer) {
+    if (store.status().role() == Role.FOLLOWER || epoch.isSuperseded()) {
+      observer.onError(PolicyErrors.noVote(self));
+      return;
+    }
+    ProposalResponder.answer(store, proposal -> {}, request, observer);
+  }
+
+  /** Ends the followers' streams, for which a stopping node would otherwise wait. */
+  public void drain() {
+    streams.close();
+  }
+}

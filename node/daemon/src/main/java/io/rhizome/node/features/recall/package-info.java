@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The feature that makes the memory of absent members last: it saves the sightings, asks peers for
+ * those that this node lacks, and reports who is away.
+ *
+ * <p>Start reading at {@link io.rhizome.node.features.recall.MembersFeature}. This package may
+ * depend on all shared parts.
+ */
+@NullMarked
+package io.rhizome.node.features.recall;
+
+import org.jspecify.annotations.NullMarked;

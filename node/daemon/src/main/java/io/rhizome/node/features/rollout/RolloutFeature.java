@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.rollout;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.core.fleet.FleetNode;
+import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.core.mesh.gossip.RareUpdates;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.features.placement.PlacementFeature;
+import io.rhizome.node.request.ports.grpc.PublicService;
+import io.rhizome.node.request.ports.rest.RestRoutes;
+import java.util.List;
+
+/** Moves a model from one version to the next, as the Rollout documents of policy ask. */
+public final class RolloutFeature implements Feature {
+  private final FeatureContext node;
+  private final RolloutDriver driver;
+
+  public RolloutFeature(FeatureContext node, PlacementFeature placement) {
+    this.node = node;
+    driver =
+        node.shutdown()
+            .add(
+                new RolloutDriver(
+                    node.config().data().resolve("rollouts"),
+                    new RolloutDriver.Dependencies(
+                        node.membership(),
+                        () -> node.enrolled().current().nodes().size(),
+                        () -> node.policy().image().records(),
+                        node.models(),
+                        placement::obstacleToLoad,
+                        node.names(),
+                        node.peers(),
+                        new RareUpdates(node.links(), System::nanoTime),
+                        node.events())));
+    placement.followVersions(driver::versions);
+    driver.watch(node.policy());
+  }
+
+  @Override
+  public List<PeerService> peerServices() {
+    return List.of(PeerService.of(new RolloutPeerService(driver)));
+  }
+
+  @Override
+  public List<PublicService> publicServices() {
+    return List.of(
+        PublicService.of(new RolloutService(driver::status), RolloutService.PERMISSIONS));
+  }
+
+  @Override
+  public void addRoutes(RestRoutes routes) {
+    new RolloutEndpoints(
+            routes,
+            () -> node.enrolled().current().mesh().orElse(""),
+            driver::status,
+            node.policy()::snapshot,
+            () -> FleetNode.all(node.members()))
+        .add();
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    driver.reports.bindTo(registry);
+  }
+
+  @Override
+  public List<Problem> problems() {
+    return driver.reports.problems();
+  }
+
+  @Override
+  public void drain() {
+    driver.close();
+  }
+}

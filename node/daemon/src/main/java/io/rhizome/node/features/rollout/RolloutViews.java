@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.rollout;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Residency;
+import io.rhizome.scheduler.rollout.RolloutView;
+import io.rhizome.scheduler.rollout.RolloutView.Host;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Builds the views of rollouts from one snapshot of membership. */
+final class RolloutViews {
+  private final NodeId self;
+  private final int enrolled;
+  private final List<Indexed> living;
+
+  private record Indexed(Member member, Map<String, List<Residency>> copies) {}
+
+  RolloutViews(MembershipView members, int enrolled, Set<String> models) {
+    this.self = members.self();
+    this.enrolled = enrolled;
+    living =
+        members.members().values().stream()
+            .filter(member -> member.status().usable() || member.id().equals(members.self()))
+            .map(
+                member ->
+                    new Indexed(
+                        member,
+                        member.state().models().stream()
+                            .filter(held -> models.contains(held.model()))
+                            .collect(Collectors.groupingBy(Residency::model))))
+            .toList();
+  }
+
+  RolloutView of(String model, Set<Long> retained) {
+    List<Host> hosts =
+        living.stream()
+            .map(node -> host(node.member(), node.copies().getOrDefault(model, List.of())))
+            .toList();
+    return new RolloutView(
+        hosts.stream().filter(host -> host.id().equals(self)).findFirst().orElseThrow(),
+        hosts,
+        enrolled,
+        retained);
+  }
+
+  private static Host host(Member member, List<Residency> copies) {
+    Map<String, String> labels = member.state().labels();
+    return new Host(
+        member.id(),
+        Objects.requireNonNullElseGet(labels.get("name"), member.id()::shortName),
+        labels.getOrDefault("site", ""),
+        copies.stream()
+            .filter(held -> held.state().isServed())
+            .map(Residency::version)
+            .collect(Collectors.toSet()),
+        copies.stream().map(Residency::version).collect(Collectors.toSet()));
+  }
+}

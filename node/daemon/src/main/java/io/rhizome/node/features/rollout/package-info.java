@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Runs {@link io.rhizome.scheduler.rollout} on a real node.
+ *
+ * <p>Start reading at {@link io.rhizome.node.features.rollout.RolloutFeature}, and then {@code
+ * RolloutDriver}. Depends on placement, models and serving; only {@code Node} depends on it.
+ */
+@NullMarked
+package io.rhizome.node.features.rollout;
+
+import org.jspecify.annotations.NullMarked;

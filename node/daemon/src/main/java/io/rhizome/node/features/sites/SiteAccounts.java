@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.sites;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.UsageCounts;
+import io.rhizome.node.core.mesh.LinkProfiles;
+import io.rhizome.node.core.mesh.link.LinkTraffic;
+import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.policy.ParsedResources;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.scheduler.LinkState;
+import io.rhizome.scheduler.placement.SiteFacts;
+import io.rhizome.v1.SiteLink;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.time.LocalTime;
+import java.time.YearMonth;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Applies the prices and limits of sites to the measured traffic. Thread-safe. Only the
+ * constructor, {@link #sample} and {@link #save} block.
+ */
+public final class SiteAccounts {
+  private static final double NANOS_PER_SECOND = 1e9;
+
+  private final NodeId self;
+  private final String site;
+  private final LinkProfiles profiles;
+  private final LinkTraffic traffic;
+  private final UsageFiles files;
+  private final InstantSource clock;
+  private final Map<String, Sample> samples = new ConcurrentHashMap<>();
+  private final Map<String, BackgroundRates> background = new ConcurrentHashMap<>();
+  private volatile SiteTerms terms;
+  private volatile MonthlyUsage usage;
+
+  /** The traffic of this node on one link, as of the last sample. Rates are bytes per second. */
+  private record Sample(long bytes, double cost, long rate, long peakRate) {
+    static final Sample NONE = new Sample(0, 0, 0, 0);
+  }
+
+  /** Restores the month's usage from a directory, and follows the policy from then on. */
+  public SiteAccounts(
+      NodeId self, LinkProfiles profiles, PolicyStore policy, Path directory, InstantSource clock) {
+    this.self = self;
+    this.profiles = profiles;
+    this.traffic = profiles.traffic();
+    this.site = traffic.site();
+    this.files = new UsageFiles(directory);
+    this.clock = clock;
+    ParsedResources<SiteTerms.Site> sites =
+        new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse);
+    this.terms = new SiteTerms(sites.of(policy.snapshot()));
+    this.usage = restoreMonth();
+    var unused =
+        PolicyWatcher.ofKinds(
+            policy, Kind.SITE.text()::equals, now -> terms = new SiteTerms(sites.of(now)));
+  }
+
+  private MonthlyUsage restoreMonth() {
+    MonthlyUsage restored = new MonthlyUsage(month(), site, self);
+    files.restore(restored);
+    return restored;
+  }
+
+  /** True if the link between two sites has a price or a cap. */
+  boolean isPriced(String from, String to) {
+    return terms.link(from, to).isMetered();
+  }
+
+  /** Accounts for the traffic since the last call, which was so long ago. */
+  synchronized void sample(long elapsedNanos) {
+    if (!usage.month().equals(month())) {
+      save();
+      usage = restoreMonth();
+    }
+    traffic.bySite().forEach((to, counters) -> sampleLink(to, counters, elapsedNanos));
+  }
+
+  private void sampleLink(String to, LinkTraffic.Counters counters, long elapsedNanos) {
+    Sample last = samples.getOrDefault(to, Sample.NONE);
+    LinkTerms link = terms.link(site, to);
+    long bytes = counters.sentBytes().sum() + counters.receivedBytes().sum();
+    long added = bytes - last.bytes();
+    // A shorter interval would report a burst into socket buffers as the speed of the link.
+    long rate = Math.round(added / Math.max(1, elapsedNanos / NANOS_PER_SECOND));
+    samples.put(
+        to,
+        new Sample(bytes, last.cost() + link.cost(added), rate, Math.max(rate, last.peakRate())));
+    background
+        .computeIfAbsent(to, first -> new BackgroundRates())
+        .sample(elapsedNanos, counters.background().totals());
+    if (link.isMetered()) {
+      usage.add(to, added);
+    }
+  }
+
+  synchronized void save() {
+    files.save(usage);
+  }
+
+  /** The counts that a peer needs. Other sites need only the sums of links with a cap. */
+  public UsageCounts countsFor(NodeId peer) {
+    return isInSite(peer)
+        ? usage.allCounts()
+        : usage.siteSums((from, to) -> terms.link(from, to).hasCap());
+  }
+
+  /** The whole percent of its link's cap that each count has reached. */
+  List<Long> percentsOfCaps(UsageCounts counts) {
+    return counts.getCountsList().stream()
+        .map(
+            count -> {
+              long capBytes = terms.link(count.getSite(), count.getTo()).capBytes();
+              return Math.min(100, 100 * count.getBytes() / Math.max(1, capBytes));
+            })
+        .toList();
+  }
+
+  /** Merges the counts of a peer. */
+  public void merge(UsageCounts counts) {
+    usage.merge(counts);
+  }
+
+  boolean isInSite(NodeId peer) {
+    return traffic.siteOf(peer).equals(site);
+  }
+
+  /** The current prices and limits of any site. */
+  public SiteFacts facts(String name) {
+    return terms.facts(name, timeOfDay(), to -> usage.bytes(name, to));
+  }
+
+  SiteFacts ownFacts() {
+    return facts(site);
+  }
+
+  /** The links of this site that are not open, by the other site. */
+  Map<String, LinkState> avoidedLinks() {
+    return terms.avoidedLinks(site, timeOfDay(), to -> usage.bytes(site, to));
+  }
+
+  /** Describes the links of this site that carried traffic or that policy describes. */
+  List<SiteLink> links(MembershipView view) {
+    Map<String, List<Long>> rtts = new HashMap<>();
+    for (Member peer : view.members().values()) {
+      if (peer.status().usable() && peer.rttNanos() >= 0) {
+        rtts.computeIfAbsent(traffic.siteOf(peer.id()), name -> new ArrayList<>())
+            .add(TimeUnit.NANOSECONDS.toMicros(peer.rttNanos()));
+      }
+    }
+    SortedMap<String, LinkTraffic.Counters> known = traffic.bySite();
+    terms.links(site).keySet().forEach(to -> known.putIfAbsent(to, new LinkTraffic.Counters()));
+    List<SiteLink> links = new ArrayList<>();
+    known.forEach(
+        (to, counters) -> links.add(describe(to, counters, rtts.getOrDefault(to, List.of()))));
+    return links;
+  }
+
+  private SiteLink describe(String to, LinkTraffic.Counters counters, List<Long> rttsMicros) {
+    LinkTerms link = terms.link(site, to);
+    Sample sample = samples.getOrDefault(to, Sample.NONE);
+    long monthBytes = usage.bytes(site, to);
+    return SiteLink.newBuilder()
+        .setTo(to)
+        .setRttMicros(
+            rttsMicros.stream().sorted().skip(rttsMicros.size() / 2).findFirst().orElse(-1L))
+        .setSentBytes(counters.sentBytes().sum())
+        .setReceivedBytes(counters.receivedBytes().sum())
+        .setRequests(counters.requests().sum())
+        .setCost(sample.cost())
+        .setBytesPerSecond(sample.rate())
+        .setPeakBytesPerSecond(sample.peakRate())
+        .setMonthBytes(link.isMetered() ? monthBytes : -1)
+        .setMonthCost(link.cost(monthBytes))
+        .setMonthlyCapBytes(link.hasCap() ? link.capBytes() : -1)
+        .setState(link.state(timeOfDay(), monthBytes).name())
+        .setLinkClass(className(link.isMetered(), profiles.isThin(site, to)))
+        .addAllBackground(background.getOrDefault(to, new BackgroundRates()).describe())
+        .build();
+  }
+
+  private static String className(boolean priced, boolean thin) {
+    if (priced) {
+      return thin ? "PRICED_AND_THIN" : "PRICED";
+    }
+    return thin ? "THIN" : "WIDE";
+  }
+
+  private YearMonth month() {
+    return YearMonth.from(clock.instant().atOffset(ZoneOffset.UTC));
+  }
+
+  private LocalTime timeOfDay() {
+    return LocalTime.ofInstant(clock.instant(), ZoneOffset.UTC);
+  }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.sites;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.scheduler.LinkState;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Drives the periodic measurements, and stores and exchanges link usage. Thread-safe; blocks. */
+public final class SiteMonitor implements AutoCloseable {
+  /** The period of {@link #tick}. */
+  public static final Duration TICK = Duration.ofSeconds(1);
+
+  private static final int MEASURE_TICKS = 5;
+  private static final int SITE_EXCHANGE_TICKS = 5;
+  private static final int MESH_EXCHANGE_TICKS = 30;
+  private static final int SAVE_TICKS = 30;
+
+  private final SiteAccounts accounts;
+  private final LocalInventory inventory;
+  private final Supplier<MembershipView> membership;
+  private final Consumer<NodeId> exchange;
+  private final Consumer<Map<String, LinkState>> avoidedLinks;
+  private long sampledNanos = System.nanoTime();
+  private long ticks;
+  private boolean closed;
+
+  /**
+   * Creates the monitor.
+   *
+   * @param exchange starts an exchange of link usage with a peer
+   * @param avoidedLinks receives the links that are not open, now and after each tick
+   */
+  public SiteMonitor(
+      SiteAccounts accounts,
+      LocalInventory inventory,
+      Supplier<MembershipView> membership,
+      Consumer<NodeId> exchange,
+      Consumer<Map<String, LinkState>> avoidedLinks) {
+    this.accounts = accounts;
+    this.inventory = inventory;
+    this.membership = membership;
+    this.exchange = exchange;
+    this.avoidedLinks = avoidedLinks;
+    avoidedLinks.accept(accounts.avoidedLinks());
+  }
+
+  /** Runs the work that is due. */
+  public synchronized void tick() {
+    if (closed) {
+      return;
+    }
+    ticks++;
+    sampleTraffic();
+    avoidedLinks.accept(accounts.avoidedLinks());
+    if (ticks % MEASURE_TICKS == 0) {
+      inventory.measure(sampledNanos);
+    }
+    if (ticks % SITE_EXCHANGE_TICKS == 0) {
+      exchangeWithOneOf(peers(true));
+    }
+    // On average one node of the site calls out, because the exchange itself uses metered links.
+    if (ticks % MESH_EXCHANGE_TICKS == 0
+        && ThreadLocalRandom.current().nextInt(peers(true).size() + 1) == 0) {
+      exchangeWithOneOf(peers(false));
+    }
+    if (ticks % SAVE_TICKS == 0) {
+      accounts.save();
+    }
+  }
+
+  private void sampleTraffic() {
+    long now = System.nanoTime();
+    accounts.sample(now - sampledNanos);
+    sampledNanos = now;
+  }
+
+  private List<NodeId> peers(boolean inSite) {
+    MembershipView view = membership.get();
+    return view.members().values().stream()
+        .filter(member -> member.status().usable() && !member.id().equals(view.self()))
+        .map(Member::id)
+        .filter(id -> accounts.isInSite(id) == inSite)
+        .toList();
+  }
+
+  private void exchangeWithOneOf(List<NodeId> peers) {
+    if (!peers.isEmpty()) {
+      exchange.accept(peers.get(ThreadLocalRandom.current().nextInt(peers.size())));
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    sampleTraffic();
+    accounts.save();
+  }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.sites;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.BackgroundTask;
+import io.rhizome.node.core.mesh.LinkProfiles;
+import io.rhizome.node.core.mesh.MeshChannels;
+import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.core.mesh.gossip.RareUpdates;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.FeatureContext;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** Measures this node's resources, and accounts for the traffic on its site's links. */
+public final class SitesFeature implements Feature {
+  private final String site;
+  private final SiteAccounts accounts;
+  private final LocalInventory inventory;
+  private final LinkUsageExchange exchange;
+  private final LinkProbes probes;
+  private final MeshChannels channels;
+  private final Supplier<MembershipView> membership;
+
+  public SitesFeature(FeatureContext node) {
+    site = node.traffic().site();
+    channels = node.channels();
+    membership = node.membership();
+    accounts =
+        new SiteAccounts(
+            node.id(),
+            node.links(),
+            node.policy(),
+            node.config().data().resolve("links"),
+            InstantSource.system());
+    node.links().setPriced(accounts::isPriced);
+    inventory = new LocalInventory(node.config(), node.executor(), accounts, node.membership());
+    exchange =
+        new LinkUsageExchange(
+            node.peers(), new RareUpdates(node.links(), System::nanoTime), accounts);
+    SiteMonitor monitor =
+        node.shutdown()
+            .add(
+                new SiteMonitor(
+                    accounts,
+                    inventory,
+                    node.membership(),
+                    exchange::startWith,
+                    node.routing()::setAvoidedLinks));
+    node.loops().every(SiteMonitor.TICK, new BackgroundTask(node.blocking(), monitor::tick)::start);
+    probes = new LinkProbes(node.peers(), node.links());
+    node.loops()
+        .every(SiteMonitor.TICK, new BackgroundTask(node.blocking(), () -> classify(node))::start);
+  }
+
+  private void classify(FeatureContext node) {
+    probes.tick(System.nanoTime(), node.membership().get());
+    node.advertisement().setMeasured(LinkProfiles.THIN_LABEL, node.links().thinLabel());
+  }
+
+  public SiteAccounts accounts() {
+    return accounts;
+  }
+
+  public LocalInventory inventory() {
+    return inventory;
+  }
+
+  @Override
+  public List<PeerService> peerServices() {
+    return List.of(PeerService.of(exchange), PeerService.of(probes));
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    registry.getPrometheusRegistry().register(new SiteMetrics(site, inventory));
+  }
+
+  @Override
+  public List<Problem> problems() {
+    List<Problem> links = BrokenLinks.problems(membership.get(), channels.detours());
+    return Stream.concat(inventory.problems(site).stream(), links.stream()).toList();
+  }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.transfer;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.core.models.Models;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.features.sites.SitesFeature;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Offers this node's models to peers, and loads those of its last run at the start. */
+public final class ModelsFeature implements Feature {
+  private static final Logger log = LoggerFactory.getLogger(ModelsFeature.class);
+
+  private final Models models;
+  private final Executor blocking;
+
+  public ModelsFeature(FeatureContext node, SitesFeature sites) {
+    models = node.models();
+    blocking = node.blocking();
+    models.setTransferRules(
+        new PolicyTransferRules(
+            node.routing(),
+            node.access()::isPolicyAwaited,
+            () -> sites.accounts().facts(node.traffic().site())));
+  }
+
+  @Override
+  public List<PeerService> peerServices() {
+    return List.of(PeerService.of(new ModelService(models.exports())).blockingOn(blocking));
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    new ModelMetrics(models, models.transfers()).bindTo(registry);
+  }
+
+  @Override
+  public void start() throws InterruptedException {
+    try {
+      models.start().get();
+    } catch (ExecutionException e) {
+      log.error("the models of the last run could not be loaded", e.getCause());
+    }
+  }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.transfer;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.node.core.models.download.TransferRules;
+import io.rhizome.node.request.routing.PolicyRouting;
+import io.rhizome.scheduler.Place;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.placement.SiteFacts;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies Routes and Sites to transfers. Files go where the Routes for all tenants let the model
+ * run, which is also where placement puts it.
+ *
+ * @param policyAwaited true while the Routes are unknown
+ * @param ownSite the prices and limits of this node's site
+ */
+record PolicyTransferRules(
+    PolicyRouting routing, BooleanSupplier policyAwaited, Supplier<SiteFacts> ownSite)
+    implements TransferRules {
+  @Override
+  public Optional<String> objection(@Nullable Member peer, String model) {
+    if (policyAwaited.getAsBoolean()) {
+      return Optional.of("this node does not have the mesh's policy yet");
+    }
+    return Optional.ofNullable(
+        routing
+            .rules(Request.entering(model, 0, 0))
+            .closedFor("")
+            .objectionToRun(peer == null ? Place.UNKNOWN : routing.place(peer, peer)));
+  }
+
+  @Override
+  public double price(String site, long bytes) {
+    SiteFacts.Link link = ownSite.get().links().getOrDefault(site, SiteFacts.Link.FREE);
+    if (link.remainingBytes() < bytes) {
+      return Double.MAX_VALUE;
+    }
+    // Any cap makes a link dearer than one without.
+    boolean capped = link.remainingBytes() != SiteFacts.Link.FREE.remainingBytes();
+    return capped ? Math.nextUp(link.pricePerGb()) : link.pricePerGb();
+  }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.trust;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.runtime.BackgroundTask;
+import io.rhizome.node.core.cluster.PortCertificates;
+import io.rhizome.node.core.models.download.ModelSource;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.FeatureContext;
+import io.rhizome.store.SignedManifest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Follows the operators, revocations and certificates that this node's work depends on. */
+public final class TrustFeature implements Feature {
+  private static final Duration PERIOD = Duration.ofSeconds(2);
+
+  private final FeatureContext node;
+  private final PortCertificates certificates;
+  private final SignatureRepair repair;
+
+  public TrustFeature(FeatureContext node, ModelSource source, PortCertificates certificates) {
+    this.node = node;
+    this.certificates = certificates;
+    repair =
+        new SignatureRepair(node.models(), source, node.membership(), node.enrolled()::isOperator);
+    node.enrolled()
+        .onChange(new EnrollmentEvents(node.enrolled().current(), node.events())::onChange);
+  }
+
+  @Override
+  public void addMetrics(PrometheusMeterRegistry registry) {
+    addExpiry(registry, certificates::firstExpiry);
+  }
+
+  /** Registers the gauge of the certificates, unless no port has one. */
+  static void addExpiry(PrometheusMeterRegistry registry, Supplier<Optional<Instant>> firstExpiry) {
+    if (firstExpiry.get().isPresent()) {
+      Gauge.builder(
+              "rhizome.certificate.expiry.timestamp",
+              () -> firstExpiry.get().orElseThrow().getEpochSecond())
+          .description("The Unix time when the first certificate of the client ports expires")
+          .baseUnit("seconds")
+          .register(registry);
+    }
+  }
+
+  @Override
+  public List<Problem> problems() {
+    List<SignedManifest> untrusted = repair.untrusted();
+    if (untrusted.isEmpty()) {
+      return List.of();
+    }
+    SignedManifest first = untrusted.get(0);
+    String more = untrusted.size() == 1 ? "" : " and " + (untrusted.size() - 1) + " more";
+    return List.of(
+        ProblemKind.MODEL_UNTRUSTED.ofThisNode(
+            "a revoked operator signed %s%s, which this node cannot load again"
+                .formatted(first, more),
+            "remove what you distrust, then run `rhizome model sign --signed-by %s`"
+                .formatted(NodeId.of(first.signer()).shortName())));
+  }
+
+  @Override
+  public void start() {
+    node.loops()
+        .every(
+            PERIOD,
+            new BackgroundTask(node.blocking(), () -> repair.tick(System.nanoTime()))::start);
+  }
+}

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The feature that follows changes of keys: it records admissions of operators and revocations,
+ * replaces the signatures of revoked operators, and exports the expiry of certificates.
+ *
+ * <p>Start reading at {@link io.rhizome.node.features.trust.TrustFeature}. This package may depend
+ * on all shared parts.
+ */
+@NullMarked
+package io.rhizome.node.features.trust;
+
+import org.jspecify.annotations.NullMarked;

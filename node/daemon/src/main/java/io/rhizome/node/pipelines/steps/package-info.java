@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/**
- * Runs the steps of a pipeline on one input: models, conditions and cascades. Depends on {@code
- * ingress} and {@code resources}. Start reading at {@link io.rhizome.node.pipelines.steps.StepRun}.
- */
-@NullMarked
-package io.rhizome.node.pipelines.steps;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/**
- * The faults that features report to operators. Depends on no other package of the daemon. Start
- * reading at {@link io.rhizome.node.problem.Problem}.
- */
-@NullMarked
-package io.rhizome.node.problem;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.api;
+
+import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.ServingError;
+
+/** A rejected request. The message is sent to the client. */
+public final class RefusedException extends Exception {
+  private static final long serialVersionUID = 1L;
+
+  private final ErrorCode code;
+  private final long retryNanos;
+
+  public RefusedException(ErrorCode code, String message) {
+    this(new ServingError(code, message));
+  }
+
+  public RefusedException(ServingError error) {
+    super(error.message());
+    this.code = error.code();
+    this.retryNanos = error.retryNanos();
+  }
+
+  /** Creates the rejection of an oversized request. */
+  public static RefusedException tooLarge(String message) {
+    return new RefusedException(ErrorCode.TOO_LARGE, message);
+  }
+
+  /** Creates the rejection of a call for which no thread is free. */
+  public static RefusedException tooManyCalls() {
+    return new RefusedException(ErrorCode.OVERLOADED, "too many calls wait for a thread");
+  }
+
+  /** Reserves memory for a request, or rejects the request as overloaded. */
+  public static void reserveOrThrow(InFlightBytes.Hold hold, long bytes) throws RefusedException {
+    if (!hold.grow(bytes)) {
+      throw new RefusedException(ErrorCode.OVERLOADED, hold.refusal());
+    }
+  }
+
+  /** Returns the answer for the client. */
+  public ServingError error() {
+    return new ServingError(code, String.valueOf(getMessage()), retryNanos);
+  }
+}

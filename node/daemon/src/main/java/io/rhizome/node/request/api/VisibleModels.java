@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.api;
+
+import io.rhizome.node.core.access.Access;
+import io.rhizome.node.core.access.AccessException;
+import io.rhizome.node.core.access.Caller;
+import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.inference.ModelStatisticsResponse;
+import io.rhizome.node.protocol.inference.RepositoryIndexResponse;
+import java.util.List;
+
+/**
+ * Shows a client only the models that its tenant may use, because names and request counts tell of
+ * other tenants. Viewers and callers without a key see all. Thread-safe and non-blocking.
+ */
+public record VisibleModels(ServedModels served, Access access) {
+  /** Refuses a question about a model that the caller may not use, whether it exists or not. */
+  public void require(Caller caller, String name) throws AccessException {
+    access.requireVisible(caller, served.names().current(name, 0).names());
+  }
+
+  /** See {@link ServedModels#index}. */
+  public RepositoryIndexResponse index(Caller caller, boolean readyOnly) {
+    return RepositoryIndexResponse.newBuilder()
+        .addAllModels(
+            served.index(readyOnly).getModelsList().stream()
+                .filter(model -> isVisible(caller, model.getName()))
+                .toList())
+        .build();
+  }
+
+  /** See {@link ServedModels#statistics}. */
+  public ModelStatisticsResponse statistics(Caller caller, String name, String version)
+      throws MalformedException, ModelException, AccessException {
+    if (!name.isEmpty()) {
+      require(caller, name);
+      return served.statistics(name, version);
+    }
+    return ModelStatisticsResponse.newBuilder()
+        .addAllModelStats(
+            served.statistics(name, version).getModelStatsList().stream()
+                .filter(model -> isVisible(caller, model.getName()))
+                .toList())
+        .build();
+  }
+
+  private boolean isVisible(Caller caller, String model) {
+    try {
+      access.requireVisible(caller, List.of(model));
+      return true;
+    } catch (AccessException e) {
+      return false;
+    }
+  }
+}

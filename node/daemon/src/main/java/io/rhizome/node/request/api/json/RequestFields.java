@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.api.json;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.text.Excerpt;
+import io.rhizome.text.InputException;
+import io.rhizome.text.Suggestions;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+
+/**
+ * The fields of a small JSON object or a query. A null field counts as absent. Methods throw an
+ * {@link InputException} that names the field.
+ */
+public final class RequestFields {
+  private final JsonNode object;
+
+  /** Rejects fields other than the known ones, so that a typo is not silently ignored. */
+  public RequestFields(JsonNode object, String... known) {
+    List<String> names = List.of(known);
+    object
+        .fieldNames()
+        .forEachRemaining(
+            name -> {
+              if (!names.contains(name)) {
+                throw new InputException(
+                    "unknown field " + Excerpt.of(name) + Suggestions.suggestion("", name, names));
+              }
+            });
+    this.object = object;
+  }
+
+  /** Returns a string; empty if it is absent. */
+  public String text(String name) {
+    if (object.hasNonNull(name) && !object.path(name).isTextual()) {
+      throw invalid(name, "a string");
+    }
+    return object.path(name).asText("");
+  }
+
+  /** Returns a string that must not be absent or empty. */
+  public String requiredText(String name) {
+    String text = text(name);
+    if (text.isEmpty()) {
+      throw new InputException(name + " is missing");
+    }
+    return text;
+  }
+
+  /** Returns a whole number, which may be given as a string; 0 if it is absent. */
+  public long whole(String name) {
+    String digits = object.path(name).asText("0");
+    if (!digits.matches("[0-9]{1,18}")) {
+      throw invalid(name, "a whole number from 0");
+    }
+    return Long.parseLong(digits);
+  }
+
+  /** Returns required bytes in hexadecimal. */
+  public byte[] hex(String name) {
+    String text = requiredText(name);
+    if (text.length() % 2 != 0 || !text.chars().allMatch(HexFormat::isHexDigit)) {
+      throw invalid(name, "bytes in hexadecimal");
+    }
+    return HexFormat.of().parseHex(text);
+  }
+
+  /** Returns exactly {@code length} bytes in hexadecimal. */
+  public byte[] hex(String name, int length) {
+    byte[] bytes = hex(name);
+    if (bytes.length != length) {
+      throw invalid(name, length + " bytes in hexadecimal");
+    }
+    return bytes;
+  }
+
+  /** Returns a required array of objects that have only the known fields. */
+  List<RequestFields> objects(String name, String... known) {
+    if (!object.path(name).isArray()) {
+      throw invalid(name, "an array of objects");
+    }
+    List<RequestFields> items = new ArrayList<>();
+    object.path(name).forEach(item -> items.add(new RequestFields(item, known)));
+    return items;
+  }
+
+  private InputException invalid(String name, String expected) {
+    JsonNode value = object.path(name);
+    return new InputException(
+        "%s must be %s, not %s"
+            .formatted(
+                name, expected, Excerpt.of(value.isTextual() ? value.asText() : value.toString())));
+  }
+}

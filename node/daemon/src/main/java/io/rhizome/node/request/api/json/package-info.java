@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The JSON form of Open Inference Protocol messages. REST, jobs and the CLI share this code, so
+ * they accept the same input.
+ *
+ * <p>Start reading at {@link io.rhizome.node.request.api.json.InferRequestReader} and {@link
+ * io.rhizome.node.request.api.json.InferResponseWriter}. Depends on {@code protocol} and on memory
+ * accounting, but not on HTTP or files.
+ */
+@NullMarked
+package io.rhizome.node.request.api.json;
+
+import org.jspecify.annotations.NullMarked;

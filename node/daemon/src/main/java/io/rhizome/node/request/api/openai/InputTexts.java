@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.api.openai;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.google.protobuf.ByteString;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import java.io.IOException;
+import java.io.OutputStreamWriter;
+import java.io.Writer;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The texts in one field of a request, on their way into a tensor. */
+final class InputTexts {
+  /** The most texts that models take in one request. */
+  private static final int MAX_TEXTS = 16_384;
+
+  private static final int CHARACTERS_PER_TOKEN = 4;
+
+  /** Models cut longer texts, and the rest must not be charged. Few read more than this. */
+  private static final int MAX_TOKENS_OF_TEXT = 8_192;
+
+  private final String field;
+  private final List<ByteString> texts = new ArrayList<>();
+  private long tokens;
+
+  InputTexts(String field) {
+    this.field = field;
+  }
+
+  /** Adds the text at the parser's position. */
+  void add(JsonParser json) throws IOException, MalformedException {
+    if (json.currentToken() != JsonToken.VALUE_STRING) {
+      throw TaskFields.wrong(field, "text", json);
+    }
+    if (texts.size() == MAX_TEXTS) {
+      throw new MalformedException(
+          "field '%s' has more than %d texts; send them in several requests"
+              .formatted(field, MAX_TEXTS));
+    }
+    // A string of the text would be one more copy of it.
+    ByteString.Output utf8 = ByteString.newOutput();
+    try (Writer writer = new OutputStreamWriter(utf8, StandardCharsets.UTF_8)) {
+      tokens += Math.min(MAX_TOKENS_OF_TEXT, 1 + json.getText(writer) / CHARACTERS_PER_TOKEN);
+    }
+    texts.add(utf8.toByteString());
+  }
+
+  List<ByteString> texts() {
+    return texts;
+  }
+
+  /** An estimate, since only the node that runs the model knows the real count. */
+  long tokens() {
+    return tokens;
+  }
+
+  /** Adds the texts to a request as the input of that name. */
+  void addTo(ModelInferRequest.Builder request, String input) throws MalformedException {
+    if (texts.isEmpty()) {
+      throw new MalformedException("field '" + field + "' has no text");
+    }
+    addInput(request, input, texts);
+  }
+
+  /** Adds a raw tensor of byte strings: each is its length, then its bytes. */
+  static void addInput(ModelInferRequest.Builder request, String input, List<ByteString> elements) {
+    ByteString raw = ByteString.EMPTY;
+    for (ByteString element : elements) {
+      ByteBuffer length =
+          ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN).putInt(element.size());
+      raw = raw.concat(ByteString.copyFrom(length.flip())).concat(element);
+    }
+    request
+        .addRawInputContents(raw)
+        .addInputsBuilder()
+        .setName(input)
+        .setDatatype("BYTES")
+        .addShape(elements.size());
+  }
+}

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.api.openai;
+
+import io.rhizome.gossip.Residency;
+import io.rhizome.mesh.v1.EngineModelInfo;
+import io.rhizome.node.core.access.Access;
+import io.rhizome.node.core.access.AccessException;
+import io.rhizome.node.core.access.Caller;
+import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.engines.ModelNaming;
+import io.rhizome.node.executor.GgufOptions;
+import io.rhizome.node.request.api.ServedModels;
+import io.rhizome.node.request.serving.EngineDetails;
+import io.rhizome.node.request.serving.EngineNames;
+import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.ServingError;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Lists the mesh's models for clients of the OpenAI and Ollama APIs: engine models and the models
+ * of nodes that are GGUF files or have a {@link TaskRoute}. Thread-safe and non-blocking.
+ */
+public final class LanguageModels {
+  /** The release of Ollama whose API nodes offer for other engines. */
+  private static final String OLLAMA_VERSION = "0.13.0";
+
+  /** Anyone may ask for the version, so that must cause little traffic between nodes. */
+  private static final long VERSION_AGE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4}).*");
+
+  private final ServedModels served;
+  private final Access access;
+  private final EngineNames engineNames;
+  private final EngineDetails engineDetails;
+
+  /** Lists the served models; {@code access} says which of them a tenant may use. */
+  public LanguageModels(
+      ServedModels served, Access access, EngineNames engineNames, EngineDetails engineDetails) {
+    this.served = served;
+    this.access = access;
+    this.engineNames = engineNames;
+    this.engineDetails = engineDetails;
+  }
+
+  /** Returns the mesh name for the name that a client sent. Mesh names win over engines' own. */
+  public String meshName(String asked) {
+    String name = ModelNaming.meshName(asked);
+    boolean taken =
+        served.isOfEngine(name) || served.isStored(name) || served.names().aliases().contains(name);
+    return taken ? name : engineNames.meshName(asked).or(() -> withoutOwner(asked)).orElse(name);
+  }
+
+  /** A pull names a model after its repository on the hub, without the owner. */
+  private Optional<String> withoutOwner(String asked) {
+    String[] parts = asked.split("/", 3);
+    return parts.length == 2
+        ? Optional.of(ModelNaming.meshName(parts[1])).filter(served::isStored)
+        : Optional.empty();
+  }
+
+  /** Returns the engines' own names for a model, as far as they differ from its mesh name. */
+  private List<String> aliases(String model) {
+    return engineNames.ownNames(model).stream().filter(name -> !name.equals(model)).toList();
+  }
+
+  /** Returns whether some node has an engine with a model. */
+  public boolean hasEngines() {
+    return served.held().anyMatch(EngineResidency::isEngineModel);
+  }
+
+  /** Lists the models that a caller may use, under their names and aliases. */
+  public CompletableFuture<List<ModelEntry>> list(Caller caller) {
+    return usable(caller)
+        .thenCombine(
+            engineDetails.fetch(),
+            (usable, details) ->
+                usable.entrySet().stream()
+                    .map(each -> entry(each.getKey(), each.getValue(), details))
+                    .toList());
+  }
+
+  private ModelEntry entry(String name, Residency held, Map<String, EngineModelInfo> details) {
+    EngineModelInfo info = details.getOrDefault(held.model(), EngineModelInfo.getDefaultInstance());
+    return new ModelEntry(name, aliases(name), held, info);
+  }
+
+  /** Returns the oldest version of the mesh's Ollamas, because clients choose features by it. */
+  public CompletableFuture<String> ollamaVersion() {
+    return engineDetails
+        .fetch(VERSION_AGE_NANOS)
+        .thenApply(
+            details ->
+                details.values().stream()
+                    .map(info -> VERSION.matcher(info.getOllamaVersion()))
+                    .filter(Matcher::matches)
+                    .min(
+                        Comparator.<Matcher>comparingInt(
+                                version -> Integer.parseInt(version.group(1)))
+                            .thenComparingInt(version -> Integer.parseInt(version.group(2)))
+                            .thenComparingInt(version -> Integer.parseInt(version.group(3))))
+                    .map(Matcher::group)
+                    .orElse(OLLAMA_VERSION));
+  }
+
+  private CompletableFuture<SortedMap<String, Residency>> usable(Caller caller) {
+    SortedMap<String, Residency> models = new TreeMap<>();
+    served
+        .held()
+        .filter(held -> held.state().isServed())
+        .forEach(held -> models.merge(held.model(), held, LanguageModels::better));
+    for (String alias : served.names().aliases()) {
+      Residency held = models.get(served.names().current(alias, 0).model());
+      if (held != null) {
+        models.putIfAbsent(alias, held);
+      }
+    }
+    models.keySet().removeIf(name -> !mayUse(caller, name));
+    SortedMap<String, CompletableFuture<Boolean>> usable = new TreeMap<>();
+    models.forEach((name, held) -> usable.put(name, isUsable(held)));
+    return CompletableFuture.allOf(usable.values().toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            done -> {
+              usable.forEach(
+                  (name, known) -> {
+                    if (!known.join()) {
+                      models.remove(name);
+                    }
+                  });
+              return models;
+            });
+  }
+
+  /** Returns the error for a name that {@link #list} lacks. */
+  public ServingError notListed(Caller caller, String asked) {
+    String name = meshName(asked);
+    String unknown = "no model '" + asked + "'; GET /v1/models has all";
+    return mayUse(caller, name)
+        ? served.notServed(name, 0, unknown)
+        : new ServingError(ErrorCode.UNKNOWN_MODEL, unknown);
+  }
+
+  private static Residency better(Residency one, Residency other) {
+    boolean ready = one.state() == Residency.State.READY;
+    return ready || other.state() != Residency.State.READY ? one : other;
+  }
+
+  private boolean mayUse(Caller caller, String name) {
+    try {
+      access.requireModel(caller.tenant(), served.names().current(name, 0).names());
+      return true;
+    } catch (AccessException e) {
+      return false;
+    }
+  }
+
+  private CompletableFuture<Boolean> isUsable(Residency held) {
+    if (EngineResidency.isEngineModel(held)) {
+      return CompletableFuture.completedFuture(true);
+    }
+    return served
+        .metadata(new Target(held.model(), held.version()))
+        .thenApply(
+            model ->
+                model.getPlatform().equals(GgufOptions.ENGINE) || TaskRoute.of(model).isPresent())
+        .exceptionally(unknown -> false);
+  }
+}

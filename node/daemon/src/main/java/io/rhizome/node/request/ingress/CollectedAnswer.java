@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ingress;
+
+import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
+import io.rhizome.node.request.api.ApiErrors;
+import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.Reply;
+import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.reply.StreamReply;
+import io.rhizome.node.request.serving.tensors.InferenceCodec;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Collects an engine's whole response in accounted memory. An error status fails the result. */
+final class CollectedAnswer implements StreamReply {
+  /** The call to read from. */
+  final StreamHandle call;
+
+  /** The body; fails with a {@link RefusedException}. */
+  final CompletableFuture<byte[]> body = new CompletableFuture<>();
+
+  private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+  private final InFlightBytes.Hold hold;
+  private final int maxBytes;
+  private Map<String, String> headers = Map.of();
+  private int status;
+
+  /** Creates the collector. It reads from {@code call} as long as {@code hold} can grow. */
+  CollectedAnswer(InFlightBytes.Hold hold, int maxBytes, StreamHandle call) {
+    this.call = call;
+    this.hold = hold;
+    this.maxBytes = maxBytes;
+    call.request(4);
+  }
+
+  /** The memory of the body and of what is made from it. */
+  InFlightBytes.Hold hold() {
+    return hold;
+  }
+
+  /** Sends the response that is made from the body, or its failure, and releases the memory. */
+  void replyWith(CompletableFuture<ModelInferResponse> response, Reply reply) {
+    var unused =
+        response.whenComplete(
+            (made, failure) -> {
+              hold.release();
+              if (failure == null) {
+                reply.answer(RawMessages.stream(made.toByteArray()));
+              } else {
+                reply.fail(ApiErrors.of(failure));
+              }
+            });
+  }
+
+  boolean isError() {
+    return status >= 400;
+  }
+
+  Optional<String> header(String name) {
+    return Optional.ofNullable(headers.get(name));
+  }
+
+  /** Completes a response with the model and the nodes that served it. */
+  ModelInferResponse label(ModelInferResponse.Builder response, Target target) {
+    return InferenceCodec.withOrigin(
+            response, header(SERVED_BY).orElse(""), header(PATH).orElse(""))
+        .setModelName(target.model())
+        .setModelVersion(target.version() == 0 ? "" : Long.toString(target.version()))
+        .build();
+  }
+
+  @Override
+  public void onHead(int engineStatus, Map<String, String> engineHeaders) {
+    status = engineStatus;
+    headers = engineHeaders;
+  }
+
+  @Override
+  public void onChunk(byte[] chunk) {
+    if (body.isDone()) {
+      return;
+    }
+    if (chunk.length > maxBytes - bytes.size()) {
+      fail(
+          new ServingError(
+              ErrorCode.TOO_LARGE,
+              "the response has more than " + maxBytes + " bytes (request.maxBytes)"));
+    } else if (hold.grow(chunk.length)) {
+      bytes.writeBytes(chunk);
+      call.request(1);
+    } else {
+      fail(new ServingError(ErrorCode.OVERLOADED, hold.refusal()));
+    }
+  }
+
+  @Override
+  public void onCompleted() {
+    if (isError()) {
+      fail(
+          new ServingError(
+              status < 500 ? ErrorCode.INVALID : ErrorCode.MODEL_FAILED,
+              "the engine answered %d: %s"
+                  .formatted(status, bytes.toString(StandardCharsets.UTF_8))));
+    } else {
+      body.complete(bytes.toByteArray());
+    }
+  }
+
+  @Override
+  public void fail(ServingError error) {
+    body.completeExceptionally(new RefusedException(error));
+    call.cancel();
+  }
+}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ingress;
+
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.request.serving.reply.Reply;
+
+/** A name that clients call like a model, and that answers by calling models. */
+public interface ComposedModel {
+  /**
+   * Serves a request that has passed the guards. Does not block.
+   *
+   * @param steps the sender of the requests to the models
+   * @param message an encoded {@code ModelInferRequest}
+   */
+  Cancellable serve(Sender.Step steps, byte[] message, long deadlineNanos, Reply reply);
+}

@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ingress;
+
+import io.rhizome.node.base.runtime.Timers;
+import io.rhizome.node.core.access.Access.Permit;
+import io.rhizome.node.core.access.AccessException;
+import io.rhizome.node.core.access.Caller;
+import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.core.engines.DeferredCall;
+import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.request.api.ApiErrors;
+import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.serving.InboundRequest;
+import io.rhizome.node.request.serving.InboundStream;
+import io.rhizome.node.request.serving.Serving;
+import io.rhizome.node.request.serving.TraceContext;
+import io.rhizome.node.request.serving.names.ModelNames;
+import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.node.request.serving.names.OtherVersions;
+import io.rhizome.node.request.serving.names.TrialRequest;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.reply.StreamReply;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.prompts.Prompt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The guards that all requests pass, and what they find out, until {@link Serving} takes the
+ * request over or it is refused. Its methods run one at a time, on any thread.
+ */
+final class EnteringRequest {
+  /** The handle of the sender, which exists before the request runs. */
+  final DeferredCall call = new DeferredCall();
+
+  private final Ingress.Dependencies parts;
+  private final SampledReplies sampled;
+  private final Sender sender;
+  private final IngressBody body;
+  private final Consumer<ServingError> onRefused;
+  private final long arrivedNanos = System.nanoTime();
+
+  /** The timers of the event loop on which the request arrived. */
+  private final Timers timers;
+
+  private Caller caller = new Caller("", "", null);
+  private RequestHints hints = RequestHints.OF_JOBS;
+  private IngressBody.Name name = new IngressBody.Name("", 0);
+  private Target target = new Target("", 0);
+  private long serverVersion;
+  private Permit permit = () -> {};
+
+  EnteringRequest(
+      Ingress.Dependencies parts,
+      SampledReplies sampled,
+      Sender sender,
+      IngressBody body,
+      Consumer<ServingError> onRefused) {
+    this.parts = parts;
+    this.sampled = sampled;
+    this.sender = sender;
+    this.body = body;
+    this.onRefused = onRefused;
+    this.timers = parts.threads().loops().timers();
+  }
+
+  /** Checks the key against the current policy. */
+  void identify() throws AccessException, MalformedException {
+    if (sender instanceof Sender.Client client) {
+      caller = client.credentials().require(Permission.INFER);
+      hints = RequestHints.of(client.priority(), client.affinity());
+    } else if (sender instanceof Sender.JobItem item) {
+      caller = new Caller(item.tenant(), item.origin(), null);
+    } else if (sender instanceof Sender.Step step) {
+      caller = step.caller();
+      hints = step.hints();
+    }
+  }
+
+  /** Returns the name of the called pipeline whose step this request is, or an empty one. */
+  String calledAs() {
+    return sender instanceof Sender.Step step ? step.calledAs() : "";
+  }
+
+  /** Returns the sender of the steps of the pipeline that this request calls. */
+  Sender.Step steps() {
+    String readBy = sender instanceof Sender.Step step ? step.readBy() : "";
+    return new Sender.Step(caller, hints, target.names().get(0), readBy, trace());
+  }
+
+  /** Returns the target as policy sees it: the name of a pipeline is an alias of its steps. */
+  private Target governedTarget() {
+    return sender instanceof Sender.Step step ? target.orAlias(step.pipeline()) : target;
+  }
+
+  /** Resolves the name, and checks that the tenant may use the model. */
+  void resolve() throws MalformedException, RefusedException, AccessException {
+    IngressBody.Name asked = body.name();
+    // Such a server counts its own versions. The mesh knows its model only as version 1.
+    boolean ofServer =
+        asked.version() > EngineResidency.VERSION
+            && parts.served().isOfOpenInferenceServer(asked.model());
+    serverVersion = ofServer ? asked.version() : 0;
+    name = ofServer ? new IngressBody.Name(asked.model(), 0) : asked;
+    target =
+        names()
+            .resolve(name.model(), name.version(), ThreadLocalRandom.current())
+            .orElseThrow(
+                () ->
+                    new RefusedException(
+                        ErrorCode.UNKNOWN_MODEL,
+                        "policy does not give the name '%s' to version %d"
+                            .formatted(asked.model(), asked.version())));
+    try {
+      parts.access().requireModel(caller.tenant(), governedTarget().names());
+    } catch (AccessException e) {
+      parts.serving().counters().addFailed(ErrorCode.of(e.reason()));
+      throw e;
+    }
+  }
+
+  /**
+   * Counts the request against its tenant's limits, unless a job or a called pipeline already
+   * counts.
+   */
+  void admit() throws AccessException {
+    if (!(sender instanceof Sender.JobItem) && calledAs().isEmpty()) {
+      permit = parts.access().admit(caller);
+    }
+  }
+
+  CompletableFuture<Boolean> takesTensors() {
+    return parts.served().takesTensors(target.model(), target.version());
+  }
+
+  /** Passes the request on to an engine, and accounts for its answer. */
+  void stream(InboundStream inbound, boolean usesTokens, TrialRequest trial, StreamReply reply) {
+    Prompt prompt = parts.serving().promptReader().read(inbound.message(), caller.tenant());
+    call.set(
+        parts.serving().stream(
+            inbound.withPrompt(prompt),
+            new AccountedStream(
+                parts,
+                inbound,
+                usesTokens,
+                handOver(),
+                trial,
+                usesTokens ? sampled.around(reply, inbound) : reply)));
+  }
+
+  void refuse(Throwable failure) {
+    handOver().end();
+    ServingError error = ApiErrors.of(failure);
+    parts.serving().counters().reportFailure(target.model(), error.code());
+    onRefused.accept(error);
+  }
+
+  /** Releases the body, and passes the duty to end the tenant's permit to the caller. */
+  Permit handOver() {
+    body.release();
+    Permit held = permit;
+    permit = () -> {};
+    return held;
+  }
+
+  Caller caller() {
+    return caller;
+  }
+
+  Target target() {
+    return target;
+  }
+
+  /** Returns the version to ask a server of the Open Inference Protocol for; 0 for its default. */
+  long serverVersion() {
+    return serverVersion;
+  }
+
+  /** Moves the request to another version of its model. */
+  void retarget(Target other) {
+    target = other;
+  }
+
+  /** Returns the fallback versions, and begins the request's part in a rollout's trial. */
+  OtherVersions others() {
+    return names().others(name.model(), name.version(), target);
+  }
+
+  private ModelNames names() {
+    return parts.served().names();
+  }
+
+  /** Returns the deadline of a request for tensors. */
+  long deadlineNanos() {
+    long usual =
+        sender instanceof Sender.JobItem item ? item.timeoutNanos() : parts.defaultTimeoutNanos();
+    return arrivedNanos + (body.timeoutNanos() == 0 ? usual : body.timeoutNanos());
+  }
+
+  /** Returns the deadline of generated text, which has none unless the client set one. */
+  long textDeadlineNanos() {
+    return body.timeoutNanos() == 0 ? Long.MAX_VALUE : deadlineNanos();
+  }
+
+  InboundRequest inbound(byte[] message) {
+    return new InboundRequest(
+        message, request(message.length), deadlineNanos(), timers, trace(), others());
+  }
+
+  InboundStream inbound(EngineRequest message, long deadlineNanos) {
+    return new InboundStream(
+        message, request(message.body().length), deadlineNanos, timers, trace());
+  }
+
+  private Request request(int bytes) {
+    Request request = hints.request(governedTarget(), bytes, caller);
+    return sender instanceof Sender.JobItem item
+        ? request.withPath(request.path().withTried(item.avoided().apply(request)))
+        : request;
+  }
+
+  private @Nullable TraceContext trace() {
+    if (sender instanceof Sender.Step step) {
+      return step.trace();
+    }
+    return sender instanceof Sender.Client client ? client.trace() : null;
+  }
+}

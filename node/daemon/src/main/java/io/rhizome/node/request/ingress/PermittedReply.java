@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ingress;
+
+import io.rhizome.node.core.access.Access.Permit;
+import io.rhizome.node.request.serving.reply.Reply;
+import io.rhizome.node.request.serving.reply.ServingError;
+import java.io.InputStream;
+
+/** Releases a request's permit before it passes on the reply. */
+final class PermittedReply implements Reply {
+  private final Reply reply;
+  private final Permit permit;
+
+  PermittedReply(Reply reply, Permit permit) {
+    this.reply = reply;
+    this.permit = permit;
+  }
+
+  @Override
+  public void answer(InputStream response) {
+    permit.end();
+    reply.answer(response);
+  }
+
+  @Override
+  public void fail(ServingError error) {
+    permit.end();
+    reply.fail(error);
+  }
+}

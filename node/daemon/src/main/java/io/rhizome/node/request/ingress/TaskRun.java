@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ingress;
+
+import io.grpc.SynchronizationContext;
+import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.core.engines.DeferredCall;
+import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.RawMessages;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.request.api.ApiErrors;
+import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.api.openai.TaskRequest;
+import io.rhizome.node.request.api.openai.TaskRoute;
+import io.rhizome.node.request.serving.InboundRequest;
+import io.rhizome.node.request.serving.InboundStream;
+import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.node.request.serving.names.TrialRequest;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.Reply;
+import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.reply.StreamReply;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers one request at a {@link TaskRoute} by a model that nodes run themselves. The JSON of an
+ * answer can be several times the tensors' size, so it is written in pieces, as the client takes
+ * them. All state changes in the {@link SynchronizationContext}.
+ */
+final class TaskRun implements Reply, StreamHandle {
+  private static final Logger log = LoggerFactory.getLogger(TaskRun.class);
+
+  private final Ingress.Dependencies parts;
+  private final TaskRequest task;
+  private final DeferredCall running = new DeferredCall();
+  private final InFlightBytes.Hold hold;
+  private final SynchronizationContext context =
+      new SynchronizationContext((thread, error) -> onDefect(error));
+
+  /** The receiver of the answer; null once the request has ended. */
+  private @Nullable StreamReply reply;
+
+  private TaskRequest.@Nullable Answer answer;
+  private long wantedPieces;
+  private boolean writing;
+
+  private TaskRun(Ingress.Dependencies parts, TaskRequest task, StreamReply reply) {
+    this.parts = parts;
+    this.task = task;
+    this.reply = reply;
+    this.hold =
+        parts
+            .serving()
+            .inFlightBytes()
+            .sending(
+                () -> fail(new ServingError(ErrorCode.OVERLOADED, "the client reads too slowly")));
+  }
+
+  /** Parses a request, if its model has the route's task. */
+  static Parsed read(
+      Ingress.Dependencies parts,
+      TaskRoute route,
+      InboundStream inbound,
+      Target target,
+      ModelMetadataResponse model)
+      throws MalformedException, RefusedException {
+    byte[] body = inbound.message().body();
+    InFlightBytes.Hold hold = parts.serving().inFlightBytes().hold();
+    try {
+      RefusedException.reserveOrThrow(hold, (long) TaskRoute.MEMORY_PER_BYTE * body.length);
+      ModelInferRequest.Builder request = ModelInferRequest.newBuilder();
+      TaskRequest task = route.read(inbound.message(), model, request);
+      hold.shrink((TaskRoute.MEMORY_PER_BYTE - 1L) * body.length);
+      return new Parsed(
+          parts,
+          task,
+          new InboundRequest(
+              TensorBody.encode(request, target, parts.maxBytes(), hold),
+              inbound.request(),
+              System.nanoTime() + parts.idleTimeoutNanos(),
+              inbound.timers(),
+              inbound.caller()));
+    } finally {
+      hold.release();
+    }
+  }
+
+  /** A request that is ready to run. */
+  record Parsed(Ingress.Dependencies parts, TaskRequest task, InboundRequest inbound) {
+    StreamHandle start(TrialRequest trial, SampledReplies sampled, StreamReply reply) {
+      TaskRun run = new TaskRun(parts, task, reply);
+      try {
+        RefusedException.reserveOrThrow(run.hold, task.keptBytes());
+        run.running.set(
+            parts
+                .serving()
+                .serve(
+                    inbound,
+                    ShadowRun.around(
+                        sampled.around(run, inbound.request(), inbound.message()),
+                        parts,
+                        trial,
+                        inbound)));
+      } catch (RefusedException e) {
+        run.fail(e.error());
+      }
+      return run;
+    }
+  }
+
+  @Override
+  public void request(int chunks) {
+    context.execute(
+        () -> {
+          wantedPieces += chunks;
+          hold.onClientRead();
+          writeNextPiece();
+        });
+  }
+
+  @Override
+  public void cancel() {
+    running.cancel();
+    fail(new ServingError(ErrorCode.CANCELLED, "cancelled by the caller"));
+  }
+
+  @Override
+  public void answer(InputStream response) {
+    try (response) {
+      RefusedException.reserveOrThrow(hold, response.available());
+      TaskRequest.Answer body = task.answer(RawMessages.inferResponse(RawMessages.bytes(response)));
+      context.execute(
+          () -> {
+            if (reply != null) {
+              answer = body;
+              reply.onHead(200, Map.of("content-type", body.contentType()));
+              writeNextPiece();
+            }
+          });
+    } catch (RefusedException e) {
+      fail(e.error());
+    } catch (MalformedException e) {
+      fail(ApiErrors.of(e));
+    } catch (IOException e) {
+      fail(new ServingError(ErrorCode.MODEL_FAILED, "the model's answer: " + e.getMessage()));
+    }
+  }
+
+  private void writeNextPiece() {
+    TaskRequest.Answer body = answer;
+    if (body == null || writing || wantedPieces == 0) {
+      return;
+    }
+    writing = true;
+    wantedPieces--;
+    try {
+      parts
+          .threads()
+          .blocking()
+          .execute(
+              () -> {
+                byte[] piece = body.next();
+                boolean last = body.isComplete();
+                context.execute(() -> onPiece(piece, last));
+              });
+    } catch (RejectedExecutionException e) {
+      fail(ApiErrors.of(e));
+    }
+  }
+
+  private void onPiece(byte[] piece, boolean last) {
+    writing = false;
+    if (reply == null) {
+      return;
+    }
+    hold.awaitClient(piece.length);
+    reply.onChunk(piece);
+    if (last) {
+      end(StreamReply::onCompleted);
+    } else {
+      writeNextPiece();
+    }
+  }
+
+  @Override
+  public void fail(ServingError error) {
+    context.execute(() -> end(receiver -> receiver.fail(error)));
+  }
+
+  private void end(Consumer<StreamReply> outcome) {
+    StreamReply receiver = reply;
+    reply = null;
+    answer = null;
+    hold.close();
+    if (receiver != null) {
+      outcome.accept(receiver);
+    }
+  }
+
+  private void onDefect(Throwable error) {
+    log.error("unexpected error in a request for a task", error);
+    fail(new ServingError(ErrorCode.INTERNAL, "internal error"));
+  }
+}

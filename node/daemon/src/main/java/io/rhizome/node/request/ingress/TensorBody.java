@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ingress;
+
+import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.serving.names.ModelNames.Target;
+
+/** A request that becomes a {@code ModelInferRequest} of the Open Inference Protocol. */
+public interface TensorBody extends IngressBody {
+  /** Returns whether the body names no tensors, so that the model's metadata must supply them. */
+  default boolean needsMetadata() {
+    return false;
+  }
+
+  /** Returns whether a version can take the body. If not, another served version is preferred. */
+  default boolean fits(ModelMetadataResponse model) {
+    return true;
+  }
+
+  /**
+   * Parses the body, and returns the encoded message for the resolved model.
+   *
+   * @param model empty unless {@link #needsMetadata}
+   */
+  byte[] encode(Target target, ModelMetadataResponse model)
+      throws MalformedException, RefusedException;
+
+  /** Encodes a parsed request for the resolved model, within the size limit and memory budget. */
+  static byte[] encode(
+      ModelInferRequest.Builder request, Target target, int maxBytes, InFlightBytes.Hold hold)
+      throws RefusedException {
+    ModelInferRequest named =
+        request
+            .setModelName(target.model())
+            .setModelVersion(target.version() == 0 ? "" : Long.toString(target.version()))
+            .build();
+    if (named.getSerializedSize() > maxBytes) {
+      throw RefusedException.tooLarge(
+          "the request has more than %d bytes (request.maxBytes)".formatted(maxBytes));
+    }
+    RefusedException.reserveOrThrow(hold, named.getSerializedSize());
+    return named.toByteArray();
+  }
+}

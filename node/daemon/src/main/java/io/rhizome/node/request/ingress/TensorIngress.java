@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ingress;
+
+import com.google.protobuf.ByteString;
+import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.core.access.AccessException;
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.RequestHead;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.api.openai.TextGeneration;
+import io.rhizome.node.request.serving.InboundRequest;
+import io.rhizome.node.request.serving.InboundStream;
+import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.node.request.serving.names.TrialRequest;
+import io.rhizome.node.request.serving.reply.Reply;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The way of one request of the Open Inference Protocol, to any kind of model: see {@link #run}.
+ */
+final class TensorIngress {
+  private static final ByteString PROMPT = ByteString.copyFromUtf8(TextGeneration.PROMPT);
+  private static final byte[] NOT_ENCODED = {};
+
+  private final Ingress.Dependencies parts;
+  private final SampledReplies sampled;
+  private final Map<String, ? extends ComposedModel> composed;
+  private final TensorBody body;
+  private final @Nullable ResponseParts earlyParts;
+  private final Reply reply;
+  private final EnteringRequest request;
+  private final RequestSteps steps;
+
+  private @Nullable ComposedModel pipeline;
+  private ModelMetadataResponse metadata = ModelMetadataResponse.getDefaultInstance();
+  private byte[] message = NOT_ENCODED;
+  private boolean takesTensors = true;
+
+  TensorIngress(
+      Ingress.Dependencies parts,
+      SampledReplies sampled,
+      Map<String, ? extends ComposedModel> composed,
+      Sender sender,
+      TensorBody body,
+      @Nullable ResponseParts earlyParts,
+      Reply reply) {
+    this.parts = parts;
+    this.sampled = sampled;
+    this.composed = composed;
+    this.body = body;
+    this.earlyParts = earlyParts;
+    this.reply = reply;
+    request = new EnteringRequest(parts, sampled, sender, body, reply::fail);
+    steps = new RequestSteps(parts.threads(), this::parsesMuch, request::refuse);
+  }
+
+  Cancellable run() {
+    steps.run(
+        request::identify,
+        request::resolve,
+        request::admit,
+        this::findModel,
+        this::encode,
+        this::findProtocol,
+        this::send);
+    return request.call::cancel;
+  }
+
+  /** A conversion reads the tensors too, which the body's own parser may have skipped. */
+  private boolean parsesMuch() {
+    return body.isLarge() || (!takesTensors && message.length > ParserThreads.SMALL_BYTES);
+  }
+
+  /** Finds the pipeline that the name stands for, and the metadata that the body needs. */
+  private void findModel() throws MalformedException {
+    Target target = request.target();
+    if (target.version() <= 1 && request.calledAs().isEmpty()) {
+      pipeline = composed.get(target.model());
+    }
+    if (body.needsMetadata()) {
+      steps.await(
+          pipeline == null ? fittingMetadata() : parts.served().metadata(target.model(), ""),
+          found -> metadata = found);
+    }
+  }
+
+  /** Finds the metadata of the request's version, or moves it to a version that fits the body. */
+  private CompletableFuture<ModelMetadataResponse> fittingMetadata() {
+    return parts
+        .served()
+        .metadata(request.target())
+        .thenCompose(
+            model ->
+                body.fits(model)
+                    ? CompletableFuture.completedFuture(model)
+                    : firstFitting(request.others().list().iterator(), model));
+  }
+
+  private CompletableFuture<ModelMetadataResponse> firstFitting(
+      Iterator<Long> versions, ModelMetadataResponse otherwise) {
+    if (!versions.hasNext()) {
+      return CompletableFuture.completedFuture(otherwise);
+    }
+    Target other = new Target(request.target().model(), versions.next(), request.target().alias());
+    return parts
+        .served()
+        .metadata(other)
+        .thenCompose(
+            model -> {
+              if (!body.fits(model)) {
+                return firstFitting(versions, otherwise);
+              }
+              request.retarget(other);
+              return CompletableFuture.completedFuture(model);
+            });
+  }
+
+  private void encode() throws MalformedException, RefusedException {
+    message = body.encode(request.target(), metadata);
+  }
+
+  /** Only a manifest identifies a GGUF model. Requests without a prompt never wait for one. */
+  private void findProtocol() {
+    if (pipeline == null
+        && (parts.served().isOfEngine(request.target().model())
+            || RequestHead.hasInput(message, PROMPT))) {
+      steps.await(request.takesTensors(), found -> takesTensors = found);
+    }
+  }
+
+  private void send() throws MalformedException, RefusedException, AccessException {
+    if (pipeline != null) {
+      Reply permitted = new PermittedReply(reply, request.handOver());
+      request.call.set(
+          pipeline.serve(request.steps(), message, request.deadlineNanos(), permitted));
+    } else if (takesTensors) {
+      sendAsItIs();
+    } else if (parts.served().isOfOpenInferenceServer(request.target().model())) {
+      sendToServer();
+    } else {
+      sendAsPrompt();
+    }
+  }
+
+  private void sendAsItIs() {
+    InboundRequest inbound = request.inbound(message);
+    Reply client =
+        sampled.around(new PermittedReply(reply, request.handOver()), inbound.request(), message);
+    request.call.set(
+        parts
+            .serving()
+            .serve(inbound, ShadowRun.around(client, parts, inbound.others().trial(), inbound)));
+  }
+
+  /** Converts the request for an attached server of the Open Inference Protocol. */
+  private void sendToServer() throws MalformedException, RefusedException {
+    OpenInferenceRequests server = new OpenInferenceRequests(parts);
+    Target target = request.target();
+    CollectedAnswer answer = collectAnswer();
+    TrialRequest trial = request.others().trial();
+    long version = request.serverVersion();
+    Target answering = version == 0 ? target : new Target(target.model(), version, target.alias());
+    InboundStream inbound =
+        request.inbound(server.request(target, version, message), request.deadlineNanos());
+    answer.replyWith(
+        server.response(answer, answering, RequestHead.idIn(message)),
+        sampled.around(reply, inbound.request(), message));
+    request.stream(inbound, false, trial, answer);
+  }
+
+  /** Converts the request for a language model. */
+  private void sendAsPrompt() throws MalformedException, RefusedException, AccessException {
+    Target target = request.target();
+    CollectedAnswer answer = collectAnswer();
+    TrialRequest trial = request.others().trial();
+    parts.access().requireTokens(request.caller().tenant());
+    TextGeneration.Prompt prompt = readPrompt(target);
+    GenerationRun run = new GenerationRun(prompt.generation(), target, trial, earlyParts, answer);
+    InboundStream inbound = request.inbound(prompt.request(), request.textDeadlineNanos());
+    answer.replyWith(run.lastResponse(), reply);
+    request.stream(inbound, true, trial, run);
+  }
+
+  private CollectedAnswer collectAnswer() {
+    return new CollectedAnswer(
+        parts.serving().inFlightBytes().hold(), parts.maxBytes(), request.call);
+  }
+
+  private TextGeneration.Prompt readPrompt(Target target)
+      throws MalformedException, RefusedException {
+    InFlightBytes.Hold hold = parts.serving().inFlightBytes().hold();
+    try {
+      RefusedException.reserveOrThrow(hold, message.length);
+      return TextGeneration.read(target.model(), message, parts.maxBytes(), hold);
+    } finally {
+      hold.release();
+    }
+  }
+}

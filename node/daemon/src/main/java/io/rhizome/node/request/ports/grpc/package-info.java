@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The public gRPC port: the Open Inference Protocol, health, reflection, and {@code rhizome.v1} for
+ * operators.
+ *
+ * <p>Start reading at {@link io.rhizome.node.request.ports.grpc.ApiServer}. Hop metadata from
+ * clients is ignored: this node is always the entry node of their requests.
+ */
+@NullMarked
+package io.rhizome.node.request.ports.grpc;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ports.rest;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
+import io.rhizome.node.request.api.openai.ApiStyle;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.Reply;
+import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.store.Datatype;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.concurrent.CompletableFuture;
+
+/** Writes the outcome of an object detection in the format of DeepStack's API. */
+final class DetectionReply implements Reply {
+  /** Hundreds of detections fit. The limit bounds their JSON tree, which no budget covers. */
+  private static final int MAX_ANSWER_BYTES = 256 << 10;
+
+  /** Frigate has room for this many, and its detector ends if it gets more. */
+  private static final int MAX_PREDICTIONS = 20;
+
+  private static final ServingError NO_DETECTOR =
+      new ServingError(
+          ErrorCode.INVALID,
+          "the model does not detect objects in images; use one for the task object-detection");
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  final CompletableFuture<HttpResponse> response = new CompletableFuture<>();
+
+  private volatile double minConfidence;
+
+  /** Sets the lowest score of the detections to report. */
+  void keepAbove(double confidence) {
+    minConfidence = confidence;
+  }
+
+  @Override
+  public void answer(InputStream answer) {
+    try (answer) {
+      JsonNode detections =
+          answer.available() > MAX_ANSWER_BYTES
+              ? JSON.missingNode()
+              : detections(ModelInferResponse.parseFrom(answer));
+      if (detections.isArray() && detections.valueStream().allMatch(JsonNode::isObject)) {
+        response.complete(HttpResponse.of(HttpStatus.OK, MediaType.JSON, predictions(detections)));
+      } else {
+        fail(NO_DETECTOR);
+      }
+    } catch (IOException e) {
+      fail(NO_DETECTOR);
+    }
+  }
+
+  /** Parses the first element of the first output, which follows its length. */
+  private static JsonNode detections(ModelInferResponse answer) throws IOException {
+    if (answer.getRawOutputContentsCount() == 0
+        || !answer.getOutputs(0).getDatatype().equals(Datatype.BYTES.name())
+        || answer.getRawOutputContents(0).size() <= Integer.BYTES) {
+      return JSON.missingNode();
+    }
+    return JSON.readTree(answer.getRawOutputContents(0).substring(Integer.BYTES).newInput());
+  }
+
+  private String predictions(JsonNode detections) {
+    ObjectNode found = JSON.createObjectNode().put("success", true);
+    ArrayNode predictions = found.putArray("predictions");
+    for (JsonNode detection : detections) {
+      JsonNode box = detection.path("box");
+      // Detections are sorted by their score.
+      if (predictions.size() < MAX_PREDICTIONS
+          && box.isObject()
+          && detection.path("score").asDouble() >= minConfidence) {
+        predictions
+            .addObject()
+            .put("label", detection.path("label").asText())
+            .put("confidence", detection.path("score").asDouble())
+            .put("x_min", box.path("xmin").asInt())
+            .put("y_min", box.path("ymin").asInt())
+            .put("x_max", box.path("xmax").asInt())
+            .put("y_max", box.path("ymax").asInt());
+      }
+    }
+    return found.put("duration", 0).toString();
+  }
+
+  @Override
+  public void fail(ServingError error) {
+    String body =
+        JSON.createObjectNode().put("success", false).put("error", error.message()).toString();
+    ResponseHeadersBuilder headers = ResponseHeaders.builder(error.code().http());
+    ApiStyle.OLLAMA.errorHeaders(error).forEach(headers::add);
+    response.complete(HttpResponse.of(headers.build(), HttpData.ofUtf8(body)));
+  }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ports.rest;
+
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.rhizome.node.core.engines.ErrorResponse;
+import io.rhizome.node.core.engines.ResponseOrigin;
+import io.rhizome.node.request.api.openai.LanguageModels;
+import io.rhizome.text.Excerpt;
+
+/**
+ * The requests of OpenAI's, Anthropic's and Ollama's APIs whose body names a model: an engine that
+ * has the model answers them, on whichever node.
+ */
+final class EngineEndpoint implements HttpService {
+  private final InferEndpoint.Dependencies parts;
+  private final LanguageModels models;
+
+  EngineEndpoint(InferEndpoint.Dependencies parts, LanguageModels models) {
+    this.models = models;
+    this.parts = parts;
+  }
+
+  String meshName(String asked) {
+    return models.meshName(asked);
+  }
+
+  @Override
+  public HttpResponse serve(ServiceRequestContext ctx, HttpRequest http) {
+    if (namesUnknownResponse(ctx)) {
+      ErrorResponse unknown =
+          ResponseOrigin.notFound(
+              "no response at %s; use an id that POST /v1/responses gave through a node"
+                  .formatted(Excerpt.of(ctx.path())));
+      return HttpResponse.of(HttpStatus.valueOf(unknown.status()), MediaType.JSON, unknown.body());
+    }
+    LanguageModelCall answer = new LanguageModelCall(this, parts, ctx, http.headers());
+    var unused = parts.read(ctx, http).whenComplete(answer::received);
+    return answer.response();
+  }
+
+  /** An id without an origin leads to no engine, unless a body names the model. */
+  private static boolean namesUnknownResponse(ServiceRequestContext ctx) {
+    String path = ctx.path().replaceFirst("/$", "");
+    boolean bodiless =
+        ctx.method() != HttpMethod.POST
+            || (ResponseOrigin.PATH.matcher(path).matches()
+                && ctx.request().headers().contentLength() <= 0
+                && !ctx.request().headers().contains("transfer-encoding"));
+    return bodiless && ResponseOrigin.inPath(path).isEmpty();
+  }
+}

@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ports.rest;
+
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpResponseWriter;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import com.linecorp.armeria.common.stream.ClosedStreamException;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.grpc.SynchronizationContext;
+import io.rhizome.node.base.runtime.Timers;
+import io.rhizome.node.core.engines.EnginePaths;
+import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.core.engines.ErrorResponse;
+import io.rhizome.node.core.engines.JsonRequestBody;
+import io.rhizome.node.core.engines.RequestBody;
+import io.rhizome.node.core.engines.ResponseOrigin;
+import io.rhizome.node.core.engines.ShowRequest;
+import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.api.openai.AnswerRelay;
+import io.rhizome.node.request.api.openai.ApiRoute;
+import io.rhizome.node.request.api.openai.TaskRoute;
+import io.rhizome.node.request.ingress.StreamBody;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.reply.StreamReply;
+import io.rhizome.text.Excerpt;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A request for an engine, and the answer on its way to the client. All state is touched in its
+ * {@link SynchronizationContext} only.
+ */
+final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
+  private static final Logger log = LoggerFactory.getLogger(LanguageModelCall.class);
+
+  /** The number of chunks that may be on their way to the client. */
+  private static final int WINDOW = 16;
+
+  /** Demand is renewed for this many chunks at once, because it passes through every layer. */
+  private static final int RENEWAL = WINDOW / 2;
+
+  /** Proxies close connections on which nothing came for a minute, some after half of that. */
+  private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+  /** The headers that are forwarded between clients and engines. */
+  private static final Set<String> PASSED =
+      Set.of("content-type", "accept", "retry-after", "request-id", "x-request-id");
+
+  /** Prefixes of further forwarded headers. */
+  private static final List<String> PASSED_FAMILIES =
+      List.of("openai-", "anthropic-", "x-ratelimit-", "rhizome-");
+
+  private final EngineEndpoint endpoint;
+  private final InferEndpoint.Dependencies parts;
+  private final ServiceRequestContext ctx;
+  private final RequestHeaders headers;
+  private final String path;
+  private final ApiRoute route;
+  private final HttpResponseWriter out = HttpResponse.streaming();
+  private final SynchronizationContext context =
+      new SynchronizationContext((thread, error) -> onDefect(error));
+  private final Timers timers;
+  private Cancellable timer = () -> {};
+  private AnswerRelay relay;
+  private StreamHandle call = StreamHandle.NONE;
+  private boolean ended;
+
+  /** The number of chunks that were sent since demand was last renewed. */
+  private int sentChunks;
+
+  LanguageModelCall(
+      EngineEndpoint endpoint,
+      InferEndpoint.Dependencies parts,
+      ServiceRequestContext ctx,
+      RequestHeaders headers) {
+    this.endpoint = endpoint;
+    this.parts = parts;
+    this.ctx = ctx;
+    this.headers = headers;
+    this.timers = parts.threads().loops().timers();
+    String asked = ctx.path().replaceFirst("/$", "");
+    // llama.cpp has chats at both paths, other engines only at the longer one.
+    this.path =
+        TaskRoute.OTHER_RERANK_PATHS.contains(asked)
+            ? "/v1/rerank"
+            : asked.equals("/chat/completions") ? "/v1" + asked : asked;
+    this.route = ApiRoute.of(path);
+    this.relay = new AnswerRelay(route, false, this);
+    var unused = out.whenComplete().whenComplete((done, failure) -> context.execute(this::close));
+  }
+
+  /** The answer, which begins when the engine's does. */
+  HttpResponse response() {
+    return out;
+  }
+
+  /** Starts the request once its body is read, or fails it. */
+  void received(BodyReader.@Nullable Body body, @Nullable Throwable failure) {
+    context.execute(
+        () -> {
+          if (ended && body != null) {
+            body.release();
+          } else if (body == null) {
+            relay.fail(parts.errors().errorOfBody(Objects.requireNonNull(failure)));
+          } else {
+            start(body);
+          }
+        });
+  }
+
+  private void start(BodyReader.Body body) {
+    // A stream has no total time limit, only the idle timeout of the serving layer.
+    ctx.clearRequestTimeout();
+    call =
+        parts.ingress().stream(
+            parts.sender(RestGuard.credentials(ctx), headers), new LanguageBody(body), this);
+    call.request(WINDOW);
+  }
+
+  /** A body that names its model, as JSON or as a form. */
+  private final class LanguageBody implements StreamBody {
+    private final BodyReader.Body body;
+    private final Map<String, String> passed = passed(headers);
+    private @Nullable RequestBody fields;
+    private byte[] bytes;
+
+    LanguageBody(BodyReader.Body body) {
+      this.body = body;
+      this.bytes = body.bytes();
+    }
+
+    @Override
+    public boolean isLarge() {
+      return body.isLarge();
+    }
+
+    @Override
+    public Name name() throws MalformedException {
+      if (path.startsWith("/v1/") && !EnginePaths.isOpenAi(path)) {
+        throw new MalformedException("engines get no requests for " + Excerpt.of(path));
+      }
+      ResponseOrigin origin = ResponseOrigin.inPath(path).orElse(null);
+      if (origin != null) {
+        // The id says all, and a body could name another model.
+        bytes = new byte[0];
+        return new Name(endpoint.meshName(origin.model()), 0);
+      }
+      if (path.equals("/api/show")) {
+        bytes = ShowRequest.withModel(bytes);
+      }
+      fields = RequestBody.read(passed, bytes);
+      // curl -d announces a form. vLLM and SGLang refuse that, and any other type but JSON's.
+      if (fields instanceof JsonRequestBody) {
+        passed.put("content-type", "application/json");
+      }
+      String asked =
+          fields
+              .model()
+              .filter(model -> !model.isBlank())
+              .orElseThrow(
+                  () ->
+                      new MalformedException(
+                          "field 'model' is missing or empty; GET /v1/models has all"));
+      return new Name(endpoint.meshName(asked), 0);
+    }
+
+    @Override
+    public EngineRequest message() throws RefusedException {
+      boolean streamed = fields != null && fields.isStreamed(route.streamedByDefault());
+      boolean usageAdded = false;
+      if (streamed
+          && route.offersUsage()
+          && fields instanceof JsonRequestBody json
+          && !json.wantsUsage()) {
+        RefusedException.reserveOrThrow(body.hold(), bytes.length);
+        bytes = json.withUsage();
+        usageAdded = true;
+      }
+      awaitAnswer(streamed, usageAdded);
+      return new EngineRequest(
+          headers.method().name(),
+          ctx.query() == null ? path : path + "?" + ctx.query(),
+          passed,
+          bytes);
+    }
+
+    @Override
+    public void release() {
+      fields = null;
+      bytes = new byte[0];
+      body.release();
+    }
+  }
+
+  private void awaitAnswer(boolean streamed, boolean usageAdded) {
+    context.execute(
+        () -> {
+          relay = new AnswerRelay(route, usageAdded, this);
+          if (streamed && !ended) {
+            keepAlive();
+          }
+        });
+  }
+
+  private static Map<String, String> passed(RequestHeaders headers) {
+    Map<String, String> passed = new HashMap<>();
+    headers.forEach(
+        (name, value) -> {
+          if (isPassed(name.toString())) {
+            passed.putIfAbsent(name.toString(), value);
+          }
+        });
+    return passed;
+  }
+
+  private static boolean isPassed(String header) {
+    return PASSED.contains(header) || PASSED_FAMILIES.stream().anyMatch(header::startsWith);
+  }
+
+  /** Sends keep-alive lines until the response begins. */
+  private void keepAlive() {
+    timer =
+        timers.schedule(
+            () ->
+                context.execute(
+                    () -> {
+                      if (!ended && relay.isWaiting()) {
+                        relay.keepAlive();
+                        keepAlive();
+                      }
+                    }),
+            KEEP_ALIVE_NANOS);
+  }
+
+  @Override
+  public void onHead(int status, Map<String, String> engineHeaders) {
+    Map<String, String> passed = new HashMap<>(engineHeaders);
+    passed.keySet().removeIf(name -> !isPassed(name));
+    context.execute(() -> relay.begin(status, passed));
+  }
+
+  @Override
+  public void onChunk(byte[] bytes) {
+    context.execute(() -> relay.add(bytes));
+  }
+
+  @Override
+  public void onCompleted() {
+    context.execute(() -> relay.end());
+  }
+
+  @Override
+  public void fail(ServingError error) {
+    ErrorResponse response = error.response();
+    if (response == null) {
+      context.execute(() -> relay.fail(error));
+    } else {
+      onHead(response.status(), response.headers());
+      onChunk(response.body());
+      onCompleted();
+    }
+  }
+
+  @Override
+  public void begin(int status, Map<String, String> answerHeaders) {
+    ResponseHeadersBuilder head = ResponseHeaders.builder(HttpStatus.valueOf(status));
+    answerHeaders.forEach(head::add);
+    parts.access().policyAge().ifPresent(age -> head.add(InferEndpoint.POLICY_AGE, age));
+    var unused = out.tryWrite(head.build());
+  }
+
+  @Override
+  public void send(byte[] bytes) {
+    boolean open = bytes.length == 0 || out.tryWrite(HttpData.wrap(bytes));
+    if (open && ++sentChunks == RENEWAL) {
+      sentChunks = 0;
+      var unused = out.whenConsumed().thenRun(() -> call.request(RENEWAL));
+    }
+  }
+
+  @Override
+  public void end() {
+    out.close();
+  }
+
+  @Override
+  public void reset() {
+    out.close(ClosedStreamException.get());
+  }
+
+  /** Releases the request after the response ended or the client disconnected. */
+  private void close() {
+    if (!ended) {
+      ended = true;
+      timer.cancel();
+      call.cancel();
+    }
+  }
+
+  private void onDefect(Throwable error) {
+    log.error("unexpected error in a request for an engine", error);
+    context.execute(() -> relay.fail(new ServingError(ErrorCode.INTERNAL, "internal error")));
+  }
+}

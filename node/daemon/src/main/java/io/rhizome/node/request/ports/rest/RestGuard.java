@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ports.rest;
+
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.server.HttpService;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.netty.util.AsciiString;
+import io.netty.util.AttributeKey;
+import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.core.access.AccessException;
+import io.rhizome.node.core.access.Caller;
+import io.rhizome.node.core.access.ClientCredentials;
+import io.rhizome.node.core.access.KeyText;
+import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.core.access.PortAuthenticator;
+import io.rhizome.node.request.serving.reply.ServingError;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Authorizes HTTP requests before their bodies are read. */
+public final class RestGuard {
+  /** The alternative to the {@code authorization} header. */
+  static final AsciiString API_KEY = AsciiString.cached("x-api-key");
+
+  private static final AttributeKey<Caller> CALLER =
+      AttributeKey.valueOf(RestGuard.class, "CALLER");
+
+  private static final AttributeKey<ClientCredentials> CREDENTIALS =
+      AttributeKey.valueOf(RestGuard.class, "CREDENTIALS");
+
+  private final PortAuthenticator authenticator;
+  private final InFlightBytes unknownCallers =
+      InFlightBytes.forUnknownCallers(BodyReader.MAX_UNKNOWN_BYTES, System::nanoTime);
+
+  RestGuard(PortAuthenticator authenticator) {
+    this.authenticator = authenticator;
+  }
+
+  /**
+   * Returns the memory budget of bodies that carry their own proof, until it is checked. It is
+   * separate, so that callers without a key cannot take the memory of those with one.
+   */
+  InFlightBytes unknownCallers() {
+    return unknownCallers;
+  }
+
+  /** Wraps a service so that it requires a permission. */
+  public HttpService of(Permission permission, HttpService service) {
+    return (ctx, request) -> {
+      try {
+        ClientCredentials credentials = credentials(ctx, request.headers());
+        ctx.setAttr(CALLER, credentials.require(permission));
+        ctx.setAttr(CREDENTIALS, credentials);
+      } catch (AccessException e) {
+        return RestErrors.respond(ctx, ServingError.of(e));
+      }
+      return service.serve(ctx, request);
+    };
+  }
+
+  /** Returns the credentials in a request's headers, unchecked. */
+  ClientCredentials credentials(ServiceRequestContext ctx, RequestHeaders headers) {
+    return credentials(
+        ctx, KeyText.fromHeaders(headers.get(HttpHeaderNames.AUTHORIZATION), headers.get(API_KEY)));
+  }
+
+  /** Returns the credentials of a client that showed this key, unchecked. */
+  ClientCredentials credentials(ServiceRequestContext ctx, @Nullable String key) {
+    return new ClientCredentials(authenticator, ctx.remoteAddress(), key, null);
+  }
+
+  /** Returns the credentials of an authorized request. */
+  public static ClientCredentials credentials(ServiceRequestContext ctx) {
+    return Objects.requireNonNull(ctx.attr(CREDENTIALS), "a guard comes first");
+  }
+
+  /** Returns the caller of an authorized request. */
+  public static Caller caller(ServiceRequestContext ctx) {
+    return Objects.requireNonNull(ctx.attr(CALLER), "a guard comes first");
+  }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ports.rest.connection;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/** Tells a client that speaks plain HTTP to a port with TLS what to do. First in the pipeline. */
+public final class PlainTextRefusal extends ByteToMessageDecoder {
+  private static final String BODY = "{\"error\":\"this port speaks TLS: use https://\"}";
+  private static final String ANSWER =
+      "HTTP/1.1 400 Bad Request\r\nContent-Type: application/json\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s"
+          .formatted(BODY.length(), BODY);
+
+  @Override
+  protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+    if (Character.isUpperCase(in.getByte(in.readerIndex()))) {
+      // A letter starts an HTTP method, but never a TLS record.
+      in.skipBytes(in.readableBytes());
+      context
+          .writeAndFlush(Unpooled.copiedBuffer(ANSWER, StandardCharsets.US_ASCII))
+          .addListener(ChannelFutureListener.CLOSE);
+    } else {
+      context.pipeline().remove(this);
+    }
+  }
+}

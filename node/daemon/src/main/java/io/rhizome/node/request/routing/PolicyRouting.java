@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.routing;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.rhizome.gossip.Member;
+import io.rhizome.node.core.resources.Places;
+import io.rhizome.node.policy.ParsedResources;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.request.serving.view.RouteLimits;
+import io.rhizome.node.request.serving.view.Routing;
+import io.rhizome.scheduler.LinkState;
+import io.rhizome.scheduler.Place;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.RouteRules;
+import io.rhizome.scheduler.Router;
+import io.rhizome.scheduler.routers.Routers;
+import java.time.LocalTime;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Implements routing from the policy's {@code Route} and {@code Site} resources.
+ *
+ * <p>The rules of all matching routes apply together, and the most specific route selects the
+ * router. A router keeps its state until its own configuration changes. If this node lacks a
+ * route's router, it logs a warning and uses the default router with the route's rules.
+ * Thread-safe; does not block.
+ */
+public final class PolicyRouting implements Routing {
+  private static final Logger log = LoggerFactory.getLogger(PolicyRouting.class);
+  private static final JsonMapper JSON = JsonMapper.builder().build();
+  private static final String ROUTE = "Route";
+  private static final String SITE = "Site";
+
+  private final Routers routers;
+  private final Supplier<LocalTime> timeOfDay;
+  private final Router byDefault;
+  private final Router engineDefault;
+  private final ParsedResources<Site> parsedSites =
+      new ParsedResources<>(SITE, resource -> site(resource.key().name(), spec(resource)));
+  private volatile Rules rules;
+  private volatile Map<String, LinkState> avoidedLinks = Collections.emptyMap();
+
+  /** A route with its router, if it names one. */
+  private record Routed(Route route, Router router, boolean own) {}
+
+  /** A site's location and its link prices by destination site. */
+  private record Site(Place place, SortedMap<String, Double> prices) {}
+
+  private record Rules(
+      List<Routed> routes,
+      Map<String, Site> sites,
+      List<Router> routers,
+      List<Router> engineRouters) {}
+
+  private PolicyRouting(Routers routers, Supplier<LocalTime> timeOfDay) {
+    this.routers = routers;
+    this.timeOfDay = timeOfDay;
+    this.byDefault = routers.create(Routers.DEFAULT, Collections.emptySortedMap());
+    this.engineDefault = routers.create(Routers.ENGINE_DEFAULT, Collections.emptySortedMap());
+    this.rules =
+        new Rules(
+            List.of(), Collections.emptySortedMap(), List.of(byDefault), List.of(engineDefault));
+  }
+
+  /**
+   * Creates a routing that watches the policy store.
+   *
+   * @param timeOfDay the current time in UTC
+   */
+  public static PolicyRouting watching(
+      PolicyStore store, Routers routers, Supplier<LocalTime> timeOfDay) {
+    PolicyRouting routing = new PolicyRouting(routers, timeOfDay);
+    var unused = PolicyWatcher.ofKinds(store, Set.of(ROUTE, SITE)::contains, routing::applyPolicy);
+    return routing;
+  }
+
+  /** Sets the links of this node's site that are not open, by the other site. */
+  public void setAvoidedLinks(Map<String, LinkState> links) {
+    avoidedLinks = links;
+  }
+
+  private void applyPolicy(PolicySnapshot policy) {
+    List<Routed> routes = new ArrayList<>();
+    for (Resource resource : policy.list(ROUTE).values()) {
+      routes.add(routed(route(resource)));
+    }
+    routes.sort(
+        Comparator.comparingInt((Routed routed) -> routed.route().specificity())
+            .reversed()
+            .thenComparing(routed -> routed.route().name()));
+    Map<String, Site> sites = parsedSites.of(policy);
+    List<Router> own = routes.stream().filter(Routed::own).map(Routed::router).toList();
+    rules = new Rules(List.copyOf(routes), sites, with(byDefault, own), with(engineDefault, own));
+  }
+
+  private static List<Router> with(Router first, List<Router> others) {
+    return Stream.concat(Stream.of(first), others.stream()).toList();
+  }
+
+  /**
+   * Parses a route. An unparsable route keeps its previous definition, or else rejects its
+   * requests.
+   */
+  private Route route(Resource resource) {
+    String name = resource.key().name();
+    JsonNode spec = spec(resource);
+    try {
+      return Route.of(name, spec);
+    } catch (RuntimeException e) {
+      Optional<Route> last =
+          rules.routes().stream().map(Routed::route).filter(r -> r.name().equals(name)).findFirst();
+      log.warn(
+          "Route/{} cannot be read by this release; {}: {}",
+          name,
+          last.isPresent() ? "its previous definition stays in effect" : "its requests are refused",
+          e.toString());
+      return last.orElseGet(() -> Route.unparsable(name, spec));
+    }
+  }
+
+  private Routed routed(Route route) {
+    if (route.router().name().isEmpty()) {
+      return new Routed(route, byDefault, false);
+    }
+    for (Routed known : rules.routes()) {
+      if (known.own()
+          && known.route().name().equals(route.name())
+          && known.route().router().equals(route.router())) {
+        return new Routed(route, known.router(), true);
+      }
+    }
+    try {
+      return new Routed(
+          route, routers.create(route.router().name(), route.router().parameters()), true);
+    } catch (IllegalArgumentException e) {
+      log.warn("Route/{} is routed by {}: {}", route.name(), Routers.DEFAULT, e.getMessage());
+      return new Routed(route, byDefault, false);
+    }
+  }
+
+  private static JsonNode spec(Resource resource) {
+    try {
+      return JSON.readTree(resource.body());
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException("policy holds JSON only: " + resource.key(), e);
+    }
+  }
+
+  private static Site site(String name, JsonNode spec) {
+    SortedMap<String, Double> prices = new TreeMap<>();
+    for (JsonNode link : spec.path("links")) {
+      prices.put(link.path("to").asText(), link.path("pricePerGb").asDouble(0));
+    }
+    return new Site(Places.ofSite(name, spec), prices);
+  }
+
+  @Override
+  public Router router(Request request) {
+    return router(request, byDefault);
+  }
+
+  @Override
+  public Router engineRouter(Request request) {
+    return router(request, engineDefault);
+  }
+
+  private Router router(Request request, Router otherwise) {
+    for (Routed routed : rules.routes()) {
+      if (routed.own() && routed.route().isFor(request)) {
+        return routed.router();
+      }
+    }
+    return otherwise;
+  }
+
+  @Override
+  public List<Router> routers() {
+    return rules.routers();
+  }
+
+  @Override
+  public List<Router> engineRouters() {
+    return rules.engineRouters();
+  }
+
+  @Override
+  public RouteRules rules(Request request) {
+    RouteRules all = RouteRules.NONE;
+    for (Routed routed : rules.routes()) {
+      if (routed.route().isFor(request)) {
+        all = all.and(routed.route().rules(timeOfDay.get()));
+      }
+    }
+    return all;
+  }
+
+  /** Returns whether a route restricts the places at which a model may run, for any tenant. */
+  public boolean hasLocationRules(String model) {
+    return rules.routes().stream()
+        .map(Routed::route)
+        .filter(route -> route.models().matcher(model).matches())
+        .anyMatch(route -> route.rules().closedFor("").objectionToRun(Place.UNKNOWN) != null);
+  }
+
+  @Override
+  public RouteLimits limits(Request request) {
+    RouteLimits all = RouteLimits.NONE;
+    for (Routed routed : rules.routes()) {
+      if (routed.route().isFor(request)) {
+        all = all.and(routed.route().limits());
+      }
+    }
+    return all;
+  }
+
+  /** Uses the member's {@code Site} resource, or its admission labels if there is none. */
+  @Override
+  public Place place(Member member, Member from) {
+    Place place = place(member);
+    String here = from.state().labels().getOrDefault("site", "");
+    if (place.site().equals(here)) {
+      return place;
+    }
+    place = place.withLink(avoidedLinks.getOrDefault(place.site(), LinkState.OPEN));
+    Site site = rules.sites().get(here);
+    return site == null ? place : place.withPrice(site.prices().getOrDefault(place.site(), 0.0));
+  }
+
+  /** Returns the rule of the routes for all tenants that keeps a model from a relay, or null. */
+  public @Nullable String objectionToRelay(String model, Member relay) {
+    return rules(Request.entering(model, 0, 0)).closedFor("").objectionToPass(place(relay));
+  }
+
+  @Override
+  public boolean mayCarry(Member member, Member relay) {
+    Place there = place(member);
+    Place passed = place(relay);
+    return (there.zone().isEmpty() || there.zone().equals(passed.zone()))
+        && passed.securityLevel() >= there.securityLevel();
+  }
+
+  /** The region that a {@code Site} resource gives its site, if there is one. */
+  public Optional<String> regionOf(String site) {
+    return Optional.ofNullable(rules.sites().get(site))
+        .map(known -> known.place().region())
+        .filter(region -> !region.isEmpty());
+  }
+
+  private Place place(Member member) {
+    Map<String, String> labels = member.state().labels();
+    Site site = rules.sites().get(labels.getOrDefault("site", ""));
+    return (site != null ? site.place() : Places.ofLabels(labels))
+        .withEncrypted(Places.isEncrypted(labels));
+  }
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.serving;
+
+import io.rhizome.node.core.engines.EngineFailure;
+import io.rhizome.node.core.engines.EngineListener;
+import io.rhizome.node.core.engines.TokenReader;
+import io.rhizome.scheduler.prompts.EngineCache;
+import java.util.Map;
+
+/** Forwards the response of a local engine, and tells the {@link EngineCache} what it shows. */
+final class CacheObserver implements EngineListener {
+  static final int FIRST_ERROR_STATUS = 400;
+
+  private final EngineCache.Turn turn;
+  private final EngineListener reply;
+  private final TokenReader tokens = new TokenReader();
+
+  CacheObserver(EngineCache.Turn turn, EngineListener reply) {
+    this.turn = turn;
+    this.reply = reply;
+  }
+
+  @Override
+  public void onHead(int status, Map<String, String> headers) {
+    if (status < FIRST_ERROR_STATUS) {
+      turn.onFirstToken();
+    }
+    reply.onHead(status, headers);
+  }
+
+  @Override
+  public void onChunk(byte[] bytes) {
+    if (turn.isInformative()) {
+      tokens.read(bytes);
+    }
+    reply.onChunk(bytes);
+  }
+
+  @Override
+  public void onCompleted() {
+    turn.onEnded();
+    if (tokens.input() > 0 && tokens.cached() >= 0) {
+      turn.onCachedShare((double) tokens.cached() / tokens.input());
+    }
+    reply.onCompleted();
+  }
+
+  @Override
+  public void onFailed(EngineFailure failure) {
+    turn.onEnded();
+    reply.onFailed(failure);
+  }
+}

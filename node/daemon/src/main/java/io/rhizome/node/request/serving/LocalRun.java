@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.serving;
+
+import io.grpc.MethodDescriptor.Marshaller;
+import io.grpc.protobuf.ProtoUtils;
+import io.rhizome.node.core.models.store.ModelUse;
+import io.rhizome.node.core.models.store.ReadyModel;
+import io.rhizome.node.executor.Executor;
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.executor.Executor.Inference;
+import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.tensors.InferenceCodec;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.admission.Batch;
+import io.rhizome.scheduler.admission.Ticket;
+import io.rhizome.store.Manifest;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An attempt on the local executor: decodes the request, waits for admission, runs the model and
+ * encodes the response.
+ *
+ * <p>Calls exactly one method of its {@link Listener}, or at most one after cancellation.
+ * Thread-safe.
+ */
+final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancellable {
+  private static final Marshaller<ModelInferResponse> RESPONSES =
+      ProtoUtils.marshaller(ModelInferResponse.getDefaultInstance());
+
+  /** Receives the outcome of the attempt. */
+  interface Listener {
+    void answered(InputStream response);
+
+    void failed(ServingError error);
+  }
+
+  private final ServingContext node;
+  private final Manifest model;
+  private final ModelUse use;
+  private final InferenceCodec.Decoded decoded;
+  private final Inference inference;
+  private final String path;
+  private final RunTimer timing;
+  private final Listener end;
+  private final Ticket<AdmissionDriver.Run> ticket;
+  private List<Integer> truncated = List.of();
+  private @Nullable InputStream response;
+  private @Nullable Cancellable running;
+  private boolean cancelled;
+
+  private LocalRun(
+      ServingContext node,
+      InboundRequest inbound,
+      ReadyModel model,
+      ModelUse use,
+      InferenceCodec.Decoded decoded,
+      String path,
+      RunTimer timing,
+      Listener end) {
+    this.node = node;
+    this.model = model.manifest();
+    this.use = use;
+    this.decoded = decoded;
+    this.inference =
+        new Inference(model.id(), decoded.inputs(), decoded.outputs(), inbound.deadlineNanos());
+    this.path = path;
+    this.timing = timing;
+    this.end = end;
+    Request request = inbound.request();
+    this.ticket =
+        new Ticket<>(
+            request.model(),
+            request.client().tenant(),
+            request.priority(),
+            inbound.deadlineNanos(),
+            node.executor()
+                .batch(inference)
+                .map(batch -> new Batch(batch.kind(), batch.rows(), batch.mostRows()))
+                .orElse(null),
+            this);
+  }
+
+  /**
+   * Starts an attempt.
+   *
+   * @param path the nodes that the request visited, for the response
+   * @return null, without any callback, if the version is not loaded
+   */
+  static @Nullable Cancellable begin(
+      ServingContext node,
+      InboundRequest inbound,
+      long version,
+      String path,
+      Tracing.@Nullable Span span,
+      Listener end) {
+    Optional<ReadyModel> model = node.models().ready(inbound.request().model(), version);
+    if (model.isEmpty()) {
+      return null;
+    }
+    ModelUse use = node.models().use(model.get().id());
+    if (!use.begin(node.clock().getAsLong())) {
+      return null;
+    }
+    Manifest manifest = model.get().manifest();
+    RunTimer timing =
+        new RunTimer(
+            node.counters().model(manifest.name(), manifest.version()), node.clock(), span);
+    InferenceCodec.Decoded decoded;
+    try {
+      decoded = InferenceCodec.decode(inbound.message());
+    } catch (MalformedException e) {
+      ServingError error = new ServingError(ErrorCode.INVALID, String.valueOf(e.getMessage()));
+      use.end();
+      timing.failed(error);
+      end.failed(error);
+      return () -> {};
+    }
+    LocalRun run = new LocalRun(node, inbound, model.get(), use, decoded, path, timing, end);
+    timing.queued();
+    node.admission().offer(run.ticket);
+    return run;
+  }
+
+  @Override
+  public void run(List<AdmissionDriver.Run> call) {
+    if (call.size() == 1) {
+      began(node.executor().infer(inference, this));
+      return;
+    }
+    List<LocalRun> runs = call.stream().map(LocalRun.class::cast).toList();
+    runs.stream().skip(1).forEach(run -> run.timing.joinedBatch());
+    List<Cancellable> started =
+        node.executor()
+            .inferTogether(
+                runs.stream().map(run -> new Executor.Call(run.inference, run)).toList());
+    for (int i = 0; i < runs.size(); i++) {
+      runs.get(i).began(started.get(i));
+    }
+  }
+
+  private void began(Cancellable started) {
+    synchronized (this) {
+      running = started;
+      if (!cancelled) {
+        return;
+      }
+    }
+    started.cancel();
+  }
+
+  @Override
+  public void refused(String why, long retryNanos) {
+    fail(new ServingError(ErrorCode.OVERLOADED, why, retryNanos));
+  }
+
+  @Override
+  public void expired() {
+    fail(new ServingError(ErrorCode.DEADLINE_EXCEEDED, "the deadline passed in the queue"));
+  }
+
+  @Override
+  public void cancel() {
+    if (node.admission().cancel(ticket)) {
+      fail(new ServingError(ErrorCode.CANCELLED, "cancelled in the queue"));
+      return;
+    }
+    Cancellable started;
+    synchronized (this) {
+      cancelled = true;
+      started = running;
+    }
+    if (started != null) {
+      started.cancel();
+    }
+  }
+
+  @Override
+  public void onStarted() {
+    timing.started();
+  }
+
+  @Override
+  public void onTruncated(List<Integer> texts) {
+    truncated = texts;
+  }
+
+  @Override
+  public void onResponse(List<Tensor> outputs) {
+    timing.ran();
+    // ModelInfer is unary, so only the last response is kept.
+    response =
+        RESPONSES.stream(
+            InferenceCodec.encode(
+                model, decoded.id(), outputs, truncated, node.view().nameOf(node.self()), path));
+  }
+
+  @Override
+  public void onCompleted() {
+    node.admission().ended(ticket, timing.ranNanos());
+    InputStream answer = response;
+    if (answer == null) {
+      fail(new ServingError(ErrorCode.MODEL_FAILED, "the model gave no response"));
+      return;
+    }
+    use.end();
+    timing.answered();
+    end.answered(answer);
+  }
+
+  @Override
+  public void onFailed(InferenceException failure) {
+    node.admission().ended(ticket, timing.ranNanos());
+    fail(new ServingError(ErrorCode.of(failure.code()), String.valueOf(failure.getMessage())));
+  }
+
+  private void fail(ServingError error) {
+    use.end();
+    timing.failed(error);
+    end.failed(error);
+  }
+}

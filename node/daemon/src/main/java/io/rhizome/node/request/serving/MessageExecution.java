@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.serving;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.protocol.HopMetadata;
+import io.rhizome.node.protocol.HopReport;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.Reply;
+import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.scheduler.Dispatch;
+import io.rhizome.scheduler.DispatchDriver.Attempt;
+import io.rhizome.scheduler.DispatchError;
+import io.rhizome.scheduler.Step;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Executes a unary request, with fallback to other model versions. */
+final class MessageExecution extends RequestExecution implements Cancellable {
+  private static final Logger log = LoggerFactory.getLogger(MessageExecution.class);
+
+  private final VersionFallback versions;
+  private final Function<InboundRequest, Dispatch> redispatch;
+  private final Reply reply;
+  private InboundRequest inbound;
+
+  MessageExecution(
+      ServingContext node,
+      InboundRequest inbound,
+      Runnable release,
+      Dispatch dispatch,
+      Function<InboundRequest, Dispatch> redispatch,
+      Reply reply) {
+    super(node, inbound.request(), inbound.timers(), inbound.caller(), release, dispatch);
+    this.inbound = inbound;
+    this.versions = new VersionFallback(inbound.others());
+    this.redispatch = redispatch;
+    this.reply = reply;
+  }
+
+  @Override
+  Attempt newAttempt(Step.RunHere step) {
+    return new Local(step);
+  }
+
+  @Override
+  RemoteAttempt newAttempt(Step.Forward step) {
+    return new Remote(step);
+  }
+
+  @Override
+  public void onFailed(DispatchError failure) {
+    ServingError error = errorOf(failure);
+    InboundRequest next = versions.next(inbound, error);
+    if (next == null) {
+      end(versions.error(error));
+    } else {
+      inbound = next;
+      restart(next.request(), redispatch.apply(next));
+    }
+  }
+
+  @Override
+  void fail(ServingError error) {
+    versions.onFailed();
+    reply.fail(error);
+  }
+
+  private void onAnswer(Attempt attempt, InputStream response, @Nullable HopReport report) {
+    if (onAnswer(attempt, report)) {
+      versions.onAnswered();
+      reply.answer(response);
+    } else {
+      close(response);
+    }
+  }
+
+  private static void close(InputStream unwanted) {
+    try {
+      unwanted.close();
+    } catch (IOException e) {
+      log.debug("could not close an abandoned response", e);
+    }
+  }
+
+  /** An attempt on this node's own executor. */
+  private final class Local extends Attempt implements LocalRun.Listener {
+    private final Step.RunHere step;
+    private Cancellable running = () -> {};
+
+    Local(Step.RunHere step) {
+      super(step);
+      this.step = step;
+    }
+
+    @Override
+    protected void begin() {
+      Supplier<@Nullable Cancellable> run =
+          () -> LocalRun.begin(node, inbound, step.version(), path(), span, this);
+      Cancellable begun = run.get();
+      if (begun != null) {
+        running = begun;
+      } else if (step.cold() || node.models().isServed(inbound.request().model(), step.version())) {
+        ColdRun cold = new ColdRun(node.coldLoads(), inbound, step.version(), context, run, this);
+        running = cold;
+        cold.begin(node.clock().getAsLong());
+      } else {
+        failed(new ServingError(ErrorCode.UNAVAILABLE, "just unloaded"));
+      }
+    }
+
+    @Override
+    protected void cancel() {
+      running.cancel();
+    }
+
+    @Override
+    public void answered(InputStream response) {
+      context.execute(() -> onAnswer(this, response, null));
+    }
+
+    @Override
+    public void failed(ServingError error) {
+      context.execute(() -> onFailure(this, error, null));
+    }
+  }
+
+  /** An attempt at a peer. */
+  private final class Remote extends RemoteAttempt implements Forwarder.Result {
+    Remote(Step.Forward step) {
+      super(MessageExecution.this, step);
+    }
+
+    @Override
+    Cancellable send(NodeId to, HopMetadata hop, @Nullable TraceContext trace) {
+      return node.forwarder().forward(to, hop, inbound.message(), trace, this);
+    }
+
+    @Override
+    public void onAnswer(InputStream response, @Nullable HopReport report) {
+      traceAnswer(report);
+      context.execute(() -> MessageExecution.this.onAnswer(this, response, report));
+    }
+  }
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.serving;
+
+import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.stats.ModelCounters;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Times the phases of a local run and records them in the model's counters and the trace. Timing
+ * starts at construction. Not thread-safe.
+ *
+ * <pre>
+ * READING -- queued --> WAITING -- started --> RUNNING -- ran --> WRITING -- answered --> ended
+ * any state -- failed --> ended
+ * </pre>
+ */
+final class RunTimer {
+  private final ModelCounters counters;
+  private final LongSupplier clock;
+  private final Tracing.@Nullable Span span;
+  private final long begunNanos;
+  private long queuedNanos;
+  private long startedNanos;
+  private long ranNanos;
+  private boolean waiting;
+  private boolean sharesCall;
+
+  RunTimer(ModelCounters counters, LongSupplier clock, Tracing.@Nullable Span parent) {
+    this.counters = counters;
+    this.clock = clock;
+    this.span = parent == null ? null : parent.run();
+    this.begunNanos = clock.getAsLong();
+  }
+
+  /** The inputs are read; the request waits for a worker. */
+  void queued() {
+    queuedNanos = clock.getAsLong();
+    waiting = true;
+    counters.addPending(1);
+  }
+
+  /** The request runs in the model call of another one, which counts as the execution. */
+  void joinedBatch() {
+    sharesCall = true;
+  }
+
+  /** A worker started the request. */
+  void started() {
+    startedNanos = clock.getAsLong();
+    waiting = false;
+    counters.addPending(-1);
+  }
+
+  /** The model produced its outputs. */
+  void ran() {
+    ranNanos = clock.getAsLong();
+  }
+
+  /** Returns the model's execution time, or -1 if it never started. */
+  long ranNanos() {
+    if (startedNanos == 0) {
+      return -1;
+    }
+    return (ranNanos == 0 ? clock.getAsLong() : ranNanos) - startedNanos;
+  }
+
+  /** The answer is encoded. */
+  void answered() {
+    long queue = startedNanos - queuedNanos;
+    long infer = ranNanos - startedNanos;
+    long input = queuedNanos - begunNanos;
+    long output = clock.getAsLong() - ranNanos;
+    if (sharesCall) {
+      counters.addBatchedSuccess(input, queue, infer, output);
+    } else {
+      counters.addSuccess(input, queue, infer, output);
+    }
+    if (span != null) {
+      span.times(queue, infer);
+      span.end();
+    }
+  }
+
+  void failed(ServingError error) {
+    if (waiting) {
+      waiting = false;
+      counters.addPending(-1);
+    }
+    counters.addFailure(error.code(), clock.getAsLong() - begunNanos);
+    if (span != null) {
+      span.fail(error);
+    }
+  }
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.serving;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.engines.AttachedEngines;
+import io.rhizome.node.core.models.MissingModels;
+import io.rhizome.node.core.models.store.ReadyModels;
+import io.rhizome.node.executor.Executor;
+import io.rhizome.node.request.serving.stats.RequestCounters;
+import io.rhizome.node.request.serving.view.ClusterViewBuilder;
+import io.rhizome.node.request.serving.view.RouterPayloads;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The node's components that all request executions share.
+ *
+ * @param streamIdleNanos the time without progress after which a stream ends
+ * @param clock monotonic time in nanoseconds
+ * @param tracing null if tracing is off
+ * @param observed false if no client waits for the requests, so that no node counts them
+ */
+record ServingContext(
+    NodeId self,
+    ClusterViewBuilder view,
+    MissingModels missing,
+    LoadDomains domains,
+    RouterPayloads payloads,
+    AdmissionDriver admission,
+    ReadyModels models,
+    ColdLoads coldLoads,
+    Executor executor,
+    AttachedEngines engines,
+    Forwarder forwarder,
+    long streamIdleNanos,
+    RequestCounters counters,
+    LongSupplier clock,
+    @Nullable Tracing tracing,
+    boolean observed) {
+  /** Returns a copy whose requests appear in no statistics and begin no traces. */
+  ServingContext unobserved() {
+    return new ServingContext(
+        self,
+        view,
+        missing,
+        domains,
+        payloads,
+        admission,
+        models,
+        coldLoads,
+        executor,
+        engines,
+        forwarder,
+        streamIdleNanos,
+        new RequestCounters(() -> 0, () -> 0),
+        clock,
+        null,
+        false);
+  }
+}

@@ -1,0 +1,317 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.serving;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.engines.EngineFailure;
+import io.rhizome.node.core.engines.EngineListener;
+import io.rhizome.node.core.engines.Requester;
+import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.protocol.HopMetadata;
+import io.rhizome.node.protocol.HopReport;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.ServingError;
+import io.rhizome.node.request.serving.reply.StreamReply;
+import io.rhizome.node.request.serving.stats.ModelCounters;
+import io.rhizome.scheduler.ClusterView;
+import io.rhizome.scheduler.Dispatch;
+import io.rhizome.scheduler.DispatchDriver.Attempt;
+import io.rhizome.scheduler.DispatchError;
+import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.Step;
+import io.rhizome.scheduler.prompts.EngineCache;
+import io.rhizome.scheduler.prompts.Prompt;
+import io.rhizome.scheduler.prompts.PromptLookup;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Executes a request for an engine's model and streams the response. */
+final class StreamExecution extends RequestExecution implements StreamHandle {
+  private InboundStream inbound;
+  private final Supplier<Dispatch> dispatches;
+  private EngineRefusals refusals = new EngineRefusals();
+  private final StreamReply reply;
+
+  /** Runs once, when an engine starts to respond or the request ends before that. */
+  private final Runnable onWaitEnded;
+
+  private final Requester requester;
+  private final PromptLookup lookup;
+
+  /** The call of the latest attempt: there is one at a time, as streams are not hedged. */
+  private StreamHandle call = StreamHandle.NONE;
+
+  /** The number of chunks that the client is ready to take. */
+  private int wanted;
+
+  /** The last time at which a chunk came, or the client asked for the next. */
+  private long lastProgressNanos;
+
+  private Runnable idleTimer = () -> {};
+
+  /** True until an engine begins to answer. */
+  private boolean waiting = true;
+
+  StreamExecution(
+      ServingContext node,
+      InboundStream inbound,
+      Runnable release,
+      Runnable onWaitEnded,
+      Supplier<Dispatch> dispatches,
+      Requester requester,
+      StreamReply reply) {
+    super(node, inbound.request(), inbound.timers(), inbound.caller(), release, dispatches.get());
+    this.dispatches = dispatches;
+    this.inbound = inbound;
+    this.reply = reply;
+    this.onWaitEnded = onWaitEnded;
+    this.requester = requester;
+    this.lookup = new PromptLookup(inbound.prompt(), domain.prompts());
+  }
+
+  @Override
+  public ClusterView view() {
+    return lookup.over(super.view());
+  }
+
+  @Override
+  void start() {
+    lastProgressNanos = node.clock().getAsLong();
+    if (inbound.request().isEntering()) {
+      context.execute(this::watchIdle);
+      LoadRefresh.run(
+          domain, inbound.request(), lookup, inbound.timers(), lastProgressNanos, super::start);
+    } else {
+      super.start();
+    }
+  }
+
+  /** Schedules the idle timeout, counted from the last progress. */
+  private void watchIdle() {
+    idleTimer = schedule(this::onIdleTimer, lastProgressNanos + node.streamIdleNanos());
+  }
+
+  private void onIdleTimer() {
+    if (node.clock().getAsLong() - lastProgressNanos < node.streamIdleNanos()) {
+      watchIdle();
+      return;
+    }
+    String who = wanted > 0 ? StreamReply.SILENT_ENGINE : "the client took nothing for ";
+    String why = who + node.streamIdleNanos() / 1_000_000_000 + " s";
+    end(new ServingError(ErrorCode.DEADLINE_EXCEEDED, why));
+  }
+
+  @Override
+  public void request(int chunks) {
+    context.execute(
+        () -> {
+          if (wanted == 0) {
+            lastProgressNanos = node.clock().getAsLong();
+          }
+          wanted += chunks;
+          call.request(chunks);
+        });
+  }
+
+  @Override
+  Attempt newAttempt(Step.RunHere step) {
+    return new Local(step);
+  }
+
+  @Override
+  RemoteAttempt newAttempt(Step.Forward step) {
+    return new Remote(step);
+  }
+
+  @Override
+  void onFailure(Attempt attempt, ServingError error, @Nullable HopReport report) {
+    if (driver().isPending(attempt)) {
+      refusals.add(error);
+    }
+    super.onFailure(attempt, error, report);
+  }
+
+  @Override
+  public void onFailed(DispatchError error) {
+    if (request().isEntering()
+        && !inbound.message().insists()
+        && refusals.callsForInsisting(error)) {
+      inbound = inbound.with(inbound.message().insisting());
+      refusals = new EngineRefusals();
+      restart(request(), dispatches.get());
+    } else {
+      end(errorOf(error).with(refusals.response(error)));
+    }
+  }
+
+  @Override
+  void fail(ServingError error) {
+    closeStream();
+    reply.fail(error);
+  }
+
+  private void closeStream() {
+    idleTimer.run();
+    stopWaiting();
+  }
+
+  private void stopWaiting() {
+    if (waiting) {
+      waiting = false;
+      onWaitEnded.run();
+    }
+  }
+
+  private void begun(StreamHandle begun) {
+    call = begun;
+    if (wanted > 0) {
+      begun.request(wanted);
+    }
+  }
+
+  private void onHead(Attempt attempt, int status, Map<String, String> headers) {
+    if (driver().onHead(attempt)) {
+      stopWaiting();
+      lastProgressNanos = node.clock().getAsLong();
+      reply.onHead(status, headers);
+    }
+  }
+
+  private void onChunk(Attempt attempt, byte[] bytes) {
+    if (driver().isPending(attempt)) {
+      lastProgressNanos = node.clock().getAsLong();
+      wanted--;
+      reply.onChunk(bytes);
+    }
+  }
+
+  private void onCompleted(Attempt attempt, @Nullable HopReport report) {
+    if (onAnswer(attempt, report)) {
+      closeStream();
+      reply.onCompleted();
+    }
+  }
+
+  static ErrorCode errorCode(EngineFailure.Kind kind) {
+    return switch (kind) {
+      case OVERLOADED -> ErrorCode.OVERLOADED;
+      case REFUSED -> ErrorCode.UNAVAILABLE;
+      case UNSUITABLE -> ErrorCode.UNSUITABLE;
+      case BROKEN -> ErrorCode.MAY_HAVE_RUN;
+      case CANCELLED -> ErrorCode.CANCELLED;
+    };
+  }
+
+  /** An attempt at an engine of this node. */
+  private final class Local extends Attempt implements EngineListener {
+    private final Step.RunHere step;
+    private StreamHandle engine = StreamHandle.NONE;
+    private Runnable endTurn = () -> {};
+
+    Local(Step.RunHere step) {
+      super(step);
+      this.step = step;
+    }
+
+    @Override
+    protected void begin() {
+      String model = inbound.request().model();
+      Load load = domain.ownLoad().apply(node.clock().getAsLong());
+      EngineCache.Turn turn = domain.cache().begin(inbound.prompt(), load);
+      endTurn = turn::onEnded;
+      EngineListener observed = new CacheObserver(turn, this);
+      if (node.models().resident().stream().anyMatch(held -> held.model().equals(model))) {
+        ModelServerRun run = new ModelServerRun(node, inbound, requester, step, context, observed);
+        engine = run;
+        run.begin();
+      } else {
+        ModelCounters counters = node.counters().model(model, step.version());
+        EngineListener counted = new CountedReply(observed, counters, node.clock(), () -> {});
+        engine = node.engines().call(model, inbound.message(), requester, counted);
+      }
+      begun(engine);
+    }
+
+    @Override
+    protected void cancel() {
+      endTurn.run();
+      engine.cancel();
+    }
+
+    @Override
+    public void onHead(int status, Map<String, String> headers) {
+      context.execute(
+          () -> {
+            Map<String, String> all = new HashMap<>(headers);
+            all.put(StreamReply.SERVED_BY, node.view().nameOf(node.self()));
+            all.put(StreamReply.PATH, path());
+            StreamExecution.this.onHead(this, status, all);
+          });
+    }
+
+    @Override
+    public void onChunk(byte[] bytes) {
+      context.execute(() -> StreamExecution.this.onChunk(this, bytes));
+    }
+
+    @Override
+    public void onCompleted() {
+      context.execute(() -> StreamExecution.this.onCompleted(this, null));
+    }
+
+    @Override
+    public void onFailed(EngineFailure failure) {
+      ServingError error =
+          new ServingError(
+              errorCode(failure.kind()),
+              failure.message(),
+              failure.retryNanos(),
+              failure.response());
+      context.execute(() -> onFailure(this, error, null));
+    }
+  }
+
+  /** An attempt at a peer, which passes the answer of its engine on. */
+  private final class Remote extends RemoteAttempt implements Forwarder.StreamResult {
+    private final NodeId holder;
+
+    Remote(Step.Forward step) {
+      super(StreamExecution.this, step);
+      this.holder = Objects.requireNonNullElse(step.target(), step.to());
+    }
+
+    @Override
+    public Prompt prompt() {
+      return inbound.prompt();
+    }
+
+    @Override
+    Cancellable send(NodeId to, HopMetadata hop, @Nullable TraceContext trace) {
+      StreamHandle sent = node.forwarder().stream(to, hop, inbound.message(), trace, this);
+      begun(sent);
+      return sent::cancel;
+    }
+
+    @Override
+    public void onHead(int status, Map<String, String> headers) {
+      if (status < CacheObserver.FIRST_ERROR_STATUS) {
+        domain.prompts().onAnswered(holder, inbound.prompt());
+      }
+      context.execute(() -> StreamExecution.this.onHead(this, status, headers));
+    }
+
+    @Override
+    public void onChunk(byte[] bytes) {
+      context.execute(() -> StreamExecution.this.onChunk(this, bytes));
+    }
+
+    @Override
+    public void onCompleted(@Nullable HopReport report) {
+      traceAnswer(report);
+      context.execute(() -> StreamExecution.this.onCompleted(this, report));
+    }
+  }
+}

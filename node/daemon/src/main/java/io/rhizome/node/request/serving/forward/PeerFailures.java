@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.serving.forward;
+
+import io.grpc.ClientStreamTracer;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.core.engines.ErrorResponse;
+import io.rhizome.node.protocol.HopReport;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.request.serving.Forwarder.Failures;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.ServingError;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Classifies the failure of a call to a peer. Tracks whether the call reached a connection, because
+ * only then can the peer have received the request.
+ */
+class PeerFailures extends ClientStreamTracer.Factory {
+  private static final Logger log = LoggerFactory.getLogger(PeerFailures.class);
+
+  private volatile boolean sent;
+  private volatile @Nullable ErrorResponse response;
+
+  @Override
+  public ClientStreamTracer newClientStreamTracer(
+      ClientStreamTracer.StreamInfo info, Metadata headers) {
+    return new Tracer();
+  }
+
+  /** Records that the request headers were sent. */
+  class Tracer extends ClientStreamTracer {
+    @Override
+    public void outboundHeaders() {
+      sent = true;
+    }
+  }
+
+  /** Keeps the response of the peer's engine for the failure that follows it. */
+  void onEngineError(ErrorResponse engineResponse) {
+    response = engineResponse;
+  }
+
+  void reportFailure(Status status, Metadata trailers, Failures result) {
+    HopReport report = report(trailers);
+    String description = status.getDescription() == null ? "" : status.getDescription();
+    if (report != null) {
+      ErrorCode code = ErrorCode.ofPeer(report.outcome(), status.getCode());
+      result.onFailure(new ServingError(code, description, report.retryNanos(), response), report);
+    } else if (InFlightBytes.isRefusal(description)) {
+      result.onFailure(new ServingError(ErrorCode.OVERLOADED, description), null);
+    } else if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+      // A transport rejected the message size. Another node would do the same.
+      result.onFailure(
+          new ServingError(ErrorCode.TOO_LARGE, description + "; raise request.maxBytes"), null);
+    } else if (status.getCode() == Status.Code.UNIMPLEMENTED) {
+      result.onFailure(
+          new ServingError(
+              ErrorCode.UNAVAILABLE,
+              "the peer's release does not support this call: " + description),
+          null);
+    } else {
+      // The peer sent no report, so only the transport's status is known.
+      result.onBroken(describe(status), sent);
+    }
+  }
+
+  private static String describe(Status status) {
+    Throwable cause = status.getCause();
+    String why = cause == null ? null : cause.getMessage();
+    return status.getCode() + ": " + (why != null ? why : status.getDescription());
+  }
+
+  static @Nullable HopReport report(Metadata trailers) {
+    byte[] value = trailers.get(HopReport.KEY);
+    if (value == null) {
+      return null;
+    }
+    try {
+      return HopReport.decode(value);
+    } catch (MalformedException e) {
+      log.warn("a peer sent a report that cannot be read: {}", e.getMessage());
+      return null;
+    }
+  }
+}

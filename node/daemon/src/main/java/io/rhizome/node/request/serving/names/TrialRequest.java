@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.serving.names;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports the first outcome of one request to a rollout, and ignores later ones. Not thread-safe.
+ */
+public final class TrialRequest {
+  /** A request that is not part of a trial. */
+  public static final TrialRequest NONE = new TrialRequest(null, 0);
+
+  private final long version;
+  private final long begunNanos = System.nanoTime();
+  private @Nullable VersionSteering rollout;
+
+  TrialRequest(@Nullable VersionSteering rollout, long version) {
+    this.rollout = rollout;
+    this.version = version;
+  }
+
+  /** The comparer of this request's answer, until {@link #end}; null if there is none. */
+  public @Nullable AnswerComparer comparer() {
+    return rollout == null ? null : rollout.comparer();
+  }
+
+  /**
+   * Reports an outcome. A cancelled request counts as failed, because that is how a hung version
+   * appears.
+   */
+  public void end(boolean answered) {
+    if (rollout != null) {
+      rollout.record(version, answered, System.nanoTime() - begunNanos);
+      rollout = null;
+    }
+  }
+}

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.serving.names;
+
+import io.rhizome.scheduler.rollout.VersionSplit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The versions that a rollout assigns to requests, and their outcomes. Thread-safe; does not block.
+ */
+public interface VersionSteering {
+  /** The current split of unversioned requests that enter the mesh here. */
+  VersionSplit split();
+
+  /** Counts the outcome on the version that was picked, before any fallback. */
+  void record(long version, boolean answered, long nanos);
+
+  /** The comparer of answers; null if the rollout compares none. */
+  default @Nullable AnswerComparer comparer() {
+    return null;
+  }
+}

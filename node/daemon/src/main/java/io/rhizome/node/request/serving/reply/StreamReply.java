@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.serving.reply;
+
+import java.util.Map;
+
+/**
+ * Receives a streamed answer: {@link #onHead} at most once and first, then chunks, then exactly one
+ * of {@link #onCompleted} and {@link #fail}. Calls come one at a time, on any thread, and must not
+ * block.
+ */
+public interface StreamReply {
+  /** The header that names the node whose engine answered. */
+  String SERVED_BY = "rhizome-served-by";
+
+  /** The header that lists the visited nodes, separated by commas. */
+  String PATH = "rhizome-path";
+
+  /** The start of the error for an engine that hangs. Errors cross nodes as text only. */
+  String SILENT_ENGINE = "the engine sent nothing for ";
+
+  /**
+   * An engine began to answer.
+   *
+   * @param status the HTTP status of the engine, which may be an error of its own
+   * @param headers by their names in lower case: the engine's, {@link #SERVED_BY} and {@link #PATH}
+   */
+  void onHead(int status, Map<String, String> headers);
+
+  /**
+   * The next bytes of the body. Comes only as often as {@link
+   * io.rhizome.node.core.engines.StreamHandle#request} allowed.
+   */
+  void onChunk(byte[] bytes);
+
+  /** The answer is complete. */
+  void onCompleted();
+
+  /** The request failed, or its answer broke off after the head. */
+  void fail(ServingError error);
+}

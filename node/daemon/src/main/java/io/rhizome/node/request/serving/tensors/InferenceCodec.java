@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.serving.tensors;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Truncation;
+import io.rhizome.node.protocol.inference.InferParameter;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
+import io.rhizome.node.protocol.inference.ModelInferRequest.InferRequestedOutputTensor;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
+import io.rhizome.store.Manifest;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Converts between Open Inference Protocol messages and tensors. A request is fully parsed only
+ * here, on the node that runs it or converts it for an engine.
+ */
+public final class InferenceCodec {
+  /** The parameter by which clients of Triton ask for classes in place of an output. */
+  private static final String CLASSES = "classification";
+
+  private static final InferParameter NO_CLASSES =
+      InferParameter.newBuilder().setInt64Param(0).build();
+
+  /**
+   * Bounds the typed contents that a node of release 0.2 forwards. Later entry nodes convert large
+   * contents themselves, within their request limit.
+   */
+  private static final int MAX_CONVERTED_BYTES = 32 << 20;
+
+  private InferenceCodec() {}
+
+  /** A parsed request. */
+  public record Decoded(String id, List<Tensor> inputs, List<String> outputs) {}
+
+  /**
+   * Parses a request without copying raw contents. The executor checks the tensors against the
+   * model.
+   */
+  public static Decoded decode(byte[] message) throws MalformedException {
+    return decode(parse(message));
+  }
+
+  /** Returns the most memory that a message and its tensors take while the request waits. */
+  public static int memoryBytes(byte[] message) {
+    // One byte of typed contents can become an element of eight.
+    long converted = InferMessage.isLarge(message) ? (long) Long.BYTES * message.length : 0;
+    return message.length + (int) Math.min(MAX_CONVERTED_BYTES, converted);
+  }
+
+  /** Returns a request with raw contents for all inputs. */
+  public static ModelInferRequest parse(byte[] message) throws MalformedException {
+    return InferMessage.parse(message).toRaw(Math.max(MAX_CONVERTED_BYTES, message.length));
+  }
+
+  /** Returns the tensors of a request from {@link #parse}. */
+  public static Decoded decode(ModelInferRequest request) throws MalformedException {
+    List<Tensor> inputs = new ArrayList<>(request.getInputsCount());
+    for (int i = 0; i < request.getInputsCount(); i++) {
+      InferInputTensor input = request.getInputs(i);
+      ByteBuffer data = request.getRawInputContents(i).asReadOnlyByteBuffer();
+      inputs.add(
+          new Tensor(input.getName(), InferMessage.datatype(input), input.getShapeList(), data));
+    }
+    List<String> outputs = new ArrayList<>(request.getOutputsCount());
+    for (InferRequestedOutputTensor output : request.getOutputsList()) {
+      requireNoClasses(output);
+      outputs.add(output.getName());
+    }
+    return new Decoded(request.getId(), inputs, outputs);
+  }
+
+  /** Rejects Triton's classification extension, whose clients would misread scores as classes. */
+  private static void requireNoClasses(InferRequestedOutputTensor output)
+      throws MalformedException {
+    InferParameter classes = output.getParametersMap().get(CLASSES);
+    if (classes != null && !classes.equals(NO_CLASSES)) {
+      throw new MalformedException(
+          "output '%s': the parameter %s (class_count) is not supported; push the model with --postprocess 'softmax topk(K)', which adds the output '%s'"
+              .formatted(output.getName(), CLASSES, Manifest.CLASSIFICATION));
+    }
+  }
+
+  /**
+   * Builds a response with raw contents. Parameters name the truncated texts, the serving node and
+   * the path.
+   */
+  public static ModelInferResponse encode(
+      Manifest manifest,
+      String id,
+      List<Tensor> outputs,
+      List<Integer> truncated,
+      String servedBy,
+      String path) {
+    ModelInferResponse.Builder response =
+        ModelInferResponse.newBuilder()
+            .setModelName(manifest.name())
+            .setModelVersion(Long.toString(manifest.version()))
+            .setId(id);
+    for (Tensor output : outputs) {
+      response.addOutputs(
+          ModelInferResponse.InferOutputTensor.newBuilder()
+              .setName(output.name())
+              .setDatatype(output.datatype().name())
+              .addAllShape(output.shape()));
+      ByteString data = UnsafeByteOperations.unsafeWrap(output.data());
+      response.addRawOutputContents(data);
+    }
+    Truncation.mark(response, truncated);
+    return withOrigin(response, servedBy, path).build();
+  }
+
+  /** Adds the parameters that name the serving node and the path. */
+  public static ModelInferResponse.Builder withOrigin(
+      ModelInferResponse.Builder response, String servedBy, String path) {
+    return response
+        .putParameters("rhizome_served_by", text(servedBy))
+        .putParameters("rhizome_path", text(path));
+  }
+
+  private static InferParameter text(String value) {
+    return InferParameter.newBuilder().setStringParam(value).build();
+  }
+}

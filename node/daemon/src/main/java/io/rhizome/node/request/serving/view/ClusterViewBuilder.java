@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.serving.view;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Reachability;
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.core.mesh.PeerPaths;
+import io.rhizome.scheduler.ClusterView;
+import io.rhizome.scheduler.Holders;
+import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.NodeView;
+import io.rhizome.scheduler.Peers;
+import io.rhizome.scheduler.Place;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.RouteRules;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the routers' {@link ClusterView}s from membership, model residency, peer statistics and
+ * this node's load.
+ *
+ * <p>The holder index is refreshed at most once in {@value #MAX_AGE_NANOS} ns, and only for
+ * requested models. A node's load is read only if the node is a candidate. Thread-safe.
+ */
+public final class ClusterViewBuilder {
+  private static final long MAX_AGE_NANOS = 2_000_000;
+
+  private final Supplier<MembershipView> membership;
+  private final Supplier<List<Residency>> resident;
+  private final LongFunction<Load> ownLoad;
+  private final Routing routing;
+  private final Peers peers;
+  private volatile Index latest;
+  private final AtomicInteger failoverChanges = new AtomicInteger();
+  private volatile Failover failover = Failover.NONE;
+
+  /**
+   * Creates the builder and its first index.
+   *
+   * @param resident this node's models
+   * @param ownLoad this node's load at a given time
+   * @param routing supplies route rules and node locations
+   */
+  public ClusterViewBuilder(
+      Supplier<MembershipView> membership,
+      Supplier<List<Residency>> resident,
+      LongFunction<Load> ownLoad,
+      Routing routing,
+      Peers peers,
+      long nowNanos) {
+    this.membership = membership;
+    this.resident = resident;
+    this.ownLoad = ownLoad;
+    this.routing = routing;
+    this.peers = peers;
+    MembershipView members = membership.get();
+    peers.retain(members.members().keySet());
+    this.latest = new Index(members, resident.get(), nowNanos);
+  }
+
+  /** Sets the rules of failover. Call it again whenever their answers change. */
+  public void setFailover(Failover rules) {
+    failover = rules;
+    failoverChanges.incrementAndGet();
+  }
+
+  /** Returns the current view, with the load of the nodes' own executors. */
+  public ClusterView current(long nowNanos) {
+    return current(nowNanos, peers, ownLoad);
+  }
+
+  /** Returns the current view, with the load of one {@code LoadDomain}. */
+  public ClusterView current(long nowNanos, Peers peerStats, LongFunction<Load> here) {
+    Index index = latest;
+    if (nowNanos - index.checkedNanos > MAX_AGE_NANOS) {
+      index = renewed(index, nowNanos);
+      latest = index;
+    }
+    return new Snapshot(index, nowNanos, peerStats, here);
+  }
+
+  private Index renewed(Index index, long nowNanos) {
+    MembershipView members = membership.get();
+    List<Residency> own = resident.get();
+    boolean sameMembers = members.version() == index.members.version();
+    if (sameMembers && own.equals(index.own) && index.failoverVersion == failoverChanges.get()) {
+      index.checkedNanos = nowNanos;
+      return index;
+    }
+    if (!sameMembers) {
+      peers.retain(members.members().keySet());
+    }
+    return new Index(members, own, nowNanos);
+  }
+
+  /** Returns whether the id belongs to a member other than this node. */
+  boolean isMember(NodeId id) {
+    MembershipView members = membership.get();
+    return !id.equals(members.self()) && members.members().containsKey(id);
+  }
+
+  /** Returns a node's name, or its short id if it has none. */
+  public String nameOf(NodeId id) {
+    return membership
+        .get()
+        .member(id)
+        .map(member -> member.state().labels().get("name"))
+        .orElseGet(id::shortName);
+  }
+
+  /** The holders of each model, for one membership version and one list of local models. */
+  private final class Index {
+    final int failoverVersion = failoverChanges.get();
+    final MembershipView members;
+    final List<Residency> own;
+    final Map<String, Holders> holders = new ConcurrentHashMap<>();
+    volatile long checkedNanos;
+
+    Index(MembershipView members, List<Residency> own, long nowNanos) {
+      this.members = members;
+      this.own = List.copyOf(own);
+      this.checkedNanos = nowNanos;
+    }
+
+    Holders holders(String model) {
+      Holders known = holders.get(model);
+      return known != null ? known : find(model);
+    }
+
+    /** Models without holders are not cached, because clients can send any number of names. */
+    private Holders find(String model) {
+      HoldersBuilder found = new HoldersBuilder(model, failover);
+      for (Member member : members.members().values()) {
+        boolean self = member.id().equals(members.self());
+        found.add(member, self ? own : member.state().models(), self || member.status().usable());
+      }
+      if (found.isEmpty()) {
+        return Holders.NONE;
+      }
+      Holders all = found.build();
+      holders.put(model, all);
+      return all;
+    }
+  }
+
+  /** The view at one moment. */
+  private final class Snapshot implements ClusterView {
+    private final Index index;
+    private final long nowNanos;
+    private final Peers peerStats;
+    private final LongFunction<Load> here;
+
+    /** The last node read, since a decision reads its winner several times. Races are harmless. */
+    private @Nullable NodeView last;
+
+    Snapshot(Index index, long nowNanos, Peers peerStats, LongFunction<Load> here) {
+      this.index = index;
+      this.nowNanos = nowNanos;
+      this.peerStats = peerStats;
+      this.here = here;
+    }
+
+    @Override
+    public NodeId self() {
+      return index.members.self();
+    }
+
+    @Override
+    public long nowNanos() {
+      return nowNanos;
+    }
+
+    @Override
+    public Holders holders(String model) {
+      return index.holders(model);
+    }
+
+    @Override
+    public Optional<NodeView> node(NodeId id) {
+      NodeView node = last;
+      if (node == null || !node.id().equals(id)) {
+        node = read(id);
+        last = node;
+      }
+      return Optional.ofNullable(node);
+    }
+
+    private @Nullable NodeView read(NodeId id) {
+      Member member = index.members.members().get(id);
+      if (id.equals(self())) {
+        Place place = member == null ? Place.UNKNOWN : routing.place(member, member);
+        return NodeView.here(id, here.apply(nowNanos), place);
+      }
+      return member == null || !member.status().usable() ? null : peer(member);
+    }
+
+    private NodeView peer(Member member) {
+      boolean suspect = member.status() == Member.Status.SUSPECT;
+      Reachability path =
+          member.reachability() instanceof Reachability.Via via
+              ? indirectPath(member, via)
+              : member.reachability();
+      return peerStats.learnt(
+          nowNanos, NodeView.unheard(member.id(), suspect, path, member.rttNanos(), place(member)));
+    }
+
+    private Reachability indirectPath(Member member, Reachability.Via via) {
+      if (!relays(member.id()).isEmpty()) {
+        return Reachability.DIRECT; // A connection through a relay replaces forwarding by it.
+      }
+      // Gossip knows no routes, so its helper may be in a zone that they exclude.
+      return mayCarry(member, via.relay())
+          ? via
+          : PeerPaths.detours(index.members, member).stream()
+              .filter(relay -> mayCarry(member, relay))
+              .findFirst()
+              .map(Reachability.Via::new)
+              .orElse(via);
+    }
+
+    private boolean mayCarry(Member member, NodeId relay) {
+      return index
+          .members
+          .member(relay)
+          .filter(other -> routing.mayCarry(member, other))
+          .isPresent();
+    }
+
+    @Override
+    public List<NodeId> relays(NodeId id) {
+      Member member = index.members.members().get(id);
+      return member == null ? List.of() : PeerPaths.relays(index.members, member);
+    }
+
+    @Override
+    public String name(NodeId id) {
+      return nameOf(id);
+    }
+
+    @Override
+    public long retryNanos(NodeId holder, Request request) {
+      return peerStats.retryNanos(nowNanos, holder, request);
+    }
+
+    private Place place(Member member) {
+      return routing.place(member, index.members.members().getOrDefault(self(), member));
+    }
+
+    @Override
+    public RouteRules rules(Request request) {
+      return routing.rules(request);
+    }
+  }
+}

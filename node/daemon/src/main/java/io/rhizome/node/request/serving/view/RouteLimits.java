@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.serving.view;
+
+/**
+ * The timeout and retry limits of a request.
+ *
+ * @param repeatable true if the request is idempotent and may run again after a node is lost
+ * @param timeoutNanos caps the client's deadline; {@link Long#MAX_VALUE} for no cap
+ * @param maxAttempts caps the entry node's attempts, at least 1; {@link Integer#MAX_VALUE} for no
+ *     cap
+ */
+public record RouteLimits(boolean repeatable, long timeoutNanos, int maxAttempts) {
+  /** No limits beyond the node's own. */
+  public static final RouteLimits NONE = new RouteLimits(true, Long.MAX_VALUE, Integer.MAX_VALUE);
+
+  /** Combines two sets of limits, keeping the stricter of each. */
+  public RouteLimits and(RouteLimits other) {
+    return new RouteLimits(
+        repeatable && other.repeatable,
+        Math.min(timeoutNanos, other.timeoutNanos),
+        Math.min(maxAttempts, other.maxAttempts));
+  }
+}

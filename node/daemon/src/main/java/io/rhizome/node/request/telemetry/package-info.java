@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Metrics, traces and logging.
+ *
+ * <p>Start reading at {@link io.rhizome.node.request.telemetry.Metrics}, which reads other
+ * packages' counters on each scrape. Only {@link io.rhizome.node.request.telemetry.OtlpTracing} and
+ * the slow request log run on the request path, and only if configured. Features register their own
+ * metrics. No other package uses OpenTelemetry or Logback.
+ */
+@NullMarked
+package io.rhizome.node.request.telemetry;
+
+import org.jspecify.annotations.NullMarked;

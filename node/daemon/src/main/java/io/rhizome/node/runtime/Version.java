@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.runtime;
-
-/** The version of this build. */
-public final class Version {
-  public static final String NUMBER = "0.4.0";
-
-  private Version() {}
-}

@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/**
- * The secrets that policy names and each node keeps. Depends on no other package of the daemon.
- * Start reading at {@link io.rhizome.node.secret.NodeSecrets}.
- */
-@NullMarked
-package io.rhizome.node.secret;
-
-import org.jspecify.annotations.NullMarked;

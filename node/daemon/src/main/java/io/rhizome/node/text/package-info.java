@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/**
- * Text utilities: escaping, globs and protobuf messages as JSON. Depends on no other package of the
- * node.
- */
-@NullMarked
-package io.rhizome.node.text;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.base.runtime;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class RoundDriverTest {
+  private final AtomicInteger roundsLeft = new AtomicInteger();
+  private final BlockingQueue<Boolean> changes = new LinkedBlockingQueue<>();
+  private final RoundDriver driver = new RoundDriver("test", new FailingRounds());
+
+  @AfterEach
+  void close() {
+    driver.close();
+  }
+
+  @Test
+  void staysIdleWithoutWork() {
+    assertThat(driver.wake()).isFalse();
+    assertThat(driver.isRunning()).isFalse();
+  }
+
+  @Test
+  void runsRoundsDespiteFailuresUntilTheWorkEndsAndAgainWhenWoken() throws InterruptedException {
+    for (int series = 0; series < 2; series++) {
+      roundsLeft.set(2);
+
+      assertThat(driver.wake()).isTrue();
+
+      assertThat(changes.poll(30, SECONDS)).isTrue();
+      assertThat(changes.poll(30, SECONDS)).isFalse();
+      assertThat(roundsLeft).hasValue(0);
+    }
+  }
+
+  @Test
+  void answersCallsOnItsThread() throws Exception {
+    assertThat(driver.submit(() -> Thread.currentThread().getName()).get(30, SECONDS))
+        .isEqualTo("rhizome-test");
+  }
+
+  @Test
+  void beginsNoRoundsOnceClosed() {
+    roundsLeft.set(1);
+    driver.close();
+
+    assertThat(driver.wake()).isFalse();
+  }
+
+  private final class FailingRounds implements RoundDriver.Rounds {
+    @Override
+    public boolean hasWork() {
+      return roundsLeft.get() > 0;
+    }
+
+    @Override
+    public void runRound() {
+      roundsLeft.decrementAndGet();
+      throw new IllegalStateException("expected by the test");
+    }
+
+    @Override
+    public long intervalNanos() {
+      return 0;
+    }
+
+    @Override
+    public void onRunning(boolean running) {
+      changes.add(running);
+    }
+  }
+}

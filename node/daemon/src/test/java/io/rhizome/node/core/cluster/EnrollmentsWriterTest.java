@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.policy.PolicySnapshot;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.TreeMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class EnrollmentsWriterTest {
+  @TempDir private Path directory;
+
+  private final AtomicReference<Enrollments> newest = new AtomicReference<>(Enrollments.NONE);
+
+  private static Enrollments version(long version) {
+    return Enrollments.of(new PolicySnapshot(version, new TreeMap<>()));
+  }
+
+  @Test
+  void retriesAFailedWrite() throws IOException {
+    EnrollmentFile file = new EnrollmentFile(directory.resolve("policy"));
+    EnrollmentsWriter writer = new EnrollmentsWriter(file, newest::get, Runnable::run);
+    Path inTheWay = Files.createDirectories(directory.resolve("policy/admissions/x"));
+    newest.set(version(7));
+
+    writer.update();
+    assertThat(file.load()).isEmpty();
+    Files.delete(inTheWay);
+    Files.delete(inTheWay.getParent());
+    writer.update();
+
+    assertThat(file.load().orElseThrow().policy().version()).isEqualTo(7);
+  }
+
+  @Test
+  void writesLaterIfTheExecutorRejectsTheTask() throws IOException {
+    EnrollmentFile file = new EnrollmentFile(directory.resolve("policy"));
+    AtomicBoolean full = new AtomicBoolean(true);
+    EnrollmentsWriter writer =
+        new EnrollmentsWriter(
+            file,
+            newest::get,
+            task -> {
+              if (full.get()) {
+                throw new RejectedExecutionException("4096 tasks wait");
+              }
+              task.run();
+            });
+    newest.set(version(7));
+
+    writer.update();
+    full.set(false);
+    writer.update();
+
+    assertThat(file.load()).isPresent();
+  }
+
+  /** The directory contains the mesh key. */
+  @Test
+  void onlyTheNodesUserMayEnterTheDirectoryOfPolicy() throws IOException {
+    Path policy = Files.createDirectories(directory.resolve("policy"));
+    Files.setPosixFilePermissions(policy, PosixFilePermissions.fromString("rwxr-xr-x"));
+
+    var unused = new EnrollmentFile(policy);
+
+    assertThat(Files.getPosixFilePermissions(policy))
+        .isEqualTo(PosixFilePermissions.fromString("rwx------"));
+  }
+}

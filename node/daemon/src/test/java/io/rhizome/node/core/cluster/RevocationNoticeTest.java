@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.problem.Problem;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RevocationNoticeTest {
+  private static final long NEVER = Long.MAX_VALUE;
+
+  @TempDir Path data;
+  private long nowNanos;
+
+  private RevocationNotice start(int key) throws IOException {
+    byte[] id = new byte[NodeId.BYTES];
+    Arrays.fill(id, (byte) key);
+    return new RevocationNotice(data, NodeId.of(id), () -> nowNanos);
+  }
+
+  private RevocationNotice reported() throws IOException {
+    RevocationNotice notice = start(1);
+    notice.onRevoked("node a was revoked: stolen");
+    notice.reconcile(true, NEVER);
+    return notice;
+  }
+
+  @Test
+  void aReportOutlastsARestartButNotANewKey() throws IOException {
+    assertThat(start(1).isReported()).isFalse();
+    var unused = reported();
+
+    List<String> heard = new ArrayList<>();
+    start(1).whenReported(heard::add, Runnable::run);
+    assertThat(heard).containsExactly("node a was revoked: stolen");
+    assertThat(start(2).isReported()).isFalse();
+  }
+
+  @Test
+  void onlyALaterConfirmationByTheVotersRefutesAReport() throws IOException {
+    RevocationNotice notice = reported();
+    long delay = RevocationNotice.REFUTATION_DELAY_NANOS;
+    nowNanos += 2 * delay;
+
+    notice.reconcile(true, 2 * delay - 1);
+    assertThat(start(1).isReported()).as("confirmed just after the report").isTrue();
+    notice.reconcile(false, 0);
+    assertThat(start(1).isReported()).as("revoked in its own policy").isTrue();
+    notice.reconcile(true, 0);
+    assertThat(start(1).isReported()).isFalse();
+    assertThat(notice.problems()).extracting(Problem::remedy).containsExactly("restart it");
+  }
+}

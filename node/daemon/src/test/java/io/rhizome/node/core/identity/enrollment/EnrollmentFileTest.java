@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity.enrollment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class EnrollmentFileTest {
+  @TempDir Path dir;
+
+  /** The directory contains the mesh key and the whole policy. */
+  @Test
+  void onlyTheNodesUserMayEnterThePolicyDirectory() throws Exception {
+    Path policy = Files.createDirectory(dir.resolve("policy"));
+    Files.setPosixFilePermissions(policy, PosixFilePermissions.fromString("rwxr-xr-x"));
+    new EnrollmentFile(policy).save(Enrollments.NONE);
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(policy)))
+        .isEqualTo("rwx------");
+  }
+}

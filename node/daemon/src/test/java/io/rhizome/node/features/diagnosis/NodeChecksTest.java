@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.diagnosis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.Severity;
+import io.rhizome.node.policy.PolicyStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class NodeChecksTest {
+  private static final long GIB = 1L << 30;
+  private static final long MINUTE = Duration.ofMinutes(1).toNanos();
+
+  private static Optional<Problem> policy(long ageNanos, long expectedNanos, long uptimeNanos) {
+    return NodeChecks.policy(
+        new PolicyStatus(
+            PolicyStatus.Role.FOLLOWER, List.of(), Optional.empty(), 0, 7, ageNanos, expectedNanos),
+        uptimeNanos);
+  }
+
+  @Test
+  void aDiskIsFullIfLittleIsFreeBothInBytesAndAsAShare() {
+    assertThat(NodeChecks.disk(50 * GIB, 1000 * GIB)).isEmpty();
+    assertThat(NodeChecks.disk(2 * GIB, 8 * GIB)).isEmpty();
+    assertThat(NodeChecks.disk(0, 0)).isEmpty();
+    assertThat(NodeChecks.disk(4 * GIB, 100 * GIB).map(Problem::severity))
+        .contains(Severity.WARNING);
+    assertThat(NodeChecks.disk(90 << 20, 200 << 20).map(Problem::severity))
+        .contains(Severity.CRITICAL);
+  }
+
+  @Test
+  void policyIsOldTwoMinutesAfterItsConfirmationWasDue() {
+    assertThat(policy(2 * MINUTE, MINUTE / 2, 9 * MINUTE)).isEmpty();
+    assertThat(policy(Long.MAX_VALUE, 0, MINUTE)).isEmpty();
+    assertThat(policy(Long.MAX_VALUE, 0, 3 * MINUTE).orElseThrow().summary())
+        .contains("version 7", "3 minutes");
+  }
+}

@@ -1,0 +1,415 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.engines;
+
+import static io.rhizome.node.features.engines.ScriptedServer.answer;
+import static io.rhizome.node.features.engines.ScriptedServer.write;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.rhizome.gossip.Bytes;
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.core.engines.EngineModel;
+import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.engines.Requester;
+import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.scheduler.prompts.Prompt;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class EngineRegistryTest {
+  private static final EventLoops LOOPS = new EventLoops(1);
+  private static final NodeId LOWER = id(1);
+  private static final NodeId SELF = id(2);
+  private static final String LIST =
+      "{\"data\":[{\"id\":\"llama3.2:3b\",\"owned_by\":\"vllm\",\"max_model_len\":100}]}";
+
+  @TempDir Path dir;
+
+  private final List<AutoCloseable> open = new ArrayList<>();
+  private final AtomicLong nowNanos = new AtomicLong();
+  private volatile String list = LIST;
+  private boolean locationRules;
+  private MembershipView members = new MembershipView(SELF, 1, new TreeMap<>());
+
+  private static NodeId id(int first) {
+    byte[] bytes = new byte[NodeId.BYTES];
+    bytes[0] = (byte) first;
+    return NodeId.of(bytes);
+  }
+
+  @AfterAll
+  static void stop() {
+    LOOPS.close();
+  }
+
+  @AfterEach
+  void close() throws Exception {
+    for (AutoCloseable each : open) {
+      each.close();
+    }
+  }
+
+  private EngineRegistry engines() throws IOException {
+    EngineRegistry engines =
+        EngineRegistry.open(
+            List.of(),
+            dir.resolve("engines.json"),
+            DiskSeal.NONE,
+            new EngineRegistry.Dependencies(
+                new ParserThreads(LOOPS, Runnable::run),
+                () -> members,
+                () -> "10.0.0.2",
+                held -> {},
+                List::of,
+                () -> false,
+                model -> locationRules,
+                () -> Bytes.of(new byte[32]),
+                nowNanos::get));
+    open.add(engines);
+    return engines;
+  }
+
+  /** An engine that answers each request for its model with {@code name}. */
+  private ScriptedServer engine(String name) throws IOException {
+    ScriptedServer server =
+        new ScriptedServer(
+            (out, self) -> {
+              boolean listing = self.requests.remove().startsWith("GET /v1/models");
+              write(out, answer("200 OK", listing ? list : name));
+            });
+    open.add(server);
+    return server;
+  }
+
+  private static String ask(EngineRegistry engines, String prompt) throws InterruptedException {
+    return ask(engines, "/v1/completions", FakeRequester.ANONYMOUS, prompt);
+  }
+
+  private static String ask(EngineRegistry engines, String path, Requester requester, String prompt)
+      throws InterruptedException {
+    RecordedReply reply = new RecordedReply();
+    byte[] body =
+        "{\"model\":\"llama3.2-3b\",\"prompt\":\"%s\"}"
+            .formatted(prompt)
+            .getBytes(StandardCharsets.UTF_8);
+    EngineRequest request = new EngineRequest("POST", path, Map.of(), body);
+    engines.call("llama3.2-3b", request, requester, reply).request(10);
+    String first = reply.next();
+    return first.startsWith("head") ? reply.next() : first;
+  }
+
+  @Test
+  void keepsAConversationAtTheEngineOfThisNodeThatHasItsCache() throws Exception {
+    EngineRegistry engines = engines();
+    String first = engine("first").address().toString();
+    String second = engine("second").address().toString();
+    engines.attach(first, Map.of(), "lab", "", EngineScope.DEFAULT);
+    engines.attach(second, Map.of(), "plant", "", EngineScope.DEFAULT);
+    engines.attach(
+        engine("third").address().toString(), Map.of(), "plant", "", EngineScope.DEFAULT);
+    FakeRequester atPlant = new FakeRequester("", Set.of(), Set.of("plant"));
+    FakeRequester anywhere = FakeRequester.ANONYMOUS;
+    String path = "/v1/completions";
+
+    assertThat(ask(engines, path, atPlant.with(Prompt.of(128, List.of(1, 2))), "a"))
+        .contains("second");
+
+    assertThat(ask(engines, path, anywhere.with(Prompt.of(192, List.of(1, 2, 3))), "ab"))
+        .contains("second");
+    assertThat(ask(engines, path, anywhere.with(Prompt.of(128, List.of(7, 8))), "c"))
+        .contains("first");
+  }
+
+  @Test
+  void keepsAttachedEnginesOverRestarts() throws Exception {
+    String url = engine("one").address().toString();
+    EngineRegistry before = engines();
+
+    before.attach(
+        url + "/v1/", Map.of("mine", "llama3.2:3b"), "lab", "secret", EngineScope.DEFAULT);
+
+    assertThat(before.models()).extracting(Residency::model).containsExactly("mine");
+    EngineRegistry after = engines();
+    assertThat(after.list())
+        .singleElement()
+        .satisfies(engine -> assertThat(engine.url()).isEqualTo(url))
+        .satisfies(engine -> assertThat(engine.site()).isEqualTo("lab"));
+    after.tick();
+    await().until(() -> !after.models().isEmpty());
+    after.detach(url);
+    assertThat(after.models()).isEmpty();
+    assertThat(engines().list()).isEmpty();
+  }
+
+  @Test
+  void countsTheCopyThatRenamesALargeRequest() throws Exception {
+    list = LIST.replace(",\"max_model_len\":100", "");
+    EngineRegistry engines = engines();
+    engines.attach(engine("one").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+
+    assertThat(ask(engines, "a".repeat(1 << 20))).contains("too many large requests");
+  }
+
+  @Test
+  void changesNothingIfTheListCannotBeWritten() throws Exception {
+    EngineRegistry engines = engines();
+    String kept = engine("kept").address().toString();
+    String other = engine("other").address().toString();
+    engines.attach(kept, Map.of(), "", "", EngineScope.DEFAULT);
+    Files.createDirectories(dir.resolve(".engines.json.tmp/in-the-way"));
+
+    assertThatThrownBy(() -> engines.attach(other, Map.of(), "", "", EngineScope.DEFAULT))
+        .isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> engines.attach(kept, Map.of(), "lab", "", EngineScope.DEFAULT))
+        .isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> engines.detach(kept)).isInstanceOf(IOException.class);
+
+    assertThat(engines.list())
+        .extracting(engine -> engine.url() + engine.site())
+        .containsExactly(kept);
+    assertThat(ask(engines, "hi")).isEqualTo("chunk kept");
+  }
+
+  @Test
+  void readsAListWithoutAFormatNumber() throws Exception {
+    Files.writeString(
+        dir.resolve("engines.json"),
+        """
+        {"engines": [{"url": "http://127.0.0.1:11434", "names": {}, "site": "lab", "key": ""}]}
+        """);
+
+    assertThat(engines().list()).extracting(EngineStatus::site).containsExactly("lab");
+  }
+
+  @Test
+  void setsAsideAListThatItCannotRead() throws Exception {
+    for (String text :
+        List.of(
+            "",
+            "null",
+            "[]",
+            "{\"engines\":[",
+            "{\"engines\":[{}]}",
+            "{\"format\":9,\"engines\":[]}")) {
+      Files.writeString(dir.resolve("engines.json"), text);
+
+      assertThat(engines().list()).isEmpty();
+      assertThat(dir.resolve("engines.json.unread")).hasContent(text);
+      assertThat(dir.resolve("engines.json")).doesNotExist();
+    }
+  }
+
+  @Test
+  void sendsAnAddedPathOnlyToTheEngineThatHasIt() throws Exception {
+    EngineRegistry engines = engines();
+    EngineScope scope = new EngineScope(List.of(), List.of("/v1/summarize"));
+    engines.attach(engine("plain").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+    assertThat(ask(engines, "/v1/summarize", FakeRequester.ANONYMOUS, "hi"))
+        .startsWith("UNSUITABLE")
+        .contains("--path");
+
+    String url = engine("open").address().toString();
+    engines.attach(url, Map.of(), "", "", scope);
+
+    assertThat(ask(engines, "/v1/summarize", FakeRequester.ANONYMOUS, "hi"))
+        .isEqualTo("chunk open");
+    assertThat(engines().list()).extracting(EngineStatus::scope).contains(scope);
+    assertThatThrownBy(
+            () ->
+                engines.attach(
+                    url, Map.of(), "", "", new EngineScope(List.of(), List.of("/v1/../api/pull"))))
+        .hasMessageStartingWith("'/v1/../api/pull' cannot be allowed");
+  }
+
+  @Test
+  void offersOnlyTheModelsThatItsOperatorNames() throws Exception {
+    list = "{\"data\":[{\"id\":\"llama3.2:3b\"},{\"id\":\"qwen3:8b\"},{\"id\":\"a/b\"}]}";
+    EngineRegistry engines = engines();
+    String url = engine("one").address().toString();
+
+    engines.attach(
+        url,
+        Map.of("mine", "a/b"),
+        "",
+        "",
+        new EngineScope(List.of("qwen3:8b", "mine"), List.of()));
+
+    assertThat(engines.models()).extracting(Residency::model).containsExactly("mine", "qwen3-8b");
+    assertThat(ask(engines, "hi")).startsWith("REFUSED");
+    assertThatThrownBy(
+            () ->
+                engines.attach(url, Map.of(), "", "", new EngineScope(List.of("qwen"), List.of())))
+        .hasMessage("--only: the engine has no model 'qwen'; it has: a-b, llama3.2-3b, qwen3-8b");
+  }
+
+  @Test
+  void skipsOnlyTheEnginesAtSitesThatPolicyExcludes() throws Exception {
+    EngineRegistry engines = engines();
+    Requester restricted = new FakeRequester("", Set.of(), Set.of("plant"));
+    engines.attach(engine("lab").address().toString(), Map.of(), "lab", "", EngineScope.DEFAULT);
+    assertThat(ask(engines, "/v1/completions", restricted, "hi"))
+        .endsWith("the engine's site 'lab': excluded");
+
+    engines.attach(engine("here").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+
+    assertThat(ask(engines, "/v1/completions", restricted, "hi")).isEqualTo("chunk here");
+  }
+
+  @Test
+  void needsTheSiteOfAnEngineOffThisMachineOnlyForLocationRules() throws Exception {
+    EngineRegistry engines = engines();
+    Requester restricted = new FakeRequester("", Set.of(), Set.of("plant"));
+    // The node does not recognize this form of the loopback address as its own machine.
+    String url = "http://[::ffff:127.0.0.1]:" + engine("far").address().port();
+    engines.attach(url, Map.of(), "", "", EngineScope.DEFAULT);
+    assertThat(ask(engines, "hi")).isEqualTo("chunk far");
+
+    locationRules = true;
+
+    assertThat(ask(engines, "/v1/completions", restricted, "hi"))
+        .startsWith("REFUSED")
+        .contains("--site");
+    assertThat(engines.list().get(0).problem()).contains("--site");
+    assertThatThrownBy(() -> engines.attach(url, Map.of(), "", "", EngineScope.DEFAULT))
+        .hasMessageContaining("--site");
+    engines.attach(url, Map.of(), "plant", "", EngineScope.DEFAULT);
+    assertThat(ask(engines, "/v1/completions", restricted, "hi")).isEqualTo("chunk far");
+  }
+
+  @Test
+  void saysWhyAnEngineCannotBeAttached() throws Exception {
+    EngineRegistry engines = engines();
+    ScriptedServer gone = engine("gone");
+    gone.close();
+
+    assertThatThrownBy(
+            () -> engines.attach(gone.address().toString(), Map.of(), "", "", EngineScope.DEFAULT))
+        .isInstanceOf(EngineException.class)
+        .hasMessageContaining("nothing listens there; start the engine");
+    assertThatThrownBy(() -> engines.attach("gpu:8000", Map.of(), "", "", EngineScope.DEFAULT))
+        .hasMessageContaining("'gpu:8000' is not the URL of an engine");
+    String url = engine("one").address().toString();
+    assertThatThrownBy(() -> engines.attach(url, Map.of("a", "b"), "", "", EngineScope.DEFAULT))
+        .hasMessage("the engine has no model 'b'; it has: llama3.2:3b");
+    assertThat(engines.list()).isEmpty();
+  }
+
+  @Test
+  void givesARequestToAnotherEngineIfOneDied() throws Exception {
+    EngineRegistry engines = engines();
+    ScriptedServer dying = engine("dying");
+    engines.attach(dying.address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+    engines.attach(engine("other").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+
+    dying.close();
+
+    assertThat(ask(engines, "hi")).isEqualTo("chunk other");
+    assertThat(ask(engines, "hi")).isEqualTo("chunk other");
+  }
+
+  @Test
+  void letsTheEngineDecideOnALongPromptUnlessAPeerMayDoBetter() throws Exception {
+    EngineRegistry engines = engines();
+    engines.attach(engine("one").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+    String prompt = "word ".repeat(200);
+    assertThat(ask(engines, prompt)).isEqualTo("chunk one");
+
+    members =
+        membersWith(List.of(EngineResidency.of("llama3.2-3b", "", "far", EngineModel.named("m"))));
+
+    assertThat(ask(engines, prompt))
+        .startsWith("UNSUITABLE")
+        .endsWith("its context has 100 tokens, and the prompt about 168");
+    assertThat(ask(engines, "/v1/messages/count_tokens", FakeRequester.ANONYMOUS, prompt))
+        .isEqualTo("chunk one");
+  }
+
+  @Test
+  void advertisesTheModelsOfAnEngineThatIsDownAsAway() throws Exception {
+    EngineRegistry engines = engines();
+    ScriptedServer server = engine("one");
+    engines.attach(server.address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+
+    server.close();
+    engines.tick();
+
+    await().until(() -> EngineResidency.isAway(engines.models().get(0)));
+    assertThat(engines.ownNames("llama3.2-3b")).containsExactly("llama3.2:3b");
+    engines.detach(server.address().toString());
+    assertThat(engines.models()).isEmpty();
+  }
+
+  @Test
+  void leavesAnEngineToTheNodeWithTheLowerId() throws Exception {
+    EngineRegistry engines = engines();
+    String url = engine("one").address().toString();
+    engines.attach(url, Map.of(), "", "", EngineScope.DEFAULT);
+    List<Residency> offered = engines.models();
+
+    members = membersWith(offered);
+    engines.tick();
+
+    assertThat(offered).hasSize(1);
+    assertThat(engines.models()).isEmpty();
+    assertThat(engines.list().get(0).models().get(0).hidden()).isEqualTo("offered by first");
+
+    members = new MembershipView(SELF, 3, new TreeMap<>());
+    engines.tick();
+    assertThat(engines.models()).isEqualTo(offered);
+  }
+
+  @Test
+  void offersAnEngineWhoseAddressAnotherSiteUsesToo() throws Exception {
+    EngineRegistry engines = engines();
+    String url = engine("one").address().toString();
+    engines.attach(url, Map.of(), "berlin", "", EngineScope.DEFAULT);
+    members = membersWith(engines.models());
+
+    moveTo("boston");
+    engines.attach(url, Map.of(), "", "", EngineScope.DEFAULT);
+    assertThat(engines.models()).hasSize(1);
+
+    moveTo("berlin");
+    engines.tick();
+    assertThat(engines.models()).isEmpty();
+  }
+
+  private void moveTo(String site) {
+    Endpoint at = new Endpoint("10.0.0.2", 7700);
+    NodeState state = new NodeState(at, at, "", new TreeMap<>(Map.of("site", site)), List.of());
+    SortedMap<NodeId, Member> all = new TreeMap<>(members.members());
+    all.put(SELF, new Member(SELF, Member.Status.ALIVE, 1, state, 0));
+    members = new MembershipView(SELF, members.version() + 1, all);
+  }
+
+  private static MembershipView membersWith(List<Residency> models) {
+    SortedMap<String, String> labels = new TreeMap<>(Map.of("name", "first"));
+    Endpoint at = new Endpoint("10.0.0.1", 7700);
+    NodeState state = new NodeState(at, at, "", labels, models);
+    SortedMap<NodeId, Member> members = new TreeMap<>();
+    members.put(LOWER, new Member(LOWER, Member.Status.ALIVE, 1, state, 0));
+    return new MembershipView(SELF, 2, members);
+  }
+}

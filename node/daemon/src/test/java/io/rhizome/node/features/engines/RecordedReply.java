@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.engines;
+
+import io.rhizome.node.core.engines.EngineFailure;
+import io.rhizome.node.core.engines.EngineListener;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+
+/** Records what an engine answers, as one line for each call. */
+final class RecordedReply implements EngineListener {
+  final BlockingQueue<String> events = new LinkedBlockingQueue<>();
+
+  /** The threads on which chunks arrived. */
+  final Set<Thread> chunkThreads = ConcurrentHashMap.newKeySet();
+
+  @Override
+  public void onHead(int status, Map<String, String> headers) {
+    events.add("head " + status + " " + headers.get("content-type"));
+  }
+
+  @Override
+  public void onChunk(byte[] bytes) {
+    chunkThreads.add(Thread.currentThread());
+    events.add("chunk " + new String(bytes, StandardCharsets.UTF_8));
+  }
+
+  @Override
+  public void onCompleted() {
+    events.add("completed");
+  }
+
+  @Override
+  public void onFailed(EngineFailure failure) {
+    events.add(failure.kind() + " " + failure.message());
+  }
+
+  /** Waits for the next event. */
+  String next() throws InterruptedException {
+    String event = events.poll(10, TimeUnit.SECONDS);
+    return event == null ? "nothing came" : event;
+  }
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.mesh.v1.MessageSerials;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MessageIdKeeperTest {
+  @Test
+  void theNotesOfAnEarlierRunStayUntilAnotherOwnerOutdatesThem(@TempDir Path dir)
+      throws IOException {
+    MessageSerials notes = MessageSerials.newBuilder().setReusesNumbers(true).build();
+    Path file = Files.write(dir.resolve("door"), notes.toByteArray());
+    MessageIdKeeper keeper = new MessageIdKeeper(file, Runnable::run, 0);
+    assertThat(keeper.onRound(1)).isEmpty();
+    assertThat(file).exists();
+
+    keeper.onNotes(2, notes);
+    assertThat(keeper.onRound(3)).isEmpty();
+    assertThat(file).doesNotExist();
+  }
+
+  @Test
+  void aDamagedFileDoesNotStopThePipeline(@TempDir Path dir) throws IOException {
+    Path file = Files.write(dir.resolve("door"), new byte[] {-1, -1});
+
+    assertThat(new MessageIdKeeper(file, Runnable::run, 0).onRound(1)).isEmpty();
+  }
+}

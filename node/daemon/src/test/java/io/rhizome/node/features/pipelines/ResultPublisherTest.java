@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import com.google.protobuf.ByteString;
+import io.rhizome.node.base.queue.DiskQueue;
+import io.rhizome.node.base.secret.NodeSecrets;
+import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.features.pipelines.sinks.SinkQueues;
+import io.rhizome.node.features.pipelines.sources.SourceInput;
+import io.rhizome.node.features.pipelines.steps.StepResult;
+import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.protocol.inference.ModelInferResponse;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ResultPublisherTest {
+  /** The sink's secret is absent, so the sink connects to nothing and keeps its results. */
+  private static final String SPEC =
+      """
+      steps: [{model: m}]
+      source: {mqtt: 'mqtt://127.0.0.1', topic: t}
+      sinks: [{webhook: 'http://127.0.0.1/', tokenSecret: absent, queueMb: 1}]
+      """;
+
+  @Test
+  void aResultThatExceedsTheQueueReachesTheSinkAsAnError(@TempDir Path dir) throws Exception {
+    PipelineSpec spec = PipelineSpec.read("p", new YAMLMapper().readTree(SPEC));
+    StepResult huge =
+        new StepResult(
+            true,
+            List.of(),
+            JsonNodeFactory.instance.objectNode().put("y", "x".repeat(1 << 20)),
+            StepResult.Escalated.NONE,
+            "",
+            ModelInferResponse.getDefaultInstance());
+
+    try (SinkQueues sinks =
+        new SinkQueues(spec, dir, new NodeSecrets(dir, Map.of(), DiskSeal.NONE))) {
+      new ResultPublisher(
+              "p",
+              "node",
+              Objects.requireNonNull(spec.source()),
+              sinks.openAll(),
+              new RecentResults())
+          .publish(new SourceInput("first", "t", ByteString.EMPTY, 0, 0, () -> {}), huge, false);
+    }
+
+    DiskQueue queue = DiskQueue.open(dir.resolve("sink"), 1 << 20, DiskQueue.WhenFull.REFUSE);
+    assertThat(new String(queue.peek(1, 1).get(0).content(), UTF_8))
+        .contains("\"id\":\"first\"", "raise its queueMb");
+  }
+}

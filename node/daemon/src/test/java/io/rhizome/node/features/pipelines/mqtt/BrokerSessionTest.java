@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines.mqtt;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.rhizome.node.features.pipelines.mqtt.PublishWindow.Outgoing;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class BrokerSessionTest implements Subscriber {
+  private static final int MAX_BYTES = 1_000;
+  private static final String PING = "c000";
+  private static final String PONG = "d000";
+
+  private final List<String> sent = new ArrayList<>();
+  private final List<BrokerMessage> messages = new ArrayList<>();
+  private Packets packets = new Packets(true);
+  private BrokerSession session = create(false);
+  private boolean full;
+
+  @Override
+  public Intake admit(BrokerMessage.Head head) {
+    return full ? Intake.WAIT : head.payloadBytes() > MAX_BYTES ? Intake.SKIP : Intake.READ;
+  }
+
+  @Override
+  public void onMessage(BrokerMessage message) {
+    messages.add(message);
+  }
+
+  private BrokerSession create(boolean reads) {
+    return new BrokerSession(
+        packets,
+        reads ? new BrokerSession.Reading("t", this, new MessageIds(() -> 1)) : null,
+        packet -> sent.add(ByteBufUtil.hexDump(packet, 0, Math.min(16, packet.readableBytes()))),
+        Runnable::run);
+  }
+
+  private void subscribe(boolean version5) {
+    packets = new Packets(version5);
+    session = create(true);
+    receive(version5 ? "2003010000" : "20020100");
+    sent.clear();
+  }
+
+  private void receive(String hex) {
+    session.onBytes(Unpooled.wrappedBuffer(HexFormat.of().parseHex(hex)));
+  }
+
+  private void pass(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      session.onSecond();
+    }
+  }
+
+  private CompletableFuture<Object> publish(int bytes) {
+    Outgoing message = new Outgoing("t", new byte[bytes], new CompletableFuture<>());
+    session.publish(message);
+    return message.done();
+  }
+
+  private String failure() {
+    return session.lost.handle((never, cause) -> String.valueOf(cause)).getNow("none");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aLargeMessageIsSkippedAndTheNextIsReadHoweverTheBytesAreCut(boolean version5) {
+    subscribe(version5);
+    ByteBuf stream =
+        Unpooled.wrappedBuffer(
+            packets.publish("large", 1, new byte[20_000]),
+            packets.publish("empty", 2, new byte[0]),
+            packets.publish("small", 3, new byte[] {4, 2}));
+    while (stream.isReadable()) {
+      session.onBytes(stream.readSlice(1));
+    }
+    messages.forEach(message -> message.acknowledge().run());
+
+    assertThat(messages).extracting(one -> one.head().payloadBytes()).containsExactly(20_000, 0, 2);
+    assertThat(messages.get(0).payload()).isEmpty();
+    assertThat(messages.get(2).payload().toByteArray()).containsExactly(4, 2);
+    assertThat(sent).containsExactly("40020001", "40020002", "40020003");
+  }
+
+  @Test
+  void thePropertiesOfAMessageAreSkippedWhateverTheirSize() {
+    subscribe(true);
+    // The packet has 2 MiB of properties, and then one byte.
+    receive("32" + "8a808001" + "000174" + "0001" + "80808001");
+    for (int i = 0; i < 32; i++) {
+      session.onBytes(Unpooled.wrappedBuffer(new byte[64 << 10]));
+    }
+    receive("07");
+
+    assertThat(messages.get(0).payload().toByteArray()).containsExactly(7);
+  }
+
+  @Test
+  void arrivingBytesCountAsLifeAndSilenceDoesNot() {
+    subscribe(true);
+    ByteBuf slow = packets.publish("t", 1, new byte[MAX_BYTES]);
+    while (slow.isReadable()) {
+      pass(BrokerSession.SILENCE_SECONDS);
+      session.onBytes(slow.readSlice(Math.min(10, slow.readableBytes())));
+    }
+    assertThat(messages).hasSize(1);
+    assertThat(sent).hasSizeGreaterThan(100).containsOnly(PING);
+
+    pass(BrokerSession.SILENCE_SECONDS + 1);
+    assertThat(failure()).contains("nothing came from it for 10 s");
+  }
+
+  @Test
+  void aSessionWithoutRoomWaitsAndKeepsItsConnection() {
+    subscribe(true);
+    full = true;
+    session.onBytes(packets.publish("t", 1, new byte[5]));
+    pass(3_600);
+    assertThat(session.isWaiting()).isTrue();
+    assertThat(session.ready).isCompleted();
+
+    full = false;
+    session.resume();
+    assertThat(messages).hasSize(1);
+    assertThat(session.lost).isNotDone();
+  }
+
+  @Test
+  void aLargeResultGetsTheTimeOfASlowLinkAndASmallOneDoesNot() {
+    receive("2003000000");
+    CompletableFuture<Object> large = publish(2_000_000);
+    CompletableFuture<Object> small = publish(10);
+    pass(250);
+    receive("40020001");
+    assertThat(large).isCompleted();
+
+    pass(BrokerSession.SILENCE_SECONDS + 1);
+    assertThat(small).isCompletedExceptionally();
+    assertThat(publish(10)).isCompletedExceptionally();
+  }
+
+  @Test
+  void aBrokerThatAnswersOnlyPingsIsGivenUp() {
+    receive("2003000000");
+    CompletableFuture<Object> result = publish(10);
+    for (int i = 0; i <= BrokerSession.ANSWER_SECONDS; i++) {
+      receive(PONG);
+      pass(1);
+    }
+
+    assertThat(result).isCompletedExceptionally();
+    assertThat(failure()).contains("did not answer");
+  }
+
+  @Test
+  void publishingKeepsTheReceiveMaximumAndReportsARefusal() {
+    receive("2006000003" + "210001");
+    CompletableFuture<Object> first = publish(1);
+    CompletableFuture<Object> second = publish(1);
+    assertThat(sent).hasSize(1);
+
+    receive("4003000187" + "4003000210");
+    assertThat(first).isCompletedExceptionally();
+    assertThat(second).isCompleted();
+  }
+
+  @Test
+  void aRefusedSubscriptionNamesItsReason() {
+    subscribe(true);
+    receive("900400010087");
+
+    assertThat(session.ready).isCompletedExceptionally();
+    assertThat(failure()).contains("refused the subscription: not authorized");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"20ffffff7f", "20ffffffffff", "2000", "32ffffff7f000174000100", "f000"})
+  void aSinkEndsItsConnectionAtAPacketThatItCannotExpect(String hex) {
+    receive("2003000000");
+    receive(hex);
+
+    assertThat(session.lost).isCompletedExceptionally();
+  }
+
+  @Test
+  void randomBytesEndTheSessionOrAreRead() {
+    for (int seed = 0; seed < 5_000; seed++) {
+      Random random = new Random(seed);
+      subscribe(random.nextBoolean());
+      byte[] bytes = new byte[40];
+      random.nextBytes(bytes);
+      bytes[1] &= 0x1F;
+      bytes[2] = 0;
+      bytes[3] &= 0x07;
+      session.onBytes(Unpooled.wrappedBuffer(bytes));
+
+      assertThat(failure()).as("seed %d", seed).matches("none|java.io.IOException: .*");
+    }
+  }
+}

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.quorum;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.node.policy.ImageFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class CopyWritersTest {
+  @Test
+  void aReplacedStoreDoesNotOverwriteTheCopyOfItsSuccessor(@TempDir Path directory)
+      throws IOException {
+    Path file = directory.resolve("copy");
+    CopyWriters writers = new CopyWriters(new PolicyCopyFile(file));
+    ImageFile follower = writers.next();
+    follower.save(new byte[] {1});
+    assertThat(file).hasBinaryContent(new byte[] {1});
+
+    writers.next().save(new byte[] {3});
+    follower.save(new byte[] {2});
+
+    assertThat(file).hasBinaryContent(new byte[] {3});
+  }
+}

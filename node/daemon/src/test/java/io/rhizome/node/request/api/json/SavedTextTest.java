@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.api.json;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Requests and lines of them, as editors and shells save them. */
+class SavedTextTest {
+  private static final String REQUEST =
+      "{\"inputs\":[{\"data\":[\"Größe 😀 Ċ\"],\"name\":\"é\",\"shape\":[1],\"datatype\":\"BYTES\"}]}";
+  private static final List<Charset> CHARSETS =
+      List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE);
+  private static final int MAX_BYTES = 1 << 20;
+
+  private final InFlightBytes memory = new InFlightBytes(MAX_BYTES, System::nanoTime);
+
+  @Test
+  void readsUtf8AndUtf16WithAndWithoutAByteOrderMark() throws Exception {
+    ModelInferRequest expected = read(REQUEST.getBytes(StandardCharsets.UTF_8));
+    assertThat(expected.getRawInputContents(0).toStringUtf8()).endsWith("Größe 😀 Ċ");
+    for (Charset charset : CHARSETS) {
+      for (String mark : List.of("", "\ufeff")) {
+        assertThat(read((mark + REQUEST + "\r\n").getBytes(charset)))
+            .as("%s%s", mark, charset)
+            .isEqualTo(expected);
+      }
+    }
+  }
+
+  @Test
+  void refusesTextInACodePageAndSaysWhatToSaveItAs() {
+    assertThatThrownBy(
+            () -> read(REQUEST.replace("😀 Ċ", "").getBytes(StandardCharsets.ISO_8859_1)))
+        .isInstanceOf(MalformedException.class)
+        .hasMessageContaining("not text in UTF-8");
+    byte[] cut = Arrays.copyOf(REQUEST.getBytes(StandardCharsets.UTF_16LE), 31);
+    assertThatThrownBy(() -> read(cut)).hasMessageContaining("UTF-16");
+  }
+
+  @Test
+  void splitsLinesInEveryEncodingAcrossChunkBoundaries() throws Exception {
+    String text = "{\"a\":\"Ċ\"}\r\n\r\n \t\n[ਊ]\n\n{}";
+    for (Charset charset : CHARSETS) {
+      for (String mark : List.of("", "\ufeff")) {
+        for (int partBytes = 1; partBytes <= 9; partBytes++) {
+          assertThat(lines((mark + text).getBytes(charset), charset, partBytes))
+              .as("%s%s in parts of %d", mark, charset, partBytes)
+              .containsExactly("1 {\"a\":\"Ċ\"}", "4 [ਊ]", "6 {}");
+        }
+      }
+    }
+    assertThat(lines(new byte[0], StandardCharsets.UTF_8, 1)).isEmpty();
+    assertThat(lines(new byte[] {'7'}, StandardCharsets.UTF_8, 1)).containsExactly("1 7");
+    assertThat(memory.held()).isZero();
+  }
+
+  private List<String> lines(byte[] text, Charset charset, int partBytes) throws Exception {
+    List<String> found = new ArrayList<>();
+    try (JsonLines<RuntimeException> lines =
+        new JsonLines<>(
+            (number, line) -> found.add(number + " " + new String(line, charset).strip()),
+            new SizeLimit(MAX_BYTES, "a test"),
+            memory.hold())) {
+      for (int from = 0; from < text.length; from += partBytes) {
+        lines.feed(Arrays.copyOfRange(text, from, Math.min(text.length, from + partBytes)));
+      }
+      lines.end();
+    }
+    return found;
+  }
+
+  @Test
+  void jsonErrorsDoNotExposeParserInternals() {
+    String key = "k".repeat(60_000);
+    for (String json :
+        List.of(
+            "{// a\n}",
+            "{'a':1}",
+            "{a:1}",
+            "{\"a\":+1}",
+            "{\"a\":.5}",
+            "{\"a\":None}",
+            "{\"a\":nan}",
+            "{\"a\":[1}",
+            "{\"a\":[1,",
+            "{\"a\"",
+            "{\"a\":\"\n\"}",
+            "{\"" + key + "\":1}",
+            "{\"a\":" + "1".repeat(1_001) + "}",
+            "{\"a\":" + "[".repeat(1_001),
+            "{\"a\":1}x",
+            "{\"a\":1]")) {
+      assertThatThrownBy(() -> read(json.getBytes(StandardCharsets.UTF_8)))
+          .as(json.substring(0, Math.min(json.length(), 20)))
+          .isInstanceOf(MalformedException.class)
+          .hasMessageStartingWith("the request's JSON")
+          .hasMessageNotContainingAny("`", "Feature", "Source", "Constraints", "REDACTED", "Array");
+    }
+  }
+
+  private ModelInferRequest read(byte[] text) throws Exception {
+    InFlightBytes.Hold hold = memory.hold();
+    try {
+      return InferRequestReader.read(text, text.length, MAX_BYTES, hold).request().build();
+    } finally {
+      hold.close();
+    }
+  }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.policy.raft.disk;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+
+/**
+ * Stores the index of the last state that was shown, so that a restarted voter can serve its policy
+ * without reaching others. The file is never forced, so after a power failure it may be stale or
+ * empty. Not thread-safe.
+ */
+public final class CommittedFile implements Closeable {
+  private static final int BYTES = 2 * Long.BYTES;
+
+  private final FileChannel channel;
+
+  public CommittedFile(Path file) throws IOException {
+    channel =
+        FileChannel.open(
+            file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+  }
+
+  /** Returns the index, or 0 if it is unknown. */
+  public long load() throws IOException {
+    ByteBuffer in = ByteBuffer.allocate(BYTES);
+    while (in.hasRemaining() && channel.read(in, in.position()) > 0) {}
+    if (in.hasRemaining()) {
+      return 0;
+    }
+    long index = in.flip().getLong();
+    return in.getLong() == ~index && index > 0 ? index : 0;
+  }
+
+  public void save(long index) throws IOException {
+    ByteBuffer out = ByteBuffer.allocate(BYTES).putLong(index).putLong(~index).flip();
+    while (out.hasRemaining()) {
+      channel.write(out, out.position());
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    channel.close();
+  }
+}

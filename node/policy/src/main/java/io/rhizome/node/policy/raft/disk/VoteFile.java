@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.policy.raft.disk;
+
+import io.rhizome.gossip.NodeId;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * Persists this node's last vote: format name, term and candidate. The first release wrote no
+ * format name. Blocks on disk. Thread-safe.
+ */
+public final class VoteFile {
+  private static final String FORMAT = "vote-1 ";
+
+  private final Path file;
+  private final VoterFailure failure;
+  private long term;
+  private Optional<NodeId> candidate = Optional.empty();
+
+  public VoteFile(Path file, VoterFailure failure) throws IOException {
+    this.file = file;
+    this.failure = failure;
+    if (Files.exists(file)) {
+      String text = Files.readString(file).strip();
+      String[] vote =
+          (text.startsWith(FORMAT) ? text.substring(FORMAT.length()) : text).split(" ", 2);
+      try {
+        term = Long.parseLong(vote[0]);
+        candidate = Optional.of(NodeId.parse(vote[1]));
+      } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException e) {
+        throw new IOException(file + " is damaged: remove this node's vote and give it anew", e);
+      }
+    }
+  }
+
+  /** Returns whether this vote is allowed. If so, it is on disk on return. */
+  public synchronized boolean claim(long inTerm, NodeId forCandidate) {
+    failure.check();
+    if (inTerm <= term) {
+      return inTerm == term && candidate.equals(Optional.of(forCandidate));
+    }
+    try {
+      ForcedFile.replace(
+          file, (FORMAT + inTerm + " " + forCandidate).getBytes(StandardCharsets.US_ASCII));
+    } catch (IOException e) {
+      failure.fail(new IOException("cannot write " + file + ": " + e, e));
+      failure.check();
+    }
+    term = inTerm;
+    candidate = Optional.of(forCandidate);
+    return true;
+  }
+}
