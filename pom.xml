@@ -149,6 +149,11 @@
       </dependency>
       <dependency>
         <groupId>io.rhizome</groupId>
+        <artifactId>rhizome-node-text</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.rhizome</groupId>
         <artifactId>rhizome-scheduler</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -15,6 +15,7 @@
   <packaging>pom</packaging>
 
   <modules>
+    <module>text</module>
     <module>protocol</module>
     <module>executor</module>
     <module>policy</module>

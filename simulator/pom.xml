@@ -16,6 +16,10 @@
   <dependencies>
     <dependency>
       <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-text</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
       <artifactId>rhizome-gossip</artifactId>
     </dependency>
     <dependency>

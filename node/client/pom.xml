@@ -16,6 +16,10 @@
   <dependencies>
     <dependency>
       <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-text</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
       <artifactId>rhizome-model-store</artifactId>
     </dependency>
     <dependency>
@@ -64,6 +68,7 @@
                     <include>io.rhizome:rhizome-gossip</include>
                     <include>io.rhizome:rhizome-model-store</include>
                     <include>io.rhizome:rhizome-node-protocol</include>
+                    <include>io.rhizome:rhizome-node-text</include>
                   </includes>
                 </bannedDependencies>
               </rules>

@@ -22,6 +22,10 @@
   <dependencies>
     <dependency>
       <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-node-text</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.rhizome</groupId>
       <artifactId>rhizome-gossip</artifactId>
     </dependency>
     <dependency>
