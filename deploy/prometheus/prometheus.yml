@@ -16,7 +16,7 @@ scrape_configs:
   # Each node reports only its own metrics here, so list all nodes.
   - job_name: rhizome
     scrape_interval: 5s
-    # Nodes on non-loopback addresses require TLS and an API key (ca.pem is from `rhizome init --hosts`):
+    # Nodes on non-loopback addresses require TLS and an API key (ca.pem is from `rhizome mesh init --hosts`):
     #
     # scheme: https
     # tls_config: {ca_file: ca.pem}

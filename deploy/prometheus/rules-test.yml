@@ -39,4 +39,4 @@ tests:
           - exp_labels: {site: a, model: bad, severity: warning}
             exp_annotations:
               summary: model bad fails 10% of its requests
-              remedy: run `rhizome explain bad` at the site
+              remedy: run `rhizome model explain bad` at the site

@@ -30,7 +30,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "model {{ $labels.model }} fails {{ $value | humanizePercentage }} of its requests"
-          remedy: "run `rhizome explain {{ $labels.model }}` at the site"
+          remedy: "run `rhizome model explain {{ $labels.model }}` at the site"
       - alert: RhizomeReportsMissing
         expr: max by (region, site) (rhizome_site_reported_ratio) < 0.5
         for: 15m

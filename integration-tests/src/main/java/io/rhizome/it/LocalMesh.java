@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A mesh of node processes on loopback, created by {@code rhizome init} in a temporary directory.
- * Closing it, or exiting the JVM, removes all processes and files.
+ * A mesh of node processes on loopback, created by {@code rhizome mesh init} in a temporary
+ * directory. Closing it, or exiting the JVM, removes all processes and files.
  *
  * <p>Nodes are numbered from 1, like their names. Not thread-safe, but the clients from {@link
  * #client} are.

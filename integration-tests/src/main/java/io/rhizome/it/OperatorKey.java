@@ -32,7 +32,7 @@ public final class OperatorKey {
     this.keys = keys;
   }
 
-  /** Reads the key file that {@code rhizome init} made. */
+  /** Reads the key file that {@code rhizome mesh init} made. */
   public static OperatorKey read(Path file) throws IOException {
     KeyFile key = KeyFile.read(file);
     return new OperatorKey(new KeyPair(key.certificate().getPublicKey(), key.key()));

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the steps from {@code rhizome init --hosts} to a colleague's first inference. Each command
- * is run as an earlier one printed it. The host is a separate loopback address.
+ * Tests the steps from {@code rhizome mesh init --hosts} to a colleague's first inference. Each
+ * command is run as an earlier one printed it. The host is a separate loopback address.
  */
 final class FirstStepsIT {
   private static final String HOST = "127.0.0.9";

@@ -137,7 +137,7 @@ final class PrometheusIT {
             () ->
                 assertThat(mesh.ask(1, "status").out())
                     .startsWith("SEVERITY")
-                    .contains("node-2", "rhizome resume"));
+                    .contains("node-2", "rhizome node resume"));
     assertThat(mesh.ask(1, "alert", "list").out())
         .containsPattern("paused +node-paused +node-2 +b +firing");
     await()

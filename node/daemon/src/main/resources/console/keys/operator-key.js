@@ -21,7 +21,7 @@ export async function importOperatorKey(file) {
   const [publicKey, x, y] = findInBlock(pem, "CERTIFICATE", PUBLIC_KEY);
   const [, d] = findInBlock(pem, "PRIVATE KEY", PRIVATE_KEY);
   if (!publicKey || !d)
-    throw new Error(`${file.name} is not a key file. Choose the operator.key that "rhizome init" wrote.`);
+    throw new Error(`${file.name} is not a key file. Choose the operator.key that "rhizome mesh init" wrote.`);
   const encode = (hex) => toBase64Url(fromHex(hex));
   const jwk = { kty: "EC", crv: "P-256", x: encode(x), y: encode(y), d: encode(d) };
   const key = await crypto.subtle.importKey("jwk", jwk, ALGORITHM, false, ["sign"]);

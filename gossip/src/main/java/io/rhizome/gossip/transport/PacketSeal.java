@@ -94,7 +94,7 @@ public final class PacketSeal {
     MeshKey(byte[] bytes) {
       if (bytes.length != KEY_BYTES) {
         throw new IllegalArgumentException(
-            "meshKey must have %d bytes, not %d: write a new one with rhizome init"
+            "meshKey must have %d bytes, not %d: write a new one with rhizome mesh init"
                 .formatted(KEY_BYTES, bytes.length));
       }
       this.bytes = bytes.clone();

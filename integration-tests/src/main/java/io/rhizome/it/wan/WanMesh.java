@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A mesh of node processes on the hosts of a {@link WanBed}, set up as a user would: by {@code
- * rhizome init --hosts} and {@code rhizome join}, with TLS, API keys and the default ports. Closing
- * it, or exiting the JVM, kills the nodes and removes their files.
+ * rhizome mesh init --hosts} and {@code rhizome join}, with TLS, API keys and the default ports.
+ * Closing it, or exiting the JVM, kills the nodes and removes their files.
  *
  * <p>Nodes are numbered from 1, like their names, and have their host's site as {@code site} label.
  * They use only the C1 compiler, because several share few cores.

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Starts whole nodes in this process, from the files that {@code rhizome init} writes. */
+/** Starts whole nodes in this process, from the files that {@code rhizome mesh init} writes. */
 final class InProcessNodes {
   private InProcessNodes() {}
 

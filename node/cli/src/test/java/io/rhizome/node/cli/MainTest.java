@@ -117,7 +117,7 @@ class MainTest {
         .isEqualTo(
             "rhizome: "
                 + dir.resolve("rhizome.yaml")
-                + ": no such file; `rhizome init --nodes 1 DIR` writes one to start from\n");
+                + ": no such file; `rhizome mesh init --nodes 1 DIR` writes one to start from\n");
   }
 
   @Test

@@ -38,7 +38,7 @@ public record Credentials(
       throw new ConfigException(
           file
               + ": no such file; this call needs an operator's key: pass --operator-key FILE or set"
-              + " RHIZOME_OPERATOR_KEY (`rhizome init` wrote operator.key)");
+              + " RHIZOME_OPERATOR_KEY (`rhizome mesh init` wrote operator.key)");
     }
     return Identity.load(file);
   }

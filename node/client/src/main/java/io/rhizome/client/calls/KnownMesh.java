@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public record KnownMesh(@Nullable Path authority, @Nullable Path roster, @Nullable NodeId node) {
   public static final KnownMesh NOTHING = new KnownMesh(null, null, null);
 
-  /** The files that {@code rhizome init} wrote beside an operator's key. */
+  /** The files that {@code rhizome mesh init} wrote beside an operator's key. */
   public static KnownMesh beside(Path operatorKey) {
     return new KnownMesh(
         existing(operatorKey.resolveSibling(MeshAuthority.CERTIFICATE_FILE)),

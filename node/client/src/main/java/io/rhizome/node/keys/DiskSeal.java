@@ -158,7 +158,7 @@ public final class DiskSeal {
     if (plain == null) {
       throw new ConfigException(
           source
-              + " was sealed with another key, or is damaged; provide the key that sealed it or its recovery copy, or change to this key with `rhizome seal DIR --old-key FILE`");
+              + " was sealed with another key, or is damaged; provide the key that sealed it or its recovery copy, or change to this key with `rhizome node seal DIR --old-key FILE`");
     }
     return plain;
   }

@@ -36,7 +36,7 @@ public final class SecretFile {
           .decode(ByteBuffer.wrap(seal.read(file)))
           .toString();
     } catch (NoSuchFileException e) {
-      throw new ConfigException(file + ": no such file; `rhizome init` writes one", e);
+      throw new ConfigException(file + ": no such file; `rhizome mesh init` writes one", e);
     } catch (java.nio.charset.CharacterCodingException e) {
       throw new ConfigException(file + ": not a text file", e);
     }

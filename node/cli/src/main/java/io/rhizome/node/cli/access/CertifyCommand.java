@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome certify NODE}: issues a certificate for a node's public ports. */
+/** {@code rhizome node certify NODE}: issues a certificate for a node's public ports. */
 @Command(
     name = "certify",
     description = {
@@ -146,7 +146,7 @@ public final class CertifyCommand implements Callable<Integer> {
       throw new ConfigException(
           newAuthority
               ? "%s: the CA key already exists; omit --new-authority".formatted(key)
-              : "%s: no such file; run this on the operator's machine, where `rhizome init --hosts` wrote it beside operator.key. Only if the mesh has no authority, make one with --new-authority"
+              : "%s: no such file; run this on the operator's machine, where `rhizome mesh init --hosts` wrote it beside operator.key. Only if the mesh has no authority, make one with --new-authority"
                   .formatted(key));
     }
   }
@@ -170,7 +170,8 @@ public final class CertifyCommand implements Callable<Integer> {
   private List<Resource> chosen(PolicyView view, List<NodeInfo> up) {
     List<String> wanted = names.isEmpty() ? up.stream().map(NodeInfo::getNodeId).toList() : names;
     if (!hosts.isEmpty() && wanted.size() != 1) {
-      throw new ConfigException("--host is for one node: name it, as in: rhizome certify node-1");
+      throw new ConfigException(
+          "--host is for one node: name it, as in: rhizome node certify node-1");
     }
     PolicyNames known = new PolicyNames(view);
     return wanted.stream().map(name -> known.enrolled(EnrollmentKind.NODE, name)).toList();

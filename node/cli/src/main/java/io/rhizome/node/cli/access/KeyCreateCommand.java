@@ -132,8 +132,7 @@ final class KeyCreateCommand implements Callable<Integer> {
     }
     out.println(text.text());
     PrintWriter err = spec.commandLine().getErr();
-    err.println(
-        "save the key: it is not shown again. Its id, for `rhizome key delete`: " + text.id());
+    err.println("save the key: it is not shown again. Its id, for `rhizome key rm`: " + text.id());
     List<NodeInfo> nodes = view.nodes();
     for (NodeInfo info : nodes) {
       if (info.getSelf()) {

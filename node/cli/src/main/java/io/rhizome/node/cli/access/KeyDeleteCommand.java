@@ -12,7 +12,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome key delete ID}: deletes an API key. */
+/** {@code rhizome key rm ID}: deletes an API key. */
 @Command(name = "rm", description = "Delete an API key. Nodes stop accepting it.")
 final class KeyDeleteCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
@@ -20,7 +20,7 @@ final class KeyDeleteCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "ID",
-      description = "The key's id or name, as `rhizome key list` shows them.")
+      description = "The key's id or name, as `rhizome key ls` shows them.")
   String id = "";
 
   @Override
@@ -28,7 +28,7 @@ final class KeyDeleteCommand implements Callable<Integer> {
     DeleteCommand.delete(
         policy,
         ApiKey.KIND + "/" + id,
-        "no API key '" + id + "'; list them with: rhizome key list",
+        "no API key '" + id + "'; list them with: rhizome key ls",
         spec);
     return 0;
   }

@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome key list}: lists API keys. */
+/** {@code rhizome key ls}: lists API keys. */
 @Command(name = "ls", description = "List API keys.")
 final class KeyListCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();

@@ -46,8 +46,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rhizome replace-key}: replaces a node's key with a proposal signed by the old key. Each
- * step is idempotent, so the command can be rerun after a lost response or a crash.
+ * {@code rhizome node replace-key}: replaces a node's key with a proposal signed by the old key.
+ * Each step is idempotent, so the command can be rerun after a lost response or a crash.
  */
 @Command(
     name = "replace-key",

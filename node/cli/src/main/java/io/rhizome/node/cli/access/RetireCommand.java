@@ -27,7 +27,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome retire}: takes a node out of the mesh for good, without losing what it holds. */
+/**
+ * {@code rhizome node retire}: takes a node out of the mesh for good, without losing what it holds.
+ */
 @Command(
     name = "retire",
     description = {
@@ -149,7 +151,7 @@ public final class RetireCommand implements Callable<Integer> {
     PrintWriter err = spec.commandLine().getErr();
     err.println("rhizome: " + shown + " is not retired: " + remedy);
     if (retirement.hasDrained()) {
-      err.println("it stays drained; to keep it: rhizome drain --undo --on " + shown);
+      err.println("it stays drained; to keep it: rhizome node drain --undo --on " + shown);
     }
     return ExitStatus.FAILED;
   }

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome revoke}: revokes a node's or operator's key and rotates the mesh key. */
+/** {@code rhizome node revoke}: revokes a node's or operator's key and rotates the mesh key. */
 @Command(
     name = "revoke",
     description = {
@@ -49,7 +49,7 @@ public final class RevokeCommand implements Callable<Integer> {
   @Option(
       names = "--reason",
       defaultValue = "",
-      description = "The reason, shown by rhizome audit.")
+      description = "The reason, shown by rhizome policy audit.")
   String reason = "";
 
   @Option(

@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome rotate-key}: rotates the gossip key. */
+/** {@code rhizome mesh rotate-key}: rotates the gossip key. */
 @Command(name = "rotate-key", description = "Rotate the mesh key, which encrypts gossip.")
 public final class RotateKeyCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();

@@ -12,13 +12,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome token delete}: deletes a join token. */
+/** {@code rhizome token rm}: deletes a join token. */
 @Command(name = "rm", description = "Delete a join token, so that it can no longer be used.")
 final class TokenDeleteCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
 
-  @Parameters(paramLabel = "TOKEN", description = "The token's id; see: rhizome token list.")
+  @Parameters(paramLabel = "TOKEN", description = "The token's id; see: rhizome token ls.")
   String id = "";
 
   @Override
@@ -26,7 +26,7 @@ final class TokenDeleteCommand implements Callable<Integer> {
     DeleteCommand.delete(
         policy,
         EnrollmentKind.TOKEN.text() + "/" + id,
-        "there is no token " + id + "; see: rhizome token list",
+        "there is no token " + id + "; see: rhizome token ls",
         spec);
     return 0;
   }

@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome token list}. */
+/** {@code rhizome token ls}. */
 @Command(name = "ls", description = "List join tokens. Their secrets are not stored.")
 final class TokenListCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();

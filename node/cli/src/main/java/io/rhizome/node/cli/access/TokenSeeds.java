@@ -72,7 +72,7 @@ record TokenSeeds(List<NodeInfo> nodes) {
                   .formatted(addresses, forward));
       case OWN_MACHINE ->
           Optional.of(
-              "its seeds listen on loopback (%s), so it works only on their machine, with other ports: --api-port, --http-port, --mesh-port; for other machines, set mesh.bind to 0.0.0.0 on the nodes, or create the mesh with: rhizome init --hosts"
+              "its seeds listen on loopback (%s), so it works only on their machine, with other ports: --api-port, --http-port, --mesh-port; for other machines, set mesh.bind to 0.0.0.0 on the nodes, or create the mesh with: rhizome mesh init --hosts"
                   .formatted(addresses));
     };
   }

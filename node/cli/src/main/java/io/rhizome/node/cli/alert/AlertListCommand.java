@@ -20,7 +20,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome alert list}: prints the open alerts of the mesh and its silences. */
+/** {@code rhizome alert ls}: prints the open alerts of the mesh and its silences. */
 @Command(name = "ls", description = "List the open alerts of the mesh, and its silences.")
 final class AlertListCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
@@ -45,7 +45,7 @@ final class AlertListCommand implements Callable<Integer> {
     PrintWriter err = spec.commandLine().getErr();
     if (list.getReceiversCount() == 0) {
       err.println(
-          "nobody is told of alerts; apply a Receiver, as `rhizome schema Receiver` describes");
+          "nobody is told of alerts; apply a Receiver, as `rhizome policy schema Receiver` describes");
     }
     if (list.getMissingCount() > 0) {
       err.println(

@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "silence",
     description =
-        "Hold back the messages of some alerts for a time. `rhizome delete Silence/NAME` ends that early.")
+        "Hold back the messages of some alerts for a time. `rhizome policy rm Silence/NAME` ends that early.")
 final class AlertSilenceCommand implements Callable<Integer> {
   /** Keeps the commit within the limit on changes. */
   private static final int MAX_DELETIONS = 32;

@@ -40,12 +40,14 @@ final class StorageCheck {
       return CheckResult.warning(
           CHECK,
           "a change of the sealing key was interrupted, so the old key still opens some secrets",
-          "start the node with the new key, or run `rhizome seal` with it");
+          "start the node with the new key, or run `rhizome node seal` with it");
     }
     List<Path> plain = NodeSealing.stillPlain(config);
     if (!plain.isEmpty()) {
       return CheckResult.warning(
-          CHECK, "the node is sealed, except for " + plain, "restart it, or run `rhizome seal`");
+          CHECK,
+          "the node is sealed, except for " + plain,
+          "restart it, or run `rhizome node seal`");
     }
     Path key = config.storage().sealKey();
     if (key != null

@@ -31,7 +31,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rhizome explain}: explains a routing decision. Exits 1 if no node can serve the request.
+ * {@code rhizome model explain}: explains a routing decision. Exits 1 if no node can serve the
+ * request.
  */
 @Command(
     name = "explain",

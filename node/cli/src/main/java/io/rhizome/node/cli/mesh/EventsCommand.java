@@ -25,7 +25,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome events}: prints the events of the mesh. */
+/** {@code rhizome mesh events}: prints the events of the mesh. */
 @Command(
     name = "events",
     description = "Show what happened in the mesh, by default in the last 24 hours.")

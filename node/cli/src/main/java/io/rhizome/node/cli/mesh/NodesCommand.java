@@ -31,12 +31,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome nodes}: the mesh as one node sees it. */
+/** {@code rhizome node ls}: the mesh as one node sees it. */
 @Command(
     name = "nodes",
     description = "List the members of the mesh as one node sees them.",
     footer = {
-      "Every admitted node is listed until `rhizome retire` removes it.",
+      "Every admitted node is listed until `rhizome node retire` removes it.",
       "RTT: round-trip time from that node. LOAD: requests in flight / workers.",
       "A node that can only dial out shows the relay on the way to it, or is marked dial-out.",
       "WAIT: expected queue delay. RUN: typical service time.",

@@ -24,7 +24,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome top}: shows the mesh's load and traffic, live. */
+/** {@code rhizome mesh top}: shows the mesh's load and traffic, live. */
 @Command(
     name = "top",
     description = "Show the load and traffic of the whole mesh, live.",
@@ -92,7 +92,7 @@ public final class TopCommand implements Callable<Integer> {
       lines.add(
           0,
           problem.isEmpty()
-              ? "rhizome top at %s   q: quit   s: sort (%s)"
+              ? "rhizome mesh top at %s   q: quit   s: sort (%s)"
                   .formatted(client.address(), order.name().toLowerCase(Locale.ROOT))
               : problem);
       screen.draw(lines, size);
@@ -123,7 +123,7 @@ public final class TopCommand implements Callable<Integer> {
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
         throw new ConfigException(
-            client.address() + " runs an older release; upgrade it, or use: rhizome nodes", e);
+            client.address() + " runs an older release; upgrade it, or use: rhizome node ls", e);
       }
       throw e;
     }

@@ -7,7 +7,7 @@ import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.PinModelRequest;
 import picocli.CommandLine.Command;
 
-/** {@code rhizome pin}: keeps a copy on its node. */
+/** {@code rhizome model pin}: keeps a copy on its node. */
 @Command(name = "pin", description = "Keep placement from unloading a node's copy of a model.")
 public class PinCommand extends ModelVersionsCommand {
   private final boolean pinned;

@@ -3,7 +3,7 @@ package io.rhizome.node.cli.model;
 
 import picocli.CommandLine.Command;
 
-/** {@code rhizome unpin}: hands a copy over to placement. */
+/** {@code rhizome model unpin}: hands a copy over to placement. */
 @Command(
     name = "unpin",
     description = "Let placement move a copy that was pushed, loaded or pinned.")

@@ -14,7 +14,7 @@ import java.util.Optional;
 /**
  * The mesh in the user's data directory, which {@code rhizome up} founds if it has no settings.
  *
- * @param directory has the layout that {@code rhizome init --nodes 1} writes; may be absent
+ * @param directory has the layout that {@code rhizome mesh init --nodes 1} writes; may be absent
  */
 public record UserMesh(Path directory) {
   /** The name of the first node, and of its directory. */

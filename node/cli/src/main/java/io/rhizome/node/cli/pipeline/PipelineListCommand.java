@@ -20,7 +20,8 @@ import picocli.CommandLine.Spec;
 /** {@code rhizome pipeline ls}: one row for each pipeline. */
 @Command(name = "ls", description = "List the pipelines with their nodes and rates.")
 final class PipelineListCommand implements Callable<Integer> {
-  static final String NONE = "policy has no Pipeline; `rhizome schema Pipeline` shows its fields";
+  static final String NONE =
+      "policy has no Pipeline; `rhizome policy schema Pipeline` shows its fields";
 
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeOption node = new NodeOption();

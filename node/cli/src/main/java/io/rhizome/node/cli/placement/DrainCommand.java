@@ -16,7 +16,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome drain}: moves a node's copies to other nodes. */
+/** {@code rhizome node drain}: moves a node's copies to other nodes. */
 @Command(
     name = "drain",
     description = {

@@ -10,11 +10,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome pause}: stops a node from running new requests. */
+/** {@code rhizome node pause}: stops a node from running new requests. */
 @Command(
     name = "pause",
     description = {
-      "Stop running new requests on a node, until `rhizome resume` or a restart.",
+      "Stop running new requests on a node, until `rhizome node resume` or a restart.",
       "Running requests finish. The node stays in the mesh and forwards its clients' " + "requests."
     })
 public class PauseCommand implements Callable<Integer> {

@@ -8,7 +8,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome audit}: prints the audit log of policy. */
+/** {@code rhizome policy audit}: prints the audit log of policy. */
 @Command(
     name = "audit",
     description = "Show the last 1024 policy changes and enrollments, with author and time.")

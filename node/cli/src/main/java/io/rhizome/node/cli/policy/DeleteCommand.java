@@ -13,7 +13,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome delete}: deletes a policy resource. */
+/** {@code rhizome policy rm}: deletes a policy resource. */
 @Command(name = "delete", description = "Delete one resource.")
 public final class DeleteCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
@@ -28,7 +28,7 @@ public final class DeleteCommand implements Callable<Integer> {
     delete(
         policy,
         resource,
-        resource + " does not exist; list resources with: rhizome get",
+        resource + " does not exist; list resources with: rhizome policy ls",
         spec,
         backlogs);
     return 0;

@@ -22,7 +22,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rhizome diff}: shows the changes that {@code apply} would make. Exits 1 if there are any.
+ * {@code rhizome policy diff}: shows the changes that {@code apply} would make. Exits 1 if there
+ * are any.
  */
 @Command(
     name = "diff",

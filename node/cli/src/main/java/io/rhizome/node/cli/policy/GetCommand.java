@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome get}: prints policy resources. */
+/** {@code rhizome policy ls}: prints policy resources. */
 @Command(name = "get", description = "Show the resources of the mesh's policy.")
 public final class GetCommand implements Callable<Integer> {
   /** Output formats. */
@@ -67,7 +67,7 @@ public final class GetCommand implements Callable<Integer> {
             .orElseThrow(
                 () ->
                     new ConfigException(
-                        wanted + " does not exist; list resources with: rhizome get")));
+                        wanted + " does not exist; list resources with: rhizome policy ls")));
   }
 
   /** Returns true for kinds that {@code apply} accepts, false for the mesh's internal kinds. */

@@ -14,7 +14,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome history}: prints the changes of one resource. */
+/** {@code rhizome policy history}: prints the changes of one resource. */
 @Command(
     name = "history",
     description = "Show a resource's history within the last 1024 policy changes.")

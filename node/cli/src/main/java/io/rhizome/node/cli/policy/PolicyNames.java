@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Maps between the ids of nodes, operators and API keys in policy and their names. */
 public final class PolicyNames {
-  /** The minimum length of an id prefix, as {@code rhizome nodes} prints it. */
+  /** The minimum length of an id prefix, as {@code rhizome node ls} prints it. */
   private static final int SHORTEST_ID = 8;
 
   private final PolicyView view;

@@ -112,7 +112,7 @@ final class PolicyRestoreCommand implements Callable<Integer> {
         .forEach(
             key ->
                 warnings.add(
-                    "%s is revoked in the backup, but the new founding admitted it; run: rhizome revoke %s"
+                    "%s is revoked in the backup, but the new founding admitted it; run: rhizome node revoke %s"
                         .formatted(key, key.name())));
     if (plan.steps().keySet().stream().anyMatch(RestorePlan::isCredential)) {
       warnings.add(

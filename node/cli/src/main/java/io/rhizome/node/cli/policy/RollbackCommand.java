@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome rollback}: commits an earlier version of a resource as a new change. */
+/** {@code rhizome policy rollback}: commits an earlier version of a resource as a new change. */
 @Command(name = "rollback", description = "Roll a resource back to an earlier version.")
 public final class RollbackCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
@@ -28,7 +28,7 @@ public final class RollbackCommand implements Callable<Integer> {
       names = "--to",
       required = true,
       paramLabel = "VERSION",
-      description = "The version to restore; see: rhizome history KIND/NAME.")
+      description = "The version to restore; see: rhizome policy history KIND/NAME.")
   long to;
 
   @Override
@@ -48,12 +48,12 @@ public final class RollbackCommand implements Callable<Integer> {
               .orElseThrow(
                   () ->
                       new ConfigException(
-                          "%s has no version %d in the retained history; see: rhizome history %s"
+                          "%s has no version %d in the retained history; see: rhizome policy history %s"
                               .formatted(key, to, key)));
       String body = then.body();
       if (body == null) {
         throw new ConfigException(
-            key + " was deleted at version " + to + "; use: rhizome delete " + key);
+            key + " was deleted at version " + to + "; use: rhizome policy rm " + key);
       }
       long version =
           backlogs.commit(

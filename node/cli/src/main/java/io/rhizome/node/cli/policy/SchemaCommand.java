@@ -8,7 +8,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome schema}: prints the JSON Schema of a resource kind. */
+/** {@code rhizome policy schema}: prints the JSON Schema of a resource kind. */
 @Command(name = "schema", description = "Print the JSON Schema of a kind of resource.")
 public final class SchemaCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();

@@ -37,7 +37,7 @@ final class ConfigFile {
   static Path existing(Path file) {
     if (!Files.exists(file)) {
       throw new ConfigException(
-          file + ": no such file; `rhizome init --nodes 1 DIR` writes one to start from");
+          file + ": no such file; `rhizome mesh init --nodes 1 DIR` writes one to start from");
     }
     return file;
   }

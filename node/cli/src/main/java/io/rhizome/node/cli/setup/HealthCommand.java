@@ -29,7 +29,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome health}: a health check for containers and scripts. */
+/** {@code rhizome node health}: a health check for containers and scripts. */
 @Command(
     name = "health",
     description = "Exit 0 if a node is serving, 1 if it is starting, draining or unreachable.")

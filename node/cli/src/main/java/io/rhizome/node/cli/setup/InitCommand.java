@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome init --nodes N DIR} or {@code rhizome init --hosts A,B,C DIR}. */
+/** {@code rhizome mesh init --nodes N DIR} or {@code rhizome mesh init --hosts A,B,C DIR}. */
 @Command(
     name = "init",
     description = "Write the keys, the roster and the configuration of a new mesh.")
@@ -124,7 +124,7 @@ public final class InitCommand implements Callable<Integer> {
     String first = new Endpoint(local ? "127.0.0.1" : layout.hosts.get(0), apiPort).toString();
     String as = " --node " + first + " --operator-key " + dir.resolve(NewMeshFiles.OPERATOR_KEY);
     out.println("then list the nodes and push a model:");
-    out.println("  rhizome nodes" + as);
+    out.println("  rhizome node ls" + as);
     out.println("  rhizome model push FILE.onnx --name NAME" + as);
     if (!local) {
       out.println("and create an API key for each client:");

@@ -148,7 +148,7 @@ public final class NewMeshFiles {
       try (Stream<Path> entries = Files.list(dir)) {
         if (entries.findAny().isPresent()) {
           throw new ConfigException(
-              dir + " is not empty; give `rhizome init` a directory of its own");
+              dir + " is not empty; give `rhizome mesh init` a directory of its own");
         }
       }
     }

@@ -19,7 +19,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome seal}: seals a stopped node, as its next start would, or changes its key. */
+/** {@code rhizome node seal}: seals a stopped node, as its next start would, or changes its key. */
 @Command(
     name = "seal",
     description =

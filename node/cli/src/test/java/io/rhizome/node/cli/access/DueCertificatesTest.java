@@ -67,7 +67,7 @@ class DueCertificatesTest {
   void aCertificateOutsidePolicyIsDueIfItsNodeAsksForANewOne() {
     assertThat(dueAfter(0)).isEmpty();
     assertThat(dueAfter(0, "the certificate that clients see expired; renew own.pem")).isEmpty();
-    assertThat(dueAfter(0, "an operator makes a new one with: rhizome certify abcdefgh"))
+    assertThat(dueAfter(0, "an operator makes a new one with: rhizome node certify abcdefgh"))
         .containsOnlyKeys(node.nodeId());
   }
 }

@@ -124,7 +124,7 @@ class KeyCommandsTest {
 
     assertThat(proven("key", "delete", id).out()).contains("ApiKey/" + id + " deleted");
     assertThat(run("status", "--api-key", viewer).err()).contains("this API key is not valid");
-    assertThat(proven("key", "delete", id).err()).contains("rhizome key list");
+    assertThat(proven("key", "delete", id).err()).contains("rhizome key ls");
     assertThat(proven("key", "list").out()).doesNotContain(id);
   }
 

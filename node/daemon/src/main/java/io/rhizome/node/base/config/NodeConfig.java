@@ -388,7 +388,7 @@ public record NodeConfig(
     String limit =
         "%dMiB with a Java heap of %dMiB; for %d bytes start the node with RHIZOME_HEAP=%s"
             .formatted(most >> 20, settings.heapBytes() >> 20, bytes, HeapShares.heapFor(bytes));
-    // Files from `rhizome init` spell out the default, and must also work with a small heap.
+    // Files from `rhizome mesh init` spell out the default, and must also work with a small heap.
     if (bytes <= DEFAULT_REQUEST_BYTES) {
       settings.warning("request.maxBytes", "'request.maxBytes' is lowered to " + limit);
     } else {

@@ -2,8 +2,8 @@
 package io.rhizome.node.base.events;
 
 /**
- * Records events for {@code rhizome events} and the console. The node adds the time, an id and its
- * own name. Thread-safe; does not block or throw.
+ * Records events for {@code rhizome mesh events} and the console. The node adds the time, an id and
+ * its own name. Thread-safe; does not block or throw.
  *
  * <p>A kind is lower-case words with hyphens, subject first, such as {@code node-died}. The subject
  * is the name of a node, site, model or document. The site is the one that the event concerns, or

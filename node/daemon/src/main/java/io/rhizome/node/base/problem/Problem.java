@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * @param subject the name of the node, model, site or link that has the fault
  * @param site the site whose region is told; empty if the fault concerns the whole mesh
  * @param summary the fault, as a clause such as "model m has 1 of 3 copies"
- * @param remedy the operator's next step, such as "run `rhizome resume`"
+ * @param remedy the operator's next step, such as "run `rhizome node resume`"
  * @param score the measure of the fault if its kind has one, such as a drift score; else 0
  */
 public record Problem(

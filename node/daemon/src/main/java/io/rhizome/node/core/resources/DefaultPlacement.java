@@ -16,7 +16,7 @@ public final class DefaultPlacement {
   public static final String YAML =
       """
       # The first nodes copy this document into policy when they found the mesh. After that,
-      # change it with `rhizome apply` and remove it with `rhizome delete`.
+      # change it with `rhizome apply` and remove it with `rhizome policy rm`.
       kind: Placement
       name: rhizome-default
       spec:

@@ -40,7 +40,7 @@ public record PlannedChange(ResourceDocument document, Optional<Resource> old) {
               + expected
               + old.map(now -> ", found " + found + ", by " + now.author() + " at " + when(now))
                   .orElse(", but it does not exist")
-              + "; look with: rhizome get "
+              + "; look with: rhizome policy ls "
               + document.key()
               + " -o yaml");
     }

@@ -61,7 +61,7 @@ public final class AdminFeature implements Feature {
     return node.serving().isPaused()
         ? List.of(
             ProblemKind.NODE_PAUSED.ofThisNode(
-                "paused: other nodes serve its requests", "run `rhizome resume`"))
+                "paused: other nodes serve its requests", "run `rhizome node resume`"))
         : List.of();
   }
 }

@@ -86,7 +86,7 @@ public final class SitePresence {
                 site,
                 "no node of site %s is in reach: %s"
                     .formatted(site, names(owners.nodesAt(site).stream().map(ReportingNode::name))),
-                "check the site's link and power; if it is gone for good, `rhizome retire` its nodes"));
+                "check the site's link and power; if it is gone for good, `rhizome node retire` its nodes"));
       }
     }
     return problems;

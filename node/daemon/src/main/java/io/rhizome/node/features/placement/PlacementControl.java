@@ -80,7 +80,10 @@ public final class PlacementControl {
         left.addStaying(replica.key() + " stays: no Placement is enforced for it");
       } else if (replica.pinned()) {
         left.addStaying(
-            replica.key() + " stays: it is pinned; release it with `rhizome unpin " + model + "`");
+            replica.key()
+                + " stays: it is pinned; release it with `rhizome model unpin "
+                + model
+                + "`");
       } else {
         left.addMoving(replica.key().toString());
       }

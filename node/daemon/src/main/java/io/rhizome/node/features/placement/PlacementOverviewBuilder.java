@@ -56,7 +56,7 @@ final class PlacementOverviewBuilder {
     documents.all().forEach(builder::addNotes);
     if (documents.all().isEmpty()) {
       builder.overview.addNotes(
-          "policy has no Placement; `rhizome schema Placement` shows its fields");
+          "policy has no Placement; `rhizome policy schema Placement` shows its fields");
     }
     return builder.overview.addAllNotes(documents.problems()).build();
   }

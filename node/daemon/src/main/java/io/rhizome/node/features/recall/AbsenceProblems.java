@@ -47,7 +47,7 @@ final class AbsenceProblems {
         node.name(),
         node.site(),
         "node " + node.name() + where + " is away" + when,
-        "start it, or remove it for good with `rhizome retire " + node.name() + "`");
+        "start it, or remove it for good with `rhizome node retire " + node.name() + "`");
   }
 
   /** Finds the models that absent nodes served, and of which no present node has any version. */

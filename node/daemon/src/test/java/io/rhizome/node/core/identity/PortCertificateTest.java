@@ -193,7 +193,8 @@ final class PortCertificateTest {
     shown.refresh();
     shown.refresh();
     assertThat(names(shown)).contains("c.example").doesNotContain("b.example");
-    assertThat(shown.hostProblem().orElseThrow().text()).contains("b.example", "rhizome certify");
+    assertThat(shown.hostProblem().orElseThrow().text())
+        .contains("b.example", "rhizome node certify");
     hosts.set(0, "c.example");
     assertThat(shown.hostProblem()).isEmpty();
   }

@@ -221,7 +221,7 @@ class AbsentMembersTest {
     assertThat(AbsenceProblems.of(observer.members.all()))
         .extracting(Problem::text)
         .containsExactly(
-            "node node-ship at site ship is away, last seen 1970-01-01T00:16:43Z; start it, or remove it for good with `rhizome retire node-ship`",
+            "node node-ship at site ship is away, last seen 1970-01-01T00:16:43Z; start it, or remove it for good with `rhizome node retire node-ship`",
             "model logbook is down: only absent nodes hold it (node-ship); start one of them, or push the model again");
 
     observer.hear(1, Status.ALIVE, 1, LOGBOOK);

@@ -32,7 +32,7 @@ public record InitialEnrollments(Enrollments known, @Nullable Founding founding)
     if (!Files.exists(roster)) {
       throw new ConfigException(
           roster
-              + ": no such file, and this node belongs to no mesh yet; found one with `rhizome init`,"
+              + ": no such file, and this node belongs to no mesh yet; found one with `rhizome mesh init`,"
               + " or join one with `rhizome join TOKEN DIR`");
     }
     Founding founding =

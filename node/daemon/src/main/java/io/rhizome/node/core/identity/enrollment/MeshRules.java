@@ -140,7 +140,7 @@ public final class MeshRules implements ProposalGuard {
       declared.check(change);
     } else if (body == null) {
       if (kind.get() == EnrollmentKind.MESH_KEY) {
-        throw denied("there must be a mesh key; replace it with: rhizome rotate-key");
+        throw denied("there must be a mesh key; replace it with: rhizome mesh rotate-key");
       }
     } else {
       switch (kind.get()) {

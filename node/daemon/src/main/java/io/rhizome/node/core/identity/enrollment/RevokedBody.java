@@ -12,7 +12,7 @@ import io.rhizome.node.policy.ResourceKey;
  * @param reason a human-readable reason
  */
 public record RevokedBody(String name, String reason) {
-  /** The reason that {@code rhizome retire} gives. */
+  /** The reason that {@code rhizome node retire} gives. */
   public static final String RETIRED = "retired";
 
   private static final int MAX_REASON = 256;

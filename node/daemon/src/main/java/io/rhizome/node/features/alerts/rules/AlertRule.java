@@ -138,7 +138,7 @@ public final class AlertRule {
             report,
             site,
             fault,
-            "see the queues in `rhizome top`; add copies at the site",
+            "see the queues in `rhizome mesh top`; add copies at the site",
             millis));
   }
 
@@ -161,7 +161,7 @@ public final class AlertRule {
             report,
             site,
             fault,
-            "run `rhizome explain " + report.getModel() + "` at the site",
+            "run `rhizome model explain " + report.getModel() + "` at the site",
             percent));
   }
 
