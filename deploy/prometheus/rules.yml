@@ -1,4 +1,4 @@
-# Rules for those who alert from Prometheus. Nodes can also send alerts themselves: see docs/alerts.md.
+# Rules for those who alert from Prometheus. Nodes can also send alerts themselves: see docs/reference/alerts.md.
 # Several nodes may report the same figure, so the rules take the maximum over instances first.
 groups:
   - name: rhizome-mesh

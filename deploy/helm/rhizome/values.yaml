@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# A release founds a mesh, unless it has a token under `join`. See docs/kubernetes.md.
+# A release founds a mesh, unless it has a token under `join`. See docs/guides/kubernetes.md.
 
 image:
   # Build the image with deploy/image, and push it to a registry that the cluster can reach.
@@ -59,7 +59,7 @@ tls:
   hosts: []
 
 storage:
-  # Changing the size takes further steps; see docs/kubernetes.md.
+  # Changing the size takes further steps; see docs/guides/kubernetes.md.
   size: 20Gi
   # The default is the cluster's default class.
   className: ""
@@ -76,7 +76,7 @@ gpu:
   resourceName: nvidia.com/gpu
   runtimeClassName: ""
 
-# Node settings by dotted key, such as `executor.queue: 512`; see docs/settings.md.
+# Node settings by dotted key, such as `executor.queue: 512`; see docs/reference/settings.md.
 settings: {}
 
 # The time for which a pod keeps serving after Kubernetes has begun to remove it from its Services.

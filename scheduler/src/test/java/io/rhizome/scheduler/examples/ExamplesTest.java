@@ -30,8 +30,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ExamplesTest {
-  private static final Path ROUTING_PAGE = Path.of("../docs/routing.md");
-  private static final Path RESEARCH_PAGE = Path.of("../docs/research.md");
+  private static final Path ROUTING_PAGE = Path.of("../docs/reference/routing.md");
+  private static final Path RESEARCH_PAGE = Path.of("../docs/guides/experiment.md");
   private static final Path SOURCES = Path.of("src/test/java/io/rhizome/scheduler/examples");
   private static final Request REQUEST = Request.entering(MODEL, 0, 100);
 

@@ -104,7 +104,7 @@ class RoutingScenarioTest {
 
   @Test
   void theDocumentedScenarioIsValid() throws Exception {
-    String page = Files.readString(Path.of("..", "docs", "research.md"));
+    String page = Files.readString(Path.of("..", "docs", "guides", "experiment.md"));
     int start = page.indexOf("```yaml\n") + "```yaml\n".length();
     RoutingScenario scenario = read(page.substring(start, page.indexOf("```", start)));
 

@@ -37,10 +37,10 @@ import java.util.TreeMap;
  * <p>{@code --trace FILE} gives {@code stream} a trace of conversations to replay. {@code research}
  * takes it too, with {@code --matrix FILE} and {@code --cities FILE}.
  *
- * <p>{@code tables} copies the figures of all results into {@code docs/benchmarks.md}.
+ * <p>{@code tables} copies the figures of all results into {@code docs/design/benchmarks.md}.
  */
 public final class Bench {
-  private static final String PAGE = "docs/benchmarks.md";
+  private static final String PAGE = "docs/design/benchmarks.md";
   private static final String QUICK_RESULTS = "integration-tests/benchmarks/target/results";
   private static final List<String> FILE_OPTIONS = List.of("--trace", "--matrix", "--cities");
   private static final double NOTABLE_STOLEN_SHARE = 0.01;

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Generates the tables in {@code docs/benchmarks.md} from the result files. Each table stands
+ * Generates the tables in {@code docs/design/benchmarks.md} from the result files. Each table stands
  * between two marker lines that name its benchmark. One more table lists the misses of all.
  *
  * <p>A table has every figure with a threshold. It has a figure without one only if the text of its

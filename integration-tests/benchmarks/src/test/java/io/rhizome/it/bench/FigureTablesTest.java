@@ -119,7 +119,7 @@ class FigureTablesTest {
   @Test
   void theDocumentationHasAPlaceForEachBenchmarkWithResults() throws IOException {
     Checkout checkout = Checkout.find();
-    String page = Files.readString(checkout.root().resolve("docs/benchmarks.md"));
+    String page = Files.readString(checkout.root().resolve("docs/design/benchmarks.md"));
 
     assertThat(FigureTables.update(page, checkout.results())).contains("| `p50_added_ratio` | ");
   }
