@@ -23,6 +23,7 @@
     <module>model-store</module>
     <module>node</module>
     <module>simulator</module>
+    <module>integration-tests/storm</module>
     <module>integration-tests</module>
     <module>integration-tests/benchmarks</module>
   </modules>

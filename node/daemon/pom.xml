@@ -183,6 +183,12 @@
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <!-- The clock and the network of the tests in virtual time. -->
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-simulator</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -44,5 +44,11 @@
       <artifactId>awaitility</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <!-- The clock and the network of the tests in virtual time. -->
+      <groupId>io.rhizome</groupId>
+      <artifactId>rhizome-simulator</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

@@ -142,7 +142,7 @@ class ArchitectureTest {
   @ArchTest
   static final ArchRule hasNoCyclesBetweenFolders =
       slices()
-          .matching("io.rhizome.node.[base|core|request|features].(*)..")
+          .matching("io.rhizome.node.(base|core|request|features).(*)..")
           .should()
           .beFreeOfCycles();
 
