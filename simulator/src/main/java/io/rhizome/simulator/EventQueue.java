@@ -42,14 +42,23 @@ public final class EventQueue {
    * that time.
    */
   public void runUntil(long nanos) {
-    while (size > 0 && moments[0] <= nanos) {
-      time.advanceTo(moments[0]);
-      Runnable next = Objects.requireNonNull(actions[0]);
-      removeFirst();
-      executed++;
-      next.run();
+    while (runNext(nanos)) {
+      // Each event may schedule others.
     }
     time.advanceTo(nanos);
+  }
+
+  /** Runs the next event if it is due by {@code untilNanos}, and returns whether there was one. */
+  public boolean runNext(long untilNanos) {
+    if (size == 0 || moments[0] > untilNanos) {
+      return false;
+    }
+    time.advanceTo(moments[0]);
+    Runnable next = Objects.requireNonNull(actions[0]);
+    removeFirst();
+    executed++;
+    next.run();
+    return true;
   }
 
   /** Returns the number of events executed so far. */

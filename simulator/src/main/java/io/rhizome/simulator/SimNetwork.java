@@ -45,7 +45,8 @@ public final class SimNetwork {
     void onPacket(int from, int to, int bytes);
   }
 
-  SimNetwork(VirtualTime time, Random seeds) {
+  /** Creates a network without faults, whose random effects derive from {@code seeds}. */
+  public SimNetwork(VirtualTime time, Random seeds) {
     this.time = time;
     this.random = new SplittableRandom(seeds.nextLong());
     this.topology = Topology.wide(seeds.nextLong());
@@ -205,7 +206,27 @@ public final class SimNetwork {
 
   /** Draws the delay of the next packet on a link. Returns empty if the packet is lost. */
   public OptionalLong delayNanos(String from, String to) {
-    long delay = delayNanos(host(from), host(to), 0);
+    return segmentDelay(from, to, 0);
+  }
+
+  /** Draws the delay of a stream's segment of that size. Returns empty if it is lost. */
+  public OptionalLong segmentDelay(String from, String to, int bytes) {
+    return unlessLost(delayNanos(host(from), host(to), bytes));
+  }
+
+  /**
+   * Draws the delay of a datagram of that size, which NATs may drop. Returns empty if it is lost.
+   */
+  public OptionalLong datagramDelay(String from, String to, int bytes) {
+    return unlessLost(datagramNanos(host(from), host(to), bytes));
+  }
+
+  /** Returns whether a NAT keeps one host from opening a connection to the other. */
+  public boolean hides(String from, String to) {
+    return host(to).isHiddenFrom(host(from));
+  }
+
+  private static OptionalLong unlessLost(long delay) {
     return delay == LOST ? OptionalLong.empty() : OptionalLong.of(delay);
   }
 
