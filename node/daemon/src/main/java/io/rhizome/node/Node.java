@@ -46,6 +46,7 @@ import io.rhizome.node.request.ports.grpc.ApiServer;
 import io.rhizome.node.request.ports.rest.RestServer;
 import io.rhizome.node.request.serving.forward.ForwardService;
 import io.rhizome.node.request.telemetry.LogFormat;
+import io.rhizome.node.request.telemetry.Metrics;
 import io.rhizome.plugin.Plugins;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -321,6 +322,11 @@ public final class Node implements AutoCloseable {
   /** The methods and paths that the HTTP port answers, those of all features included. */
   public List<String> httpOperations() {
     return rest.operations();
+  }
+
+  /** The node's metrics, those of all features included. */
+  public Metrics metrics() {
+    return requests.metrics;
   }
 
   /** Completes with the cause if a GPU has become unusable until the process restarts. */

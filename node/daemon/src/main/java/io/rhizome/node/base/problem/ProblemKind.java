@@ -3,49 +3,85 @@ package io.rhizome.node.base.problem;
 
 import java.util.Locale;
 
-/** The kinds of problem that this release reports, each with its usual severity. */
+/** The kinds of problem that this release reports, each with its usual severity and its cause. */
 public enum ProblemKind {
-  NODE_ABSENT(Severity.WARNING),
-  SITE_ABSENT(Severity.CRITICAL),
-  SITE_CUT_OFF(Severity.CRITICAL),
-  NODE_PAUSED(Severity.INFO),
-  NODE_REVOKED(Severity.CRITICAL),
+  NODE_ABSENT(Severity.WARNING, "an admitted node is away"),
+  SITE_ABSENT(
+      Severity.CRITICAL, "all nodes of a site are away; this stands for their `node-absent`"),
+  SITE_CUT_OFF(
+      Severity.CRITICAL,
+      "this node reaches fewer than half of the sites, or half of them and at most half of"
+          + " the nodes"),
+  NODE_PAUSED(Severity.INFO, "the node was paused with `rhizome node pause`"),
+  NODE_REVOKED(Severity.CRITICAL, "the node's key is revoked"),
 
-  MODEL_DOWN(Severity.CRITICAL),
-  MODEL_SHORT(Severity.WARNING),
-  VERSION_CONFLICT(Severity.WARNING),
-  STORE_FULL(Severity.WARNING),
-  PLACEMENT_RULE(Severity.WARNING),
-  MODEL_UNTRUSTED(Severity.WARNING),
+  MODEL_DOWN(Severity.CRITICAL, "only absent nodes hold a model"),
+  MODEL_SHORT(Severity.WARNING, "a model has fewer copies than its placement asks for"),
+  VERSION_CONFLICT(Severity.WARNING, "two different models have the same name and version"),
+  STORE_FULL(Severity.WARNING, "the node's store of models has no room"),
+  PLACEMENT_RULE(
+      Severity.WARNING, "the node lacks the rule that a Placement names, or the rule fails"),
+  MODEL_UNTRUSTED(Severity.WARNING, "a revoked operator signed a model of the node"),
 
-  ROLLOUT_REVERTED(Severity.WARNING),
-  ROLLOUT_UNAPPROVED(Severity.INFO),
+  ROLLOUT_REVERTED(Severity.WARNING, "a rollout was reverted"),
+  ROLLOUT_UNAPPROVED(Severity.INFO, "a rollout waits for the approval of a wave"),
 
-  CERTIFICATE_EXPIRY(Severity.WARNING),
-  CERTIFICATE_ADDRESS(Severity.WARNING),
+  CERTIFICATE_EXPIRY(
+      Severity.WARNING, "the certificate of a public port expires soon; critical once it has"),
+  CERTIFICATE_ADDRESS(Severity.WARNING, "that certificate lacks the node's address"),
 
-  DISK_FULL(Severity.WARNING),
-  LINK_CAP(Severity.WARNING),
-  LINK_BROKEN(Severity.WARNING),
-  POWER_UNKNOWN(Severity.INFO),
-  POLICY_OLD(Severity.WARNING),
-  POLICY_INCOMPLETE(Severity.WARNING),
-  CLOCK_WRONG(Severity.WARNING),
-  JOBS_UNAVAILABLE(Severity.WARNING),
-  TRACES_WAITING(Severity.WARNING),
-  RECEIVER_FAILING(Severity.WARNING),
+  DISK_FULL(
+      Severity.WARNING,
+      "less than 5 GiB and less than a tenth of the disk is free; critical below 100 MiB"),
+  LINK_CAP(Severity.WARNING, "a link has spent its monthly cap"),
+  LINK_BROKEN(Severity.WARNING, "two nodes have reached each other only through a third for 30 s"),
+  POWER_UNKNOWN(Severity.INFO, "the site has a power budget, and the node no sensor"),
+  POLICY_OLD(Severity.WARNING, "the confirmation of the node's policy is two minutes late"),
+  POLICY_INCOMPLETE(
+      Severity.WARNING, "the node refuses requests, because it has no complete policy yet"),
+  CLOCK_WRONG(Severity.WARNING, "the node's clock differs from its site's"),
+  JOBS_UNAVAILABLE(Severity.WARNING, "the site's job store is not open"),
+  TRACES_WAITING(
+      Severity.WARNING,
+      "the collector has been away for a minute, or spans were lost or not written to disk in"
+          + " the last 10 minutes"),
+  RECEIVER_FAILING(
+      Severity.WARNING,
+      "a receiver does not take alerts, a node lacks its secret, or alerts were lost or not"
+          + " written to disk in the last 10 minutes"),
 
-  PIPELINE_DOWN(Severity.CRITICAL),
-  PIPELINE_BEHIND(Severity.WARNING),
-  PIPELINE_ESCALATION(Severity.WARNING),
-  PIPELINE_SINK(Severity.WARNING),
-  FRIGATE_FAILING(Severity.WARNING),
-  DRIFT(Severity.WARNING);
+  PIPELINE_DOWN(
+      Severity.CRITICAL,
+      "the source or the steps of a pipeline fail, or no node of its site may run it"),
+  PIPELINE_BEHIND(
+      Severity.WARNING,
+      "more than a quarter of a pipeline's inputs are dropped, or one has waited for 30 s"),
+  PIPELINE_ESCALATION(
+      Severity.WARNING,
+      "a pipeline's latest escalation to its second model, within a minute, failed"),
+  PIPELINE_SINK(
+      Severity.WARNING,
+      "a sink does not take its results, or some are set aside; its queue is full or cannot"
+          + " be written; or results were dropped or found damaged in the last 10 minutes"),
+  FRIGATE_FAILING(Severity.WARNING, "a frame from Frigate failed within the last minute"),
+  DRIFT(Severity.WARNING, "the inputs or outputs of a model have drifted at a site");
 
   private final Severity severity;
+  private final String cause;
 
-  ProblemKind(Severity severity) {
+  ProblemKind(Severity severity, String cause) {
     this.severity = severity;
+    this.cause = cause;
+  }
+
+  /** The usual severity. A single problem may have another. */
+  public Severity severity() {
+    return severity;
+  }
+
+  /** The condition under which the problem is reported, in Markdown, for the manual. */
+  public String cause() {
+    return cause;
   }
 
   /** The name in messages, metrics and policy, such as {@code node-absent}. */

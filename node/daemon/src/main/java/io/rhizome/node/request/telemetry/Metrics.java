@@ -2,6 +2,7 @@
 package io.rhizome.node.request.telemetry;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.rhizome.gossip.transport.GossipStats;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.request.serving.stats.RequestCounters;
@@ -49,6 +50,11 @@ public final class Metrics {
   public String scrape() {
     return TritonMetrics.text(sources.counters().models(), sources.gpus().get())
         + registry().scrape();
+  }
+
+  /** The registry's metrics, including those that a scrape omits because they have no series. */
+  public MetricSnapshots declared() {
+    return registry().getPrometheusRegistry().scrape();
   }
 
   private synchronized PrometheusMeterRegistry registry() {

@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli;
+
+import static io.rhizome.node.cli.ReferencePage.code;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.node.base.config.ConfigReport;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The manual's page of settings. The keys and defaults are those that a node reads. */
+final class SettingsPage {
+  /** The meaning of every setting. */
+  private static final Map<String, String> MEANINGS =
+      Map.ofEntries(
+          Map.entry(
+              "api.advertise",
+              "the host that clients connect to; it follows `api.bind`, as `mesh.advertise`"
+                  + " follows `mesh.bind`"),
+          Map.entry(
+              "api.allowModelControl",
+              "lets clients [load and unload models](clients.md#protocols)"),
+          Map.entry("api.bind", "the listen address for gRPC"),
+          Map.entry(
+              "api.certificate",
+              "a certificate chain, as a [PEM file](operating.md#certificates); if unset, the"
+                  + " node's own"),
+          Map.entry(
+              "api.key",
+              "that certificate's private key; if unset, it is in the same file. It has no"
+                  + " variable, because `RHIZOME_API_KEY` is a client's key"),
+          Map.entry(
+              "api.plaintext",
+              "plain text in place of TLS; the default is false off loopback, or with a"
+                  + " certificate"),
+          Map.entry("api.port", "the port for gRPC"),
+          Map.entry("api.tlsPort", "a TLS port in addition to a plaintext port; 0 for none"),
+          Map.entry("data", "the node's directory"),
+          Map.entry(
+              "engines",
+              "URLs of [engines](engines.md#trust) to attach, such as `http://127.0.0.1:11434`;"
+                  + " each may be followed by the words `site=SITE`, `only=MODEL` and `path=PATH`"),
+          Map.entry(
+              "executor.device",
+              "where models run: `auto`, `cpu`, or [a GPU](models.md#gpus) such as `gpu:0`"),
+          Map.entry(
+              "executor.llamaServer",
+              "the program that runs [GGUF models](gguf.md); if unset, `llama-server` on the"
+                  + " `PATH`"),
+          Map.entry(
+              "executor.onnxLibraries",
+              "a directory with ONNX Runtime's libraries for CUDA; if unset, the bundled ones,"
+                  + " which use only the CPU"),
+          Map.entry("executor.queue", "the maximum number of queued requests"),
+          Map.entry("executor.workers", "concurrently running requests; 0 for one for each core"),
+          Map.entry("frigate.bind", "the address of that port, which has no TLS"),
+          Map.entry(
+              "frigate.labels",
+              "a copy of the file that Frigate's `labelmap_path` names; if unset, COCO's"
+                  + " categories"),
+          Map.entry("frigate.model", "the model, alias or pipeline that answers"),
+          Map.entry(
+              "frigate.port",
+              "the port for [Frigate's ZeroMQ detector](detectors.md#frigate); 0 for none"),
+          Map.entry("http.bind", "the listen address for REST"),
+          Map.entry(
+              "http.certificate",
+              "a certificate chain, as a [PEM file](operating.md#certificates); if unset, the"
+                  + " node's own"),
+          Map.entry(
+              "http.corsOrigins",
+              "allowed browser origins, such as `https://app.example` or `*`; a loopback port"
+                  + " also allows local origins and rejects all others"),
+          Map.entry("http.key", "that certificate's private key; if unset, it is in the same file"),
+          Map.entry(
+              "http.plaintext",
+              "plain text in place of TLS; the default is false off loopback, or with a"
+                  + " certificate"),
+          Map.entry("http.port", "the port for REST"),
+          Map.entry(
+              "identity.meshKey",
+              "the first mesh key, which encrypts gossip; only for initial nodes"),
+          Map.entry("identity.roster", "the initial members; only for initial nodes"),
+          Map.entry("jobs.dataPort", "the job store's data port; the default is `mesh.port` + 2"),
+          Map.entry("jobs.enabled", "whether the node takes part in its site's [jobs](jobs.md)"),
+          Map.entry("jobs.forced", "also syncs every claim and result to disk"),
+          Map.entry("jobs.forgetNodeAfter", "the time after which a site drops an absent node"),
+          Map.entry(
+              "jobs.maxBytes",
+              "the [limit](jobs.md#limits) on the inputs of all jobs; a higher one needs a"
+                  + " larger `RHIZOME_HEAP`"),
+          Map.entry(
+              "jobs.port",
+              "the job store's discovery port, for other nodes of the site; the default is"
+                  + " `mesh.port` + 1"),
+          Map.entry(
+              "labels.NAME",
+              "labels of your own, 16 at most; `region`, `site` and `tier` come with"
+                  + " [enrollment](joining.md)"),
+          Map.entry("log.format", "`text` or [`json`](telemetry.md#logs)"),
+          Map.entry(
+              "log.slowRequests",
+              "[logs requests](telemetry.md#slow-requests) that take this long, such as `500ms`"),
+          Map.entry(
+              "mesh.advertise",
+              "the host that peers connect to; the default is `mesh.bind` or, if that is"
+                  + " `0.0.0.0` or `::`, [the machine's current"
+                  + " address](joining.md#addresses-and-discovery)"),
+          Map.entry("mesh.bind", "the listen address for peers"),
+          Map.entry(
+              "mesh.cell",
+              "a group name of at most 32 bytes; gossip carries it, but it has no effect yet"),
+          Map.entry("mesh.discover", "`mdns` finds nodes of the mesh on the local network"),
+          Map.entry("mesh.port", "the port for peers, TCP and UDP"),
+          Map.entry("node.name", "the display name; if unset, the admitted name"),
+          Map.entry(
+              "plugins",
+              "jars with [your own routers and placement"
+                  + " rules](../guides/experiment.md#plug-ins); `up --plugin JAR` replaces the list"),
+          Map.entry(
+              "policy.replaceVoterAfter", "the time after which an unreachable voter is replaced"),
+          Map.entry("power.idleWatts", "the machine's draw without load"),
+          Map.entry(
+              "power.maxWatts",
+              "the machine's draw at full load, for a site's [power budget](sites.md#power); 0"
+                  + " if unknown"),
+          Map.entry("request.defaultTimeout", "the timeout for requests without a deadline"),
+          Map.entry(
+              "request.maxBytes",
+              "the largest request; the Java heap needs five times this size plus 32 MiB"
+                  + " (`RHIZOME_HEAP`). If the heap is too small, a value of up to 16MiB is lowered"
+                  + " with a warning, and a higher value is an error"),
+          Map.entry(
+              "request.streamIdleTimeout",
+              "ends a response in the APIs for language models, embeddings included, that is"
+                  + " idle this long"),
+          Map.entry(
+              "seeds", "mesh addresses to join through, `HOST:PORT`; one that is up is enough"),
+          Map.entry(
+              "storage.encrypted",
+              "whether the data lies on an [encrypted device](operating.md#encrypted-devices):"
+                  + " `detect`, `true` or `false`"),
+          Map.entry(
+              "storage.sealKey",
+              "the file whose key [seals the node's secrets](operating.md#seal-a-node); if"
+                  + " unset, the systemd credential `rhizome-seal`, if there is one"),
+          Map.entry(
+              "telemetry.drift",
+              "`false` keeps the requests that enter at this node out of the scores of"
+                  + " [drift](drift.md)"),
+          Map.entry(
+              "telemetry.otlp",
+              "the collector of [traces](telemetry.md#traces), such as `http://collector:4318`"),
+          Map.entry(
+              "telemetry.otlpCa",
+              "the PEM file that [verifies](outbound.md#certificates) an `https://` collector;"
+                  + " if unset, this machine's authorities do"),
+          Map.entry(
+              "telemetry.statsd",
+              "the [StatsD](telemetry.md#statsd) server, such as `127.0.0.1:8125`"),
+          Map.entry(
+              "telemetry.statsdFlavor", "the dialect of StatsD: `datadog`, `telegraf` or `etsy`"),
+          Map.entry(
+              "transfer.maxRate", "the model download limit in bytes per second; 0 for no limit"));
+
+  private static final String INTRODUCTION =
+      """
+      A node reads `rhizome.yaml` in its directory. The environment overrides the file, and `--set`
+      overrides both:
+
+      ```sh
+      rhizome up mesh/node-1 --set mesh.port=7710
+      RHIZOME_HEAP=512m RHIZOME_REQUEST_MAX_BYTES=64MiB rhizome up mesh/node-1
+      rhizome config show mesh/node-1      # every value, and its source
+      rhizome config check mesh/node-1     # every error, with its line and remedy
+      ```
+
+      To get a key's variable, put `_` in place of each dot and before each capital letter:
+      `request.maxBytes` becomes `RHIZOME_REQUEST_MAX_BYTES`. In variables, separate list entries
+      with commas. Write durations as `500ms`, `30s`, `5m` or `1h`, and sizes as `512KiB`, `64MiB`
+      or `4GiB`. Relative paths are resolved against the file's directory.
+      """;
+
+  private SettingsPage() {}
+
+  static ReferencePage render() {
+    Map<String, String> defaults = defaults();
+    assertThat(MEANINGS.keySet())
+        .as("SettingsPage.MEANINGS must explain each setting that NodeConfig reads")
+        .hasSameElementsAs(defaults.keySet());
+    ReferencePage page =
+        new ReferencePage("Settings", "`NodeConfig`, with the meanings in `SettingsPage`");
+    page.paragraph(INTRODUCTION);
+    page.table("key", "default", "meaning");
+    defaults.forEach(
+        (key, value) ->
+            page.row(
+                code(key), value.isEmpty() ? "" : code(value), MEANINGS.getOrDefault(key, "")));
+    addVariables(page);
+    return page;
+  }
+
+  /** Reads the defaults without this machine's environment, and makes their paths relative. */
+  private static Map<String, String> defaults() {
+    Path directory = Path.of("/node");
+    // Labels have no fixed keys, so one entry stands for them all.
+    Map<String, String> defaults = new TreeMap<>(Map.of("labels.NAME", ""));
+    for (ConfigReport.Value value : ConfigReport.withoutFile(directory, Map.of()).values()) {
+      defaults.put(value.key(), value.text().replace(directory.toString(), "."));
+    }
+    return defaults;
+  }
+
+  private static void addVariables(ReferencePage page) {
+    page.paragraph("## Other variables");
+    page.table("variable", "read by", "meaning");
+    page.row(
+        "`RHIZOME_NODE`",
+        "commands",
+        "the node to connect to: `HOST:PORT`, or `tls://HOST:PORT#ID`; 127.0.0.1:8001 unless"
+            + " set");
+    page.row(
+        "`RHIZOME_CA`",
+        "commands",
+        "trusted CA certificates; `ca.pem` beside the operator's key unless set");
+    page.row(
+        "`RHIZOME_API_KEY`",
+        "commands",
+        "the API key to send; `--api-key-file` reads it from a file");
+    page.row(
+        "`RHIZOME_OPERATOR_KEY`",
+        "commands",
+        "the operator's key file; `./operator.key` unless set");
+    page.row(
+        "`RHIZOME_SECRET_NAME`",
+        "nodes",
+        "a secret that policy names: `pager-token` is `RHIZOME_SECRET_PAGER_TOKEN`, or else"
+            + " the file `secrets/pager-token` in the node's directory, with mode 600");
+    page.row("`RHIZOME_LOG`", "all", "the log's level, such as `debug`");
+    page.row(
+        "`RHIZOME_HEAP`",
+        "nodes, `sim`",
+        "the maximum Java heap; default 256m for nodes and 4g for `sim`. Messages in transit"
+            + " use up to twice as much off-heap memory, and tensors use more");
+    page.row("`RHIZOME_JAVA_OPTS`", "all", "further flags for the JVM");
+    page.row("`JAVA_HOME`", "all", "which Java to use; else the one on the `PATH`");
+    page.row("`DJL_CACHE_DIR`", "nodes", "where PyTorch's libraries are unpacked");
+    page.row(
+        "`PYTORCH_LIBRARY_PATH`",
+        "nodes",
+        "the directory of another libtorch, such as one for [GPUs](models.md#gpus)");
+    page.row(
+        "`CUDA_VISIBLE_DEVICES`", "nodes", "which GPUs to use; the first one named is `gpu:0`");
+    page.paragraph("[Proxies and private authorities](outbound.md) have further variables.");
+  }
+}
