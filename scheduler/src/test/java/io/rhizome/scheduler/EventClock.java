@@ -1,39 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler;
 
-import java.util.Comparator;
-import java.util.PriorityQueue;
+import io.rhizome.scheduler.time.EventQueue;
+import io.rhizome.scheduler.time.VirtualTime;
 
-/** A clock that jumps from event to event. Simultaneous events run in scheduling order. */
+/**
+ * Shows virtual time as a node sees it: the clock starts below zero, as {@link System#nanoTime}
+ * may.
+ */
 public final class EventClock {
-  private final PriorityQueue<Event> due =
-      new PriorityQueue<>(Comparator.comparingLong(Event::nanos).thenComparingLong(Event::order));
+  private static final long ORIGIN_NANOS = -1_000_000_000L;
 
-  /** Starts below zero, as {@link System#nanoTime} may. */
-  private long nowNanos = -1_000_000_000L;
-
-  private long planned;
-
-  private record Event(long nanos, long order, Runnable what) {}
+  private final VirtualTime time = new VirtualTime();
+  private final EventQueue events = new EventQueue(time);
 
   /** The present moment. */
   public long now() {
-    return nowNanos;
+    return ORIGIN_NANOS + time.nowNanos();
   }
 
   /** Schedules a task after a delay. */
   public void after(long nanos, Runnable what) {
-    due.add(new Event(nowNanos + nanos, planned++, what));
+    events.at(time.nowNanos() + nanos, what);
   }
 
   /** Lets that much time pass. */
   public void pass(long nanos) {
-    long end = nowNanos + nanos;
-    for (Event next = due.peek(); next != null && next.nanos() <= end; next = due.peek()) {
-      due.poll();
-      nowNanos = next.nanos();
-      next.what().run();
-    }
-    nowNanos = end;
+    events.runUntil(time.nowNanos() + nanos);
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator;
 
+import io.rhizome.scheduler.time.VirtualTime;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;

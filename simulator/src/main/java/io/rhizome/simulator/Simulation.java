@@ -9,6 +9,8 @@ import io.rhizome.gossip.swim.port.PacketSource;
 import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.gossip.swim.records.Message;
 import io.rhizome.gossip.transport.PacketSeal;
+import io.rhizome.scheduler.time.EventQueue;
+import io.rhizome.scheduler.time.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

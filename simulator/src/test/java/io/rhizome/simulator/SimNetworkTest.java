@@ -4,6 +4,8 @@ package io.rhizome.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rhizome.scheduler.time.EventQueue;
+import io.rhizome.scheduler.time.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -67,7 +69,7 @@ class SimNetworkTest {
     network.deaf("a", 20 * SECOND, 40 * SECOND);
     List<Boolean> heard = new ArrayList<>();
     for (int second = 5; second < 80; second += 20) {
-      time.advanceTo(second * SECOND);
+      new EventQueue(time).runUntil(second * SECOND);
       heard.add(network.delayNanos("b", "a").isPresent());
       assertThat(network.delayNanos("a", "b")).isPresent();
     }
@@ -109,7 +111,7 @@ class SimNetworkTest {
     assertThat(network.datagramNanos(home, peer, 100)).isNotEqualTo(SimNetwork.LOST);
     assertThat(network.datagramNanos(peer, home, 100)).isNotEqualTo(SimNetwork.LOST);
     assertThat(network.datagramNanos(stranger, home, 100)).isEqualTo(SimNetwork.LOST);
-    time.advanceTo(31 * SECOND);
+    new EventQueue(time).runUntil(31 * SECOND);
     assertThat(network.datagramNanos(peer, home, 100)).isEqualTo(SimNetwork.LOST);
   }
 

@@ -174,10 +174,10 @@ class EngineSlotsTest {
     SimulatedEngine engine = new SimulatedEngine(1, Lengths.EQUAL, true, 1);
     engine.burst(20, "a", STANDARD);
     engine.drain();
-    assertThat(engine.slots.of(engine.nowNanos, INTERACTIVE)).isLessThanOrEqualTo(2);
+    assertThat(engine.slots.of(engine.nowNanos(), INTERACTIVE)).isLessThanOrEqualTo(2);
 
     engine.runFor(600);
 
-    assertThat(engine.slots.of(engine.nowNanos, INTERACTIVE)).isEqualTo(EngineSlots.MAX);
+    assertThat(engine.slots.of(engine.nowNanos(), INTERACTIVE)).isEqualTo(EngineSlots.MAX);
   }
 }

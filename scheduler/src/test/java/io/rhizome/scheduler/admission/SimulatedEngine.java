@@ -2,13 +2,12 @@
 package io.rhizome.scheduler.admission;
 
 import io.rhizome.scheduler.Priority;
+import io.rhizome.scheduler.time.EventQueue;
+import io.rhizome.scheduler.time.VirtualTime;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
-import java.util.PriorityQueue;
-import java.util.Queue;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
 
@@ -50,12 +49,10 @@ final class SimulatedEngine {
     private Runnable onEnd = () -> {};
   }
 
-  private record Event(long nanos, long number, Runnable action) {}
-
   final EngineSlots slots = new EngineSlots();
   final Admission<Call> admission = new Admission<>(slots, 512);
-  private final Queue<Event> events =
-      new PriorityQueue<>(Comparator.comparingLong(Event::nanos).thenComparingLong(Event::number));
+  private final VirtualTime time = new VirtualTime();
+  private final EventQueue events = new EventQueue(time);
   private final Deque<Runnable> ownQueue = new ArrayDeque<>();
   private final Random random;
   private final boolean streamed;
@@ -65,9 +62,7 @@ final class SimulatedEngine {
   /** The part of its run time that each other running request adds to a request. */
   double slowdown;
 
-  long nowNanos;
   int answered;
-  private long scheduled;
   private int running;
   private int starts;
 
@@ -81,7 +76,7 @@ final class SimulatedEngine {
   Call offer(String tenant, Priority priority) {
     Call call = new Call();
     call.startedAhead = -starts;
-    apply(admission.offer(nowNanos, new Ticket<>("m", tenant, priority, Long.MAX_VALUE, call)));
+    apply(admission.offer(nowNanos(), new Ticket<>("m", tenant, priority, Long.MAX_VALUE, call)));
     return call;
   }
 
@@ -100,32 +95,36 @@ final class SimulatedEngine {
     }
   }
 
+  long nowNanos() {
+    return time.nowNanos();
+  }
+
   void runUntil(BooleanSupplier done) {
     while (!done.getAsBoolean()) {
-      Event next = events.remove();
-      nowNanos = next.nanos();
-      next.action().run();
+      if (!events.runNext(Long.MAX_VALUE)) {
+        throw new AssertionError("the engine is idle, and the condition does not hold");
+      }
     }
   }
 
   void runFor(double seconds) {
-    boolean[] over = {false};
-    after((long) (seconds * SECOND), () -> over[0] = true);
-    runUntil(() -> over[0]);
+    events.runUntil(nowNanos() + (long) (seconds * SECOND));
   }
 
   void drain() {
-    runUntil(events::isEmpty);
+    while (events.runNext(Long.MAX_VALUE)) {
+      // Each event may schedule others.
+    }
   }
 
   private void after(long nanos, Runnable action) {
-    events.add(new Event(nowNanos + nanos, scheduled++, action));
+    events.at(nowNanos() + nanos, action);
   }
 
   private void apply(Admission.Change<Call> change) {
     for (Ticket<Call> ticket : change.run()) {
       ticket.work().sent = true;
-      EngineSlots.Sent sent = slots.onSent(nowNanos);
+      EngineSlots.Sent sent = slots.onSent(nowNanos());
       after(
           random.nextInt(MAX_TRANSIT_NANOS),
           () -> {
@@ -148,8 +147,8 @@ final class SimulatedEngine {
     after(
         streamed ? Math.min(nanos, SECOND / 20) : nanos,
         () -> {
-          slots.onFirstByte(nowNanos, sent);
-          apply(admission.onLimitChanged(nowNanos));
+          slots.onFirstByte(nowNanos(), sent);
+          apply(admission.onLimitChanged(nowNanos()));
         });
     after(
         nanos,
@@ -157,8 +156,8 @@ final class SimulatedEngine {
           running--;
           answered++;
           fill();
-          slots.onAnswered(nowNanos, sent);
-          apply(admission.onEnd(nowNanos, ticket, nanos));
+          slots.onAnswered(nowNanos(), sent);
+          apply(admission.onEnd(nowNanos(), ticket, nanos));
           ticket.work().onEnd.run();
         });
   }

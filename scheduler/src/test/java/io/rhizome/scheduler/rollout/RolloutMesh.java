@@ -7,10 +7,11 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.rollout.RolloutCopies.Operation;
 import io.rhizome.scheduler.rollout.RolloutProgress.Phase;
 import io.rhizome.scheduler.rollout.RolloutView.Host;
+import io.rhizome.scheduler.time.EventQueue;
+import io.rhizome.scheduler.time.VirtualTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
@@ -33,8 +34,8 @@ final class RolloutMesh {
 
   final List<Machine> machines = new ArrayList<>();
   final Random random;
-  private final SortedMap<Long, List<Runnable>> events = new TreeMap<>();
-  private long round;
+  private final VirtualTime time = new VirtualTime();
+  private final EventQueue events = new EventQueue(time);
   private RolloutPlan plan = PLAN;
 
   RolloutMesh(long seed, int nodesPerSite) {
@@ -58,8 +59,7 @@ final class RolloutMesh {
 
   void run(int rounds) {
     for (int i = 0; i < rounds; i++) {
-      round++;
-      Objects.requireNonNullElse(events.remove(round), List.<Runnable>of()).forEach(Runnable::run);
+      events.runUntil(nowNanos() + Rollout.ROUND_NANOS);
       List<Host> hosts = machines.stream().map(Machine::host).toList();
       machines.stream()
           .filter(machine -> machine.alive)
@@ -94,11 +94,11 @@ final class RolloutMesh {
   }
 
   private void later(Runnable event) {
-    events.computeIfAbsent(round + 1 + random.nextInt(3), any -> new ArrayList<>()).add(event);
+    events.at(nowNanos() + (1 + random.nextInt(3)) * Rollout.ROUND_NANOS, event);
   }
 
   private long nowNanos() {
-    return round * Rollout.ROUND_NANOS;
+    return time.nowNanos();
   }
 
   final class Machine {

@@ -3,8 +3,8 @@ package io.rhizome.simulator.conversation;
 
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.admission.EnginePace;
-import io.rhizome.simulator.EventQueue;
-import io.rhizome.simulator.VirtualTime;
+import io.rhizome.scheduler.time.EventQueue;
+import io.rhizome.scheduler.time.VirtualTime;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashSet;

@@ -16,7 +16,7 @@ import io.rhizome.scheduler.prompts.EngineCache;
 import io.rhizome.scheduler.prompts.PrefixIndex;
 import io.rhizome.scheduler.prompts.PromptHistory;
 import io.rhizome.scheduler.routers.FirstToken;
-import io.rhizome.simulator.VirtualTime;
+import io.rhizome.scheduler.time.VirtualTime;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;

@@ -10,7 +10,7 @@ import io.rhizome.scheduler.prompts.CacheReport;
 import io.rhizome.scheduler.prompts.EngineCache;
 import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.scheduler.prompts.PromptLookup;
-import io.rhizome.simulator.EventQueue;
+import io.rhizome.scheduler.time.EventQueue;
 import java.util.random.RandomGenerator;
 
 /** Drives one request of a trace as the daemon does: probes, routing, and the engine's answer. */

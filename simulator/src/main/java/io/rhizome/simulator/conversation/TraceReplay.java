@@ -2,8 +2,8 @@
 package io.rhizome.simulator.conversation;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.simulator.EventQueue;
-import io.rhizome.simulator.VirtualTime;
+import io.rhizome.scheduler.time.EventQueue;
+import io.rhizome.scheduler.time.VirtualTime;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Random;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.mesh;
 
-import io.rhizome.simulator.EventQueue;
+import io.rhizome.scheduler.time.EventQueue;
 import io.rhizome.simulator.SimNetwork;
 import io.rhizome.simulator.Simulation;
 import io.rhizome.simulator.mesh.MeshLayout.Location;

@@ -2,8 +2,8 @@
 package io.rhizome.simulator.swarm;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.simulator.EventQueue;
-import io.rhizome.simulator.VirtualTime;
+import io.rhizome.scheduler.time.EventQueue;
+import io.rhizome.scheduler.time.VirtualTime;
 import io.rhizome.store.ChunkIndex;
 import io.rhizome.store.PartialFile;
 import io.rhizome.store.swarm.Arrival;

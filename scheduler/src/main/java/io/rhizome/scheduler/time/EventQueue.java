@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.simulator;
+package io.rhizome.scheduler.time;
 
 import java.util.Arrays;
 import java.util.Objects;

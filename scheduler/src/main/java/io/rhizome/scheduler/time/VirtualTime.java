@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.simulator;
+package io.rhizome.scheduler.time;
 
 /** The clock of a simulation, in nanoseconds from 0. Only the event queue advances it. */
 public final class VirtualTime {
