@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler;
 
+import io.rhizome.gossip.Backoff;
+
 /**
  * The network round-trip time to one peer, from requests or, failing that, from load probes.
  *
@@ -17,7 +19,7 @@ package io.rhizome.scheduler;
  */
 final class RoundTripEstimate {
   private static final long MIN_LIFETIME_NANOS = 1_000_000_000L;
-  private static final long MAX_LIFETIME_NANOS = 4_000_000_000L;
+  private static final Backoff LIFETIME_NANOS = new Backoff(MIN_LIFETIME_NANOS, 4_000_000_000L);
 
   /** A retest holds other requests back for at most this long after the expiry. */
   private static final long RETEST_NANOS = 1_000_000_000L;
@@ -45,7 +47,7 @@ final class RoundTripEstimate {
     } else if (isSlow(requestNanos) && isSlow(nanos)) {
       // The cap lets the estimate recover from an outlier, such as a hang, in one retest.
       requestNanos = Math.min(smoothed(requestNanos, nanos), MAX_RETEST_FACTOR * nanos);
-      lifetimeNanos = Math.min(MAX_LIFETIME_NANOS, 2 * lifetimeNanos);
+      lifetimeNanos = LIFETIME_NANOS.next(lifetimeNanos);
     } else {
       requestNanos = hasFreshProbe(nowNanos) ? smoothed(probeNanos, nanos) : nanos;
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.store.swarm;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.store.swarm.Neighbour.State;
 import java.util.ArrayList;
@@ -32,7 +33,9 @@ final class Neighbourhood {
   private static final long IN_SITE_HEARTBEAT_NANOS = 1_000 * MILLISECOND;
   private static final long HEARTBEAT_NANOS = 5_000 * MILLISECOND;
   private static final long BUSY_NANOS = 10_000 * MILLISECOND;
-  private static final int MAX_DOUBLINGS = 6;
+
+  /** The longest back-off, as a multiple of the first. */
+  private static final int MAX_REST_FACTOR = 64;
 
   /** A path carries at least so many bytes of chunks for each exchange of holdings. */
   private static final int BYTES_PER_TELL = 32 << 10;
@@ -260,7 +263,8 @@ final class Neighbourhood {
 
   /** The back-off after so many failures in a row. */
   long restNanos(int failures) {
-    return config.restNanos() << Math.max(0, Math.min(MAX_DOUBLINGS, failures - 1));
+    return new Backoff(config.restNanos(), MAX_REST_FACTOR * config.restNanos())
+        .after(failures - 1);
   }
 
   /** The least time between two holdings. It grows with their size, and on a thin path. */

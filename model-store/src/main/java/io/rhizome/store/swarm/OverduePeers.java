@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.store.swarm;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.store.ChunkIndex;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -26,7 +27,8 @@ final class OverduePeers {
   /** The rate that is assumed if no path is known: 64 kbit/s. */
   private static final double THIN_BYTES_PER_SECOND = 8_000;
 
-  private static final int MAX_DOUBLINGS = 6;
+  /** The multiple of its usual time that a peer gets after it was overdue. */
+  private static final Backoff TIME_FACTOR = new Backoff(1, 64);
 
   private final ChunkIndex index;
   private final Neighbourhood peers;
@@ -127,9 +129,7 @@ final class OverduePeers {
             .orElse(Double.POSITIVE_INFINITY);
     double maxPrice = peer.inSite ? Double.POSITIVE_INFINITY : peer.peer.price();
     double nanos = stallNanos(peer) + transferNanos(shortestBytes, maxPrice);
-    return peer.sendsWholeChunks()
-        ? nanos * (1 << Math.min(MAX_DOUBLINGS, peer.timesOverdue))
-        : nanos;
+    return peer.sendsWholeChunks() ? nanos * TIME_FACTOR.after(peer.timesOverdue) : nanos;
   }
 
   /** The allowance of a chunk: twice the time that an honest node needs for it at worst. */

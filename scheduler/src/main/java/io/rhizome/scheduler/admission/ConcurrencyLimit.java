@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.admission;
 
+import io.rhizome.gossip.Backoff;
+
 /**
  * An adaptive limit on the requests in the executor. It tracks the executor's capacity, so that
  * excess requests wait in the admission queue, where they can be ordered, counted and rejected.
@@ -20,7 +22,7 @@ package io.rhizome.scheduler.admission;
  *
  * <p>Thread wake-up time is subtracted because it would dominate for models that run for
  * microseconds. If the next window reverts an increase, the pause before the next increase doubles,
- * up to {@value #MAX_PAUSE} windows. The limit is at least 1. Not thread-safe.
+ * up to 64 windows. The limit is at least 1. Not thread-safe.
  */
 final class ConcurrencyLimit implements SlotLimit {
   private static final long WINDOW_NANOS = 100_000_000L;
@@ -30,7 +32,7 @@ final class ConcurrencyLimit implements SlotLimit {
   private static final double NEGLIGIBLE_WAIT = 0.02;
   private static final double MIN_GRADIENT = 0.5;
   private static final int STEP_SHARE = 10;
-  private static final int MAX_PAUSE = 64;
+  private static final Backoff PAUSE_WINDOWS = new Backoff(1, 64);
 
   private final int max;
   private double limit;
@@ -95,7 +97,7 @@ final class ConcurrencyLimit implements SlotLimit {
     double before = limit;
     if (steppedUp && share >= NEGLIGIBLE_WAIT) {
       limit = beforeStep;
-      pause = Math.min(MAX_PAUSE, 2 * pause);
+      pause = (int) PAUSE_WINDOWS.next(pause);
       windowsToWait = pause;
     } else if (gradient < 1) {
       limit = Math.max(1, limit * Math.max(MIN_GRADIENT, gradient));

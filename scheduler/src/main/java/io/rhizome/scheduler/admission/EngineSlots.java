@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.admission;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.scheduler.Priority;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -58,9 +59,7 @@ public final class EngineSlots implements SlotLimit {
   private static final int REVIEW_REQUESTS = 24;
 
   /** The pauses between probes, in answers per slot. */
-  private static final int MIN_PAUSE = 2;
-
-  private static final int MAX_PAUSE = 32;
+  private static final Backoff PAUSE = new Backoff(2, 32);
 
   /** The shortest pause of a small engine, in answers. */
   private static final int MIN_PAUSE_REQUESTS = 12;
@@ -113,7 +112,7 @@ public final class EngineSlots implements SlotLimit {
   private int declared;
   private int estimate = 1;
   private Phase phase = Phase.GROWING;
-  private int pause = MIN_PAUSE;
+  private long pause = PAUSE.first();
 
   /** The answers that remain of a probe or a pause. */
   private int remaining = MIN_PROBE_REQUESTS;
@@ -247,7 +246,7 @@ public final class EngineSlots implements SlotLimit {
     }
     if (phase != Phase.HOLDING || together > estimate + estimate / 8) {
       phase = Phase.GROWING;
-      pause = MIN_PAUSE;
+      pause = PAUSE.first();
       remaining = Math.max(MIN_PROBE_REQUESTS, together) + 1;
     }
     estimate = Math.min(MAX, together);
@@ -294,7 +293,7 @@ public final class EngineSlots implements SlotLimit {
   private void endTrial() {
     if (trial.isHalfEnough()) {
       estimate = half();
-      pause = MIN_PAUSE;
+      pause = PAUSE.first();
       hold();
     } else {
       phase = Phase.PROBING;
@@ -304,8 +303,8 @@ public final class EngineSlots implements SlotLimit {
   private void hold() {
     phase = Phase.HOLDING;
     trial = new HalvingTrial();
-    remaining = Math.max(MIN_PAUSE_REQUESTS, pause * estimate);
-    pause = Math.min(MAX_PAUSE, 2 * pause);
+    remaining = Math.max(MIN_PAUSE_REQUESTS, (int) pause * estimate);
+    pause = PAUSE.next(pause);
   }
 
   private int spare() {

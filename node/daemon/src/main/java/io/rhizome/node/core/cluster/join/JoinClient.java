@@ -7,6 +7,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
+import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinChallengeRequest;
@@ -40,7 +41,7 @@ import java.util.function.Consumer;
  */
 public final class JoinClient {
   private static final int ROUNDS = 4;
-  private static final long PAUSE_MILLIS = 500;
+  private static final Backoff PAUSE_MILLIS = new Backoff(500, 2_000);
   private static final Duration CHALLENGE_TIME = Duration.ofSeconds(5);
 
   /**
@@ -86,7 +87,7 @@ public final class JoinClient {
     for (int round = 0; round < ROUNDS; round++) {
       answers.clear();
       if (round > 0) {
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS << (round - 1)));
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS.after(round - 1)));
       }
       for (JoinSeed seed : token.getSeedsList()) {
         progress.accept("asking " + seed.getAddress());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh.relay;
 
+import io.rhizome.gossip.Backoff;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
@@ -23,8 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class DialBackCheck {
   private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
-  private static final long MAX_PAUSE_NANOS = TimeUnit.HOURS.toNanos(1);
-  private static final long MAX_PAUSE_IF_REACHED_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final Backoff PAUSE_IF_UNREACHABLE_NANOS =
+      new Backoff(MIN_PAUSE_NANOS, TimeUnit.HOURS.toNanos(1));
+  private static final Backoff PAUSE_IF_REACHED_NANOS =
+      new Backoff(MIN_PAUSE_NANOS, TimeUnit.MINUTES.toNanos(1));
   private static final Set<String> LOOPBACK = Set.of("localhost", "::1", "0:0:0:0:0:0:0:1");
 
   private final Map<NodeId, Integer> timesAsked = new HashMap<>();
@@ -101,18 +104,24 @@ final class DialBackCheck {
     }
     unreachable = !reached;
     answered = pending;
-    pause(nowNanos, 4);
+    pause(nowNanos);
+    // An answer seldom changes, so the next pause grows twice.
+    growPause();
   }
 
   /** The peer could not be asked, or could not try. */
   void onNoAnswer(long nowNanos) {
-    pause(nowNanos, 2);
+    pause(nowNanos);
   }
 
-  private void pause(long nowNanos, int growth) {
+  private void pause(long nowNanos) {
     pending = null;
     nextNanos = nowNanos + pauseNanos;
+    growPause();
+  }
+
+  private void growPause() {
     pauseNanos =
-        Math.min(growth * pauseNanos, unreachable ? MAX_PAUSE_NANOS : MAX_PAUSE_IF_REACHED_NANOS);
+        (unreachable ? PAUSE_IF_UNREACHABLE_NANOS : PAUSE_IF_REACHED_NANOS).next(pauseNanos);
   }
 }
