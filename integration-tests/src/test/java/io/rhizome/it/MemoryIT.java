@@ -4,15 +4,11 @@ package io.rhizome.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -89,35 +85,31 @@ final class MemoryIT {
   private void loadFrom(List<Kind> kinds) throws Exception {
     long end = System.nanoTime() + LOAD.toNanos();
     lastAnswer.set(System.nanoTime());
-    ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
-    try {
-      List<Future<?>> clients = new ArrayList<>();
+    try (Load load = new Load()) {
       for (int i = 0; i < CLIENTS; i++) {
         Kind kind = kinds.get(i % kinds.size());
-        clients.add(threads.submit(() -> call(kind, end)));
+        load.add(
+            Duration.ZERO,
+            number -> {
+              call(kind);
+              return System.nanoTime() - end < 0;
+            });
       }
-      for (Future<?> client : clients) {
-        client.get();
-      }
-    } finally {
-      threads.shutdownNow();
+      assertThat(load.awaitEnd(LOAD.multipliedBy(2))).as("clients that did not end").isZero();
     }
   }
 
-  private void call(Kind kind, long endNanos) {
-    while (System.nanoTime() < endNanos) {
-      String status;
-      try {
-        status = kind.call().call();
-      } catch (Exception e) {
-        status = e.toString();
-      }
-      ends.computeIfAbsent(kind.name() + " " + status, key -> new AtomicInteger())
-          .incrementAndGet();
-      long now = System.nanoTime();
-      if (ANSWERS.contains(status)) {
-        longestGap.accumulateAndGet(now - lastAnswer.getAndSet(now), Math::max);
-      }
+  private void call(Kind kind) {
+    String status;
+    try {
+      status = kind.call().call();
+    } catch (Exception e) {
+      status = e.toString();
+    }
+    ends.computeIfAbsent(kind.name() + " " + status, key -> new AtomicInteger()).incrementAndGet();
+    long now = System.nanoTime();
+    if (ANSWERS.contains(status)) {
+      longestGap.accumulateAndGet(now - lastAnswer.getAndSet(now), Math::max);
     }
   }
 }

@@ -2,10 +2,12 @@
 package io.rhizome.it.bench.policy;
 
 import io.grpc.Status;
+import io.rhizome.it.Load;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.ProposalId;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -59,17 +61,11 @@ final class CasPart {
 
   static Measurements run(PolicyMesh mesh, int calls) throws IOException, InterruptedException {
     CasPart part = new CasPart(mesh, calls);
-    List<Thread> workers = new ArrayList<>();
-    for (int i = 0; i < WORKERS; i++) {
-      int worker = i;
-      Thread thread = new Thread(() -> part.work(worker), "cas-" + i);
-      thread.setDaemon(true);
-      thread.start();
-      workers.add(thread);
-    }
-    part.injectFaults();
-    for (Thread worker : workers) {
-      worker.join();
+    try (Load load = new Load()) {
+      for (int i = 0; i < WORKERS; i++) {
+        load.add(Duration.ZERO, part.new Writer(i));
+      }
+      part.injectFaults();
     }
     return part.checkHistory();
   }
@@ -87,10 +83,23 @@ final class CasPart {
     mesh.await("the last call", () -> next.get() >= calls);
   }
 
-  private void work(int worker) {
-    Random keys = new Random(worker);
-    int node = worker % mesh.size() + 1;
-    while (next.getAndIncrement() < calls) {
+  /** A client that stays with the node that acknowledged its last write. */
+  private final class Writer implements Load.BlockingClient {
+    private final int worker;
+    private final Random keys;
+    private int node;
+
+    Writer(int worker) {
+      this.worker = worker;
+      keys = new Random(worker);
+      node = worker % mesh.size() + 1;
+    }
+
+    @Override
+    public boolean send(int number) {
+      if (next.getAndIncrement() >= calls) {
+        return false;
+      }
       int key = keys.nextInt(KEYS);
       long expected = known.get(key);
       ProposalId id = ProposalId.random(random);
@@ -115,6 +124,7 @@ final class CasPart {
       synchronized (done) {
         done.add(new Call(key, id, expected, outcome, called, ended));
       }
+      return true;
     }
   }
 
