@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@code multipart/form-data} body (RFC 7578), as for audio transcriptions and image edits.
+ * Armeria's {@code Multipart} gives no byte offsets, which are needed to replace the model's name
+ * and leave all other bytes as they are.
  *
  * <p>A form that an engine could read differently is refused, because policy is checked for the
  * model that the node reads.

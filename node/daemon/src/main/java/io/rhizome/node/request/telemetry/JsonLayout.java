@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A log event as one line of JSON: {@code time}, {@code level}, {@code logger}, {@code message},
- * {@code node}, {@code trace_id} in a traced request, {@code error} with the stack trace.
+ * {@code node}, {@code trace_id} in a traced request, {@code error} with the stack trace. Logback's
+ * {@code JsonEncoder} has fixed names for its fields, which differ from these.
  */
 public final class JsonLayout extends LayoutBase<ILoggingEvent> {
   private static final JsonFactory JSON = new JsonFactory();

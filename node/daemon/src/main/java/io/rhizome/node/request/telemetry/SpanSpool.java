@@ -36,6 +36,9 @@ import org.slf4j.LoggerFactory;
  * <p>A record holds a number of spans and their OTLP request. Protobuf messages merge by
  * concatenation, so one post can carry many records. After each post the sender rests as long as
  * the post took, which leaves half of a thin link to requests.
+ *
+ * <p>OpenTelemetry's own exporter sends only spans that are in memory, and through another HTTP
+ * client than the node's, so this class uses only its marshaler.
  */
 final class SpanSpool implements SpanExporter {
   private static final Logger log = LoggerFactory.getLogger(SpanSpool.class);

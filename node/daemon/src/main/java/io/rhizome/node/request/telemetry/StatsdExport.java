@@ -19,9 +19,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Sends the series of {@code /metrics} to a StatsD server over UDP. Many of them bypass
- * Micrometer's Prometheus registry, so each scrape is mirrored into its StatsD registry, which
- * sends gauges as they are and counters as increments. Thread-safe.
+ * Sends the series of {@code /metrics} to a StatsD server over UDP. Each scrape is mirrored into
+ * Micrometer's StatsD registry, which sends gauges as they are and counters as increments. A
+ * composite registry would miss the series that are no Micrometer meters, such as Triton's and the
+ * histograms, and would give the others other names. Thread-safe.
  */
 public final class StatsdExport implements AutoCloseable {
   /** The time between two reports, which is the usual flush interval of StatsD. */
