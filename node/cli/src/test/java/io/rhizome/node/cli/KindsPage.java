@@ -87,13 +87,20 @@ final class KindsPage {
               + "; each: "
               + type(field.path("items"));
       case "string" -> "string" + range(field, "minLength", "maxLength", " characters");
-      case "object" -> "object" + range(field, "minProperties", "maxProperties", " entries");
+      case "object" ->
+          "object" + range(field, "minProperties", "maxProperties", " entries") + values(field);
       default ->
           type.asText()
               + range(field, "minimum", "maximum", "")
               + bound(field, "exclusiveMinimum", ", above ")
               + bound(field, "exclusiveMaximum", ", below ");
     };
+  }
+
+  /** Describes the values of an object whose keys are free. */
+  private static String values(JsonNode object) {
+    JsonNode values = object.path("additionalProperties");
+    return values.isObject() ? "; each: " + type(values) : "";
   }
 
   private static String range(JsonNode field, String least, String most, String unit) {

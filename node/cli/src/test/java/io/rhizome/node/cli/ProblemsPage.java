@@ -13,7 +13,8 @@ final class ProblemsPage {
     page.paragraph(
         """
         `rhizome status` lists the mesh's problems, each with its remedy, and
-        [alerts](alerts.md) tell you of them.
+        [alerts](alerts.md) tell you of them. The alerts of [rules](alerts.md#rules) for latency and
+        errors have the further kinds `latency` and `errors`.
         """);
     page.table("kind", "severity", "cause");
     for (ProblemKind kind : ProblemKind.values()) {

@@ -216,22 +216,9 @@ final class SettingsPage {
     page.paragraph("## Other variables");
     page.table("variable", "read by", "meaning");
     page.row(
-        "`RHIZOME_NODE`",
+        "`RHIZOME_NODE`, `RHIZOME_CA`, `RHIZOME_API_KEY`, `RHIZOME_OPERATOR_KEY`",
         "commands",
-        "the node to connect to: `HOST:PORT`, or `tls://HOST:PORT#ID`; 127.0.0.1:8001 unless"
-            + " set");
-    page.row(
-        "`RHIZOME_CA`",
-        "commands",
-        "trusted CA certificates; `ca.pem` beside the operator's key unless set");
-    page.row(
-        "`RHIZOME_API_KEY`",
-        "commands",
-        "the API key to send; `--api-key-file` reads it from a file");
-    page.row(
-        "`RHIZOME_OPERATOR_KEY`",
-        "commands",
-        "the operator's key file; `./operator.key` unless set");
+        "the defaults of the [connection flags](commands.md#connection-flags)");
     page.row(
         "`RHIZOME_SECRET_NAME`",
         "nodes",
@@ -245,6 +232,10 @@ final class SettingsPage {
             + " use up to twice as much off-heap memory, and tensors use more");
     page.row("`RHIZOME_JAVA_OPTS`", "all", "further flags for the JVM");
     page.row("`JAVA_HOME`", "all", "which Java to use; else the one on the `PATH`");
+    page.row(
+        "`XDG_DATA_HOME`",
+        "commands",
+        "holds `rhizome/mesh`, the mesh that `rhizome up` creates without a directory");
     page.row("`DJL_CACHE_DIR`", "nodes", "where PyTorch's libraries are unpacked");
     page.row(
         "`PYTORCH_LIBRARY_PATH`",
@@ -252,6 +243,10 @@ final class SettingsPage {
         "the directory of another libtorch, such as one for [GPUs](models.md#gpus)");
     page.row(
         "`CUDA_VISIBLE_DEVICES`", "nodes", "which GPUs to use; the first one named is `gpu:0`");
-    page.paragraph("[Proxies and private authorities](outbound.md) have further variables.");
+    page.paragraph(
+        """
+        Further variables apply to [proxies and private authorities](outbound.md),
+        [traces](telemetry.md#traces), and [pulls from Hugging Face](models.md).
+        """);
   }
 }
