@@ -5,6 +5,9 @@
  * its schedules. Its parts, each of which uses only those before it, are {@code records}, {@code
  * port}, {@code spread} and {@code members}. All import only {@code io.rhizome.gossip}, the JDK,
  * JSpecify and Netty's primitive maps. Time, randomness and IO are passed in.
+ *
+ * <p>Gossip across a metered link: {@code GossipSiteLinks} -> {@code SiteMap} -> {@code SiteTree}
+ * -> {@code Bridges}; {@code SiteWatch} finds outages.
  */
 @NullMarked
 package io.rhizome.gossip.swim;

@@ -6,6 +6,10 @@
  * by the daemon's classes, through {@link io.rhizome.simulator.mesh.SimulatedPolicy.Reader}. The
  * module {@code node/cli} provides that reader, so tests that run a mesh live there. May depend on
  * the other parts of the simulator; opens no files.
+ *
+ * <p>A scenario: {@code MeshFiles} -> {@code MeshWorld} -> {@code MeshRun} -> {@code MeshClient} ->
+ * {@code MeshRequest} -> {@code DispatchDriver}; policy comes through {@code DocumentReader} ->
+ * {@code DaemonRules}.
  */
 @NullMarked
 package io.rhizome.simulator.mesh;

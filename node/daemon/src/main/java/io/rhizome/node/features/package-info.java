@@ -3,7 +3,7 @@
  * The top layer. Each subpackage is one feature, which plugs into the node through {@link
  * io.rhizome.node.features.Feature} and gets the shared parts from a {@link
  * io.rhizome.node.features.FeatureContext}. A feature may use all layers, and other features unless
- * that forms a cycle. Only the wiring uses a feature.
+ * that forms a cycle. No lower layer uses a feature.
  */
 @NullMarked
 package io.rhizome.node.features;

@@ -4,6 +4,9 @@
  * {@code plan}.
  *
  * <p>Start reading at {@link io.rhizome.simulator.cli.plan.PlanSitesCommand}.
+ *
+ * <p>A choice of sites: {@code PlanSitesCommand} -> {@code PlaceFile} and {@code MatrixFile} ->
+ * {@code SitePlanner}, with {@code ChosenSites}.
  */
 @NullMarked
 package io.rhizome.simulator.cli.plan;

@@ -3,6 +3,10 @@
  * The commands for API keys, join tokens, certificates and the keys of members. They write
  * resources through {@code policy}. Start reading at {@link
  * io.rhizome.node.cli.access.KeyCreateCommand}.
+ *
+ * <p>A retirement: {@code RetireCommand} -> {@code Retirement} -> {@code NodeDrain}, {@code
+ * StoreService} and {@code VoterPlanner}; {@code QueueRetirement} -> the node's {@code
+ * QueueHandover}; then {@code Revocation}.
  */
 @NullMarked
 package io.rhizome.node.cli.access;

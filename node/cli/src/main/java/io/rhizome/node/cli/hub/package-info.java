@@ -3,6 +3,10 @@
  * Fetches models from outside the mesh: a Hugging Face hub or its mirror, or any web server. Start
  * reading at {@link io.rhizome.node.cli.hub.HubClient}. Of the node, it depends only on {@code
  * outbound}.
+ *
+ * <p>A pull: {@code ModelPullCommand} -> {@code HubClient} -> {@code FileDownload} -> {@code
+ * HubRequests}, with {@code HubToken} and {@code BrowserLogin} -> {@code OutboundHttp}, with {@code
+ * Proxies} and {@code Authorities}.
  */
 @NullMarked
 package io.rhizome.node.cli.hub;

@@ -3,6 +3,9 @@
  * The commands that the Helm chart runs: they prepare a pod's volume, and apply a release's policy.
  * They build on {@code join}, {@code token create} and {@code apply}, and never call Kubernetes.
  * Start reading at {@link io.rhizome.node.cli.pod.PodPrepareCommand}.
+ *
+ * <p>A pod's start: {@code PodPrepareCommand} -> {@code PodKeys} and {@code ReleaseOperator} ->
+ * {@code JoinCommand} -> {@code PodDirectory}.
  */
 @NullMarked
 package io.rhizome.node.cli.pod;

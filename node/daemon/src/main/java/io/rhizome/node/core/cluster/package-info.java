@@ -3,9 +3,12 @@
  * Mesh membership of this node: its view of the members, the state that it advertises, and the key
  * that seals gossip.
  *
- * <p>Start reading at {@link io.rhizome.node.core.cluster.Membership}. This package may depend on
- * {@code identity}, {@code config} and {@code discovery}, and on the modules {@code gossip} and
- * {@code node/policy}.
+ * <p>Start reading at {@link io.rhizome.node.core.cluster.Membership}. Depends on {@code base},
+ * {@code identity}, {@code discovery}, {@code engines} and {@code resources}, and on the modules
+ * {@code gossip} and {@code node/policy}.
+ *
+ * <p>A node that learns of its revocation: {@code MeshKeySeeker} -> {@code RevocationNotice} ->
+ * {@code Node} -> {@code stopWork} of each {@code Feature}.
  */
 @NullMarked
 package io.rhizome.node.core.cluster;

@@ -7,6 +7,9 @@
  * io.rhizome.node.core.mesh.PeerCalls} for outbound calls. Streams use {@link
  * io.rhizome.node.core.mesh.MeshChannels} directly. {@link io.rhizome.node.core.mesh.relay.Relays}
  * explains how nodes behind a NAT or a broken link are reached.
+ *
+ * <p>Each {@code Lane} has its own connections. Time-outs and intervals derive from the {@code
+ * LinkProfile}.
  */
 @NullMarked
 package io.rhizome.node.core.mesh;

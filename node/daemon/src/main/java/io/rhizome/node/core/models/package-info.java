@@ -4,6 +4,8 @@
  * io.rhizome.node.core.models.Models}; {@code ModelImport} accepts pushes, and {@code ModelExports}
  * serves the downloads of peers. Its parts, each of which uses only those before it, are {@code
  * support}, {@code store}, {@code loading} and {@code download}. None depends on gRPC.
+ *
+ * <p>A request for a model without a holder: {@code MissingModels} -> {@code AbsentHolders}.
  */
 @NullMarked
 package io.rhizome.node.core.models;

@@ -2,8 +2,8 @@
 /**
  * User-declared resources: YAML documents with {@code kind}, {@code name} and {@code spec},
  * validated against the JSON Schemas under {@code /schemas}. Start reading at {@link
- * io.rhizome.node.core.resources.ResourceYaml}. Depends on {@code policy}, {@code text} and the
- * scheduler's router registry.
+ * io.rhizome.node.core.resources.ResourceYaml}. Depends on {@code outbound}, {@code problem}, the
+ * modules {@code node/policy} and {@code node/text}, and the scheduler's router registry.
  */
 @NullMarked
 package io.rhizome.node.core.resources;

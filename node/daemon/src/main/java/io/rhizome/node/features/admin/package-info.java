@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The operator's commands for one node: its status, its models, pausing it and explaining its
- * routes. Depends on {@code overview}. Start reading at {@link
- * io.rhizome.node.features.admin.AdminFeature}.
+ * routes. Depends on {@code overview}, {@code placement} and {@code transfer}. Start reading at
+ * {@link io.rhizome.node.features.admin.AdminFeature}.
  */
 @NullMarked
 package io.rhizome.node.features.admin;

@@ -2,6 +2,8 @@
 /**
  * Resolves and reports version numbers that two models have. Depends on the models of the node.
  * Start at {@link io.rhizome.node.features.conflicts.ConflictsFeature}.
+ *
+ * <p>A conflict: {@code ConflictsFeature} -> {@code VersionManifests} -> {@code Models}.
  */
 @NullMarked
 package io.rhizome.node.features.conflicts;

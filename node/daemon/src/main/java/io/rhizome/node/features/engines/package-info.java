@@ -2,7 +2,19 @@
 /**
  * Engines attached to this node: servers such as Ollama, llama.cpp or vLLM that it reaches by HTTP.
  * Start reading at {@link io.rhizome.node.features.engines.EngineRegistry}, which implements the
- * port in {@code engines.call}.
+ * port in {@code core.engines}.
+ *
+ * <p>A chat at its engine: {@code EngineRegistry}, with {@code EngineChoice} -> {@code
+ * EngineAttempts} -> {@code AttachedEngine} -> {@code EngineQueue} -> {@code Admission}, limited by
+ * {@code EngineSlots}; once admitted, {@code EngineHttp} -> {@code EngineResponseReader}.
+ *
+ * <p>A chat in another API: {@code EngineAttempts} -> {@code EngineAdapter}, with {@code
+ * Translator} for Ollama's API and {@code StoredResponses} for response ids, which {@code
+ * ResponseAffinity} leads back.
+ *
+ * <p>A chat that the engine refuses: {@code EngineResponseReader} -> {@code EngineErrors} -> {@code
+ * EngineAttempts} -> {@code StreamExecution}, with {@code EngineRefusals} -> {@code
+ * LanguageModelCall}.
  */
 @NullMarked
 package io.rhizome.node.features.engines;

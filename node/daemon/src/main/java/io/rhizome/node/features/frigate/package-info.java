@@ -3,6 +3,9 @@
  * Answers the ZeroMQ detector of the video recorder Frigate. Depends on {@code pipelines.steps},
  * which calls the model through the ingress. Start reading at {@link
  * io.rhizome.node.features.frigate.FrigateProtocol}.
+ *
+ * <p>A frame: {@code ZmqPort} -> {@code FrigateProtocol} -> {@code IngressDetector} -> {@code
+ * StepRun}.
  */
 @NullMarked
 package io.rhizome.node.features.frigate;

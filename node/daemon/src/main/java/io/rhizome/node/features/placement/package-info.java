@@ -7,6 +7,10 @@
  * io.rhizome.node.features.placement.PlacementFacts} supplies measurements. Depends on sites,
  * models and serving. {@link io.rhizome.node.features.placement.PlacementFeature} plugs it into the
  * node.
+ *
+ * <p>A placement: {@code PlacementDriver} -> {@code PlacementAgent} -> the shard owner's {@code
+ * PlacementPeerService} -> its {@code ShardOwner} -> {@code PlacementPlanner}; back at the node,
+ * {@code IntentRunner} -> {@code LocalReplicas} -> {@code Models}.
  */
 @NullMarked
 package io.rhizome.node.features.placement;

@@ -6,6 +6,12 @@
  * <p>Start reading at {@link io.rhizome.node.features.quorum.QuorumMember}, which reaches other
  * nodes through {@link io.rhizome.node.features.quorum.QuorumDependencies} only. {@link
  * io.rhizome.node.features.quorum.PolicyFeature} offers it to peers and operators.
+ *
+ * <p>A change of voters: {@code VoterReconciler} -> {@code VoterPlanner} -> {@code VoterLinks},
+ * {@code VoterChoice} and {@code MoveDamper}.
+ *
+ * <p>A leader that stops: {@code Node} -> {@code QuorumMember} -> {@code HandOver} -> the other
+ * voters' {@code HandOver} and {@code HeardLeaderGuard}.
  */
 @NullMarked
 package io.rhizome.node.features.quorum;

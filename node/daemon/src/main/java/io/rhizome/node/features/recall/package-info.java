@@ -3,8 +3,11 @@
  * The feature that makes the memory of absent members last: it saves the sightings, asks peers for
  * those that this node lacks, and reports who is away.
  *
- * <p>Start reading at {@link io.rhizome.node.features.recall.MembersFeature}. This package may
- * depend on all shared parts.
+ * <p>Start reading at {@link io.rhizome.node.features.recall.MembersFeature}. Depends on no other
+ * feature.
+ *
+ * <p>An absent node: {@code MembersFeature} -> {@code Sightings}, and {@code SightingInquiry} -> a
+ * peer's {@code SightingService}; read by {@code KnownMembers} and {@code AbsentHolders}.
  */
 @NullMarked
 package io.rhizome.node.features.recall;

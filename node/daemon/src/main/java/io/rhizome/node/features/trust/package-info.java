@@ -3,8 +3,8 @@
  * The feature that follows changes of keys: it records admissions of operators and revocations,
  * replaces the signatures of revoked operators, and exports the expiry of certificates.
  *
- * <p>Start reading at {@link io.rhizome.node.features.trust.TrustFeature}. This package may depend
- * on all shared parts.
+ * <p>Start reading at {@link io.rhizome.node.features.trust.TrustFeature}. Depends on no other
+ * feature.
  */
 @NullMarked
 package io.rhizome.node.features.trust;

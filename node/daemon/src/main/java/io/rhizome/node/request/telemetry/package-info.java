@@ -6,6 +6,9 @@
  * packages' counters on each scrape. Only {@link io.rhizome.node.request.telemetry.OtlpTracing} and
  * the slow request log run on the request path, and only if configured. Features register their own
  * metrics. No other package uses OpenTelemetry or Logback.
+ *
+ * <p>A span: {@code OtlpTracing} -> {@code SpanSpool} -> {@code DiskQueue}; then {@code
+ * SenderThread} -> {@code QueueSender}, with {@code SendSchedule} -> {@code OutboundHttp}.
  */
 @NullMarked
 package io.rhizome.node.request.telemetry;

@@ -2,6 +2,9 @@
 /**
  * What a node measures on its links, and the time-outs that follow from it. Opens no connection.
  * Start reading at {@code LinkProfile}.
+ *
+ * <p>A link's class and time-outs: {@code LinkSampler} -> {@code LinkEstimate} -> {@code
+ * LinkProfiles} -> {@code CallTimeouts} and {@code ConnectionTimeouts}.
  */
 @NullMarked
 package io.rhizome.node.core.mesh.link;

@@ -2,6 +2,15 @@
 /**
  * Reaches nodes behind a NAT or a broken link through a third node. Start reading at {@code
  * Relays}.
+ *
+ * <p>A call to a node behind a NAT: {@code MeshChannels} -> {@code PeerPaths} -> {@code
+ * FailoverCall} -> the relay's {@code RelayService} -> {@code Circuits}, which sends a ticket over
+ * {@code GossipStreams}; the node's {@code MeshServer} then dials the relay, where {@code
+ * TicketReader} -> {@code CircuitEnd}.
+ *
+ * <p>A call around a broken link: {@code ConnectionTimeouts} or {@code CallTimeouts} -> {@code
+ * PathWatch} -> {@code PathChecks}, whose checks {@code MeshChannels} runs; then {@code PeerPaths},
+ * as for a NAT. {@code BrokenLinks} reports the problem.
  */
 @NullMarked
 package io.rhizome.node.core.mesh.relay;

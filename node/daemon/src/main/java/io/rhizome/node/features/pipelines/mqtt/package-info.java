@@ -4,6 +4,11 @@
  * in memory before they pass it on, and count only whole packets as a sign of life; this client
  * does neither. Depends on {@code outbound}, {@code resources} and {@code secret}. Start reading at
  * {@link io.rhizome.node.features.pipelines.mqtt.BrokerConnection}.
+ *
+ * <p>A message from a broker: {@code MqttSource} -> {@code BrokerConnection} -> {@code
+ * SessionDriver} -> {@code BrokerSession} -> {@code PacketReader}, which reads a payload only if
+ * {@code InputMemory} has room; {@code MessageIds} gives the id, and {@code MessageIdKeeper}
+ * carries it to the next owner.
  */
 @NullMarked
 package io.rhizome.node.features.pipelines.mqtt;

@@ -4,8 +4,7 @@
  * they accept the same input.
  *
  * <p>Start reading at {@link io.rhizome.node.request.api.json.InferRequestReader} and {@link
- * io.rhizome.node.request.api.json.InferResponseWriter}. Depends on {@code protocol} and on memory
- * accounting, but not on HTTP or files.
+ * io.rhizome.node.request.api.json.InferResponseWriter}. Knows nothing of HTTP or files.
  */
 @NullMarked
 package io.rhizome.node.request.api.json;

@@ -5,6 +5,10 @@
  *
  * <p>Start reading at {@link io.rhizome.node.request.ports.grpc.ApiServer}. Hop metadata from
  * clients is ignored: this node is always the entry node of their requests.
+ *
+ * <p>A command with {@code --on}: {@code NodeClient} -> {@code RelayedChannel} -> the entry's
+ * {@code CommandRelay} -> the target's {@code RelayedCommands} -> {@code AdminGuard} -> the
+ * service.
  */
 @NullMarked
 package io.rhizome.node.request.ports.grpc;

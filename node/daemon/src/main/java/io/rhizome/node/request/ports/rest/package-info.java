@@ -3,7 +3,7 @@
  * The public HTTP port: the Open Inference Protocol over REST with Triton's extensions.
  *
  * <p>Start reading at {@link io.rhizome.node.request.ports.rest.RestServer}. A request is converted
- * to the equivalent gRPC message and takes the same path through {@code serving}. HTTP handling
+ * to the equivalent gRPC message and takes the same path through {@code ingress}. HTTP handling
  * stays in this package; the JSON form is in {@code api.json}.
  */
 @NullMarked

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What routers see: the view of the mesh, the routing rules, and the payloads of peers. Depends on
- * no other package of the daemon. Start reading at {@link
+ * What routers see: the view of the mesh, the routing rules, and the payloads of peers. Of the
+ * daemon, it depends only on {@code core}. Start reading at {@link
  * io.rhizome.node.request.serving.view.ClusterViewBuilder}.
  */
 @NullMarked
