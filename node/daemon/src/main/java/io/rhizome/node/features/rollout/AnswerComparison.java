@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Measures how much the answers of two versions differ, by the rules in {@code docs/reference/rollouts.md}.
+ * Measures how much the answers of two versions differ, by the rules under "Comparing answers" in
+ * {@code docs/reference/rollouts.md}.
  *
  * @param by the comparison of floating-point outputs; all others must be equal
  * @param percent the share of requests to compare

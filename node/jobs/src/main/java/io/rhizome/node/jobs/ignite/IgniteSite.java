@@ -203,7 +203,8 @@ public final class IgniteSite implements JobStores, AutoCloseable {
       if (now.storesAnEnvironment()) {
         log.warn(
             "jobs: the store holds the environment variables of nodes that ran release 0.2 or"
-                + " earlier; to remove them, see 'Rebuilding the store' in docs/reference/jobs.md");
+                + " earlier; to remove them, see 'Clean the job store' in"
+                + " docs/reference/upgrading.md");
       }
     }
     current = new Current(store, site(status), Optional.of(status), JobException.STARTING);
