@@ -62,11 +62,12 @@ public final class ModelFixtures {
   }
 
   public static Inference request(Digest model, Tensor... inputs) {
-    return new Inference(model, List.of(inputs), List.of(), inMillis(20_000));
+    return new Inference(model, List.of(inputs), List.of(), distantDeadline());
   }
 
-  public static long inMillis(long millis) {
-    return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+  /** Returns a deadline that only a request that hangs reaches. */
+  public static long distantDeadline() {
+    return System.nanoTime() + Patience.LIMIT.toNanos();
   }
 
   public static RecordingListener infer(Executor executor, Inference request) {
@@ -79,7 +80,7 @@ public final class ModelFixtures {
   public static void await(CompletionStage<Void> stage)
       throws InferenceException, InterruptedException, TimeoutException {
     try {
-      stage.toCompletableFuture().get(20, TimeUnit.SECONDS);
+      stage.toCompletableFuture().get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof InferenceException failure) {
         throw failure;

@@ -78,8 +78,8 @@ public final class RecordingListener implements Executor.Responses {
   }
 
   private void await() throws InterruptedException {
-    if (!ended.await(20, TimeUnit.SECONDS)) {
-      throw new AssertionError("no end within 20 s");
+    if (!ended.await(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)) {
+      throw new AssertionError("no end within " + Patience.LIMIT);
     }
   }
 }

@@ -9,10 +9,9 @@ import io.rhizome.node.executor.Tensors;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
-import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadMXBean;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -30,21 +29,20 @@ final class BatchTrial {
   private static final int IMAGE_RANK = 4;
   private static final long LENGTH = 32;
 
-  private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
-
   private BatchTrial() {}
 
   /** Returns the largest worthwhile batch size, or 1 if batching does not help. */
-  static int mostRows(ResidentModel resident) throws InferenceException {
+  static int mostRows(ResidentModel resident, ExecutorClocks clocks) throws InferenceException {
     if (resident.inline()
         || !resident.model().allowsBatching()
         || !isBatchable(resident.manifest())) {
       return 1;
     }
-    long giveUpNanos = System.nanoTime() + BUDGET_NANOS;
+    long giveUpNanos = clocks.elapsed().getAsLong() + BUDGET_NANOS;
     try {
       return BatchSizeSearch.mostRows(
-          rows -> time(resident, rows), () -> System.nanoTime() - giveUpNanos < 0);
+          rows -> time(resident, rows, clocks.workOn(resident.device())),
+          () -> clocks.elapsed().getAsLong() - giveUpNanos < 0);
     } catch (InferenceException e) {
       if (e.code() == Code.OUT_OF_MEMORY) {
         throw e;
@@ -60,19 +58,16 @@ final class BatchTrial {
         && model.inputs().stream().noneMatch(spec -> spec.datatype() == Datatype.BYTES);
   }
 
-  private static long time(ResidentModel resident, int rows) throws InferenceException {
+  private static long time(ResidentModel resident, int rows, LongSupplier clock)
+      throws InferenceException {
     List<Tensor> zeros = new ArrayList<>();
     for (TensorSpec spec : resident.manifest().inputs()) {
       long size = spec.shape().size() == IMAGE_RANK ? IMAGE_SIZE : LENGTH;
       zeros.add(Tensors.zeros(spec, resident.model().exampleShape(spec, rows, size)));
     }
     List<String> outputs = resident.manifest().outputs().stream().map(TensorSpec::name).toList();
-    long start = nanos(resident);
+    long start = clock.getAsLong();
     resident.run(zeros, outputs, StopSignal.never());
-    return nanos(resident) - start;
-  }
-
-  private static long nanos(ResidentModel resident) {
-    return resident.device().isGpu() ? System.nanoTime() : THREADS.getCurrentThreadCpuTime();
+    return clock.getAsLong() - start;
   }
 }

@@ -74,6 +74,7 @@ public final class LocalExecutor implements Executor {
   private final ImageMemory imageMemory =
       new ImageMemory(Runtime.getRuntime().maxMemory() / IMAGE_SHARE);
   private final GpuMonitor gpus;
+  private final ExecutorClocks clocks;
   private final DeviceMemory memory;
   private final WorkingMemory working;
   private final TrialResults trials = new TrialResults();
@@ -105,7 +106,8 @@ public final class LocalExecutor implements Executor {
             new GgufBackend(config.llamaServer()),
             new EchoBackend(),
             new TimerBackend()),
-        GpuMonitor.start(System.getenv()));
+        GpuMonitor.start(System.getenv()),
+        ExecutorClocks.SYSTEM);
   }
 
   /**
@@ -123,11 +125,13 @@ public final class LocalExecutor implements Executor {
 
   /** An executor on a machine without GPUs. */
   LocalExecutor(ExecutorConfig config, List<Backend> backends) {
-    this(config, backends, GpuMonitor.start(Map.of()));
+    this(config, backends, GpuMonitor.start(Map.of()), ExecutorClocks.SYSTEM);
   }
 
-  LocalExecutor(ExecutorConfig config, List<Backend> backends, GpuMonitor gpus) {
+  LocalExecutor(
+      ExecutorConfig config, List<Backend> backends, GpuMonitor gpus, ExecutorClocks clocks) {
     this.config = config;
+    this.clocks = clocks;
     this.gpus = gpus;
     this.memory = new DeviceMemory(gpus);
     this.working =
@@ -243,10 +247,10 @@ public final class LocalExecutor implements Executor {
       boolean inline = backend.runsInline() && steps.isEmpty();
       ResidentModel resident = new ResidentModel(manifest, steps, model, inline, device, working);
       if (!(model instanceof ModelServer)) {
-        WarmUp.run(resident);
+        WarmUp.run(resident, clocks);
         long taken = memory.usedBytes(device) - before;
         OptionalInt known = trials.mostRows(id, device);
-        int mostRows = known.isPresent() ? known.getAsInt() : BatchTrial.mostRows(resident);
+        int mostRows = known.isPresent() ? known.getAsInt() : BatchTrial.mostRows(resident, clocks);
         resident.setMaxBatchRows(mostRows);
         trials.add(id, manifest, device, taken, mostRows);
       }
@@ -487,6 +491,11 @@ public final class LocalExecutor implements Executor {
     public void ended(Task task) {
       inFlight.decrementAndGet();
       task.resident().release();
+    }
+
+    @Override
+    public long nowNanos() {
+      return clocks.elapsed().getAsLong();
     }
   }
 

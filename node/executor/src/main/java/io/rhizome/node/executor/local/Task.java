@@ -49,6 +49,9 @@ final class Task implements Runnable, Cancellable {
 
     /** Releases the slot of a task that has ended. */
     void ended(Task task);
+
+    /** Returns the time on the scale of deadlines. */
+    long nowNanos();
   }
 
   private final AtomicReference<State> state = new AtomicReference<>(State.QUEUED);
@@ -200,7 +203,7 @@ final class Task implements Runnable, Cancellable {
   }
 
   private boolean isExpired() {
-    return System.nanoTime() - request.deadlineNanos() >= 0;
+    return owner.nowNanos() - request.deadlineNanos() >= 0;
   }
 
   private static InferenceException deadlineExceeded(String when) {

@@ -10,6 +10,8 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * Tests and warms up a newly loaded model. Zero-filled inputs must produce the declared outputs.
@@ -29,20 +31,23 @@ final class WarmUp {
   /** Larger sizes must not take much memory, so they are tried on small inputs only. */
   private static final long MAX_ELEMENTS = 1 << 18;
 
+  /** Counts only the model's own work, so that a busy machine gives the verdict of an idle one. */
   private static final long BUDGET_NANOS = 2_000_000_000L;
 
   private WarmUp() {}
 
   /** Runs the trial; fails with {@code UNLOADABLE} or {@code OUT_OF_MEMORY}. */
-  static void run(ResidentModel resident) throws InferenceException {
-    long start = System.nanoTime();
+  static void run(ResidentModel resident, ExecutorClocks clocks) throws InferenceException {
+    LongSupplier work = clocks.workOn(resident.device());
+    long start = work.getAsLong();
+    BooleanSupplier overBudget = () -> work.getAsLong() - start > BUDGET_NANOS;
     List<Tensor> example = resident.steps().example();
     if (resident.manifest().task() != null) {
       // Only the task knows which sizes the model accepts.
       trial(resident, new Sizes(1, 1), example);
       return;
     }
-    Sizes sizes = fit(resident, start);
+    Sizes sizes = fit(resident, overBudget);
     if (!example.isEmpty()) {
       trial(resident, sizes, example);
     }
@@ -55,7 +60,7 @@ final class WarmUp {
       return;
     }
     for (long batch : BATCHES) {
-      if (System.nanoTime() - start > BUDGET_NANOS) {
+      if (overBudget.getAsBoolean()) {
         return;
       }
       Sizes more = new Sizes(batch, sizes.others());
@@ -68,7 +73,8 @@ final class WarmUp {
    * Returns the first sizes that the model accepts. If there are none, throws the failure of size
    * 1.
    */
-  private static Sizes fit(ResidentModel resident, long start) throws InferenceException {
+  private static Sizes fit(ResidentModel resident, BooleanSupplier overBudget)
+      throws InferenceException {
     Sizes least = new Sizes(1, 1);
     try {
       trial(resident, least);
@@ -79,7 +85,7 @@ final class WarmUp {
         if (e.code() == Code.OUT_OF_MEMORY
             || sizes.equals(least)
             || elements(resident, sizes) > MAX_ELEMENTS
-            || System.nanoTime() - start > BUDGET_NANOS) {
+            || overBudget.getAsBoolean()) {
           break;
         }
         if (accepts(resident, sizes)) {

@@ -17,6 +17,7 @@ import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ModelFixtures;
+import io.rhizome.node.executor.Patience;
 import io.rhizome.node.executor.RecordingListener;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
@@ -147,7 +148,8 @@ class TorchBackendTest {
               return true;
             });
       }
-      for (Future<Boolean> done : callers.invokeAll(work, 60, TimeUnit.SECONDS)) {
+      for (Future<Boolean> done :
+          callers.invokeAll(work, Patience.LIMIT_SECONDS, TimeUnit.SECONDS)) {
         assertThat(done.get()).isTrue();
       }
     } finally {

@@ -14,6 +14,7 @@ import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ModelFixtures;
+import io.rhizome.node.executor.Patience;
 import io.rhizome.node.executor.RecordingListener;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
@@ -130,7 +131,7 @@ class DeclaredStepsTest {
   }
 
   @Test
-  @Timeout(20)
+  @Timeout(Patience.LIMIT_SECONDS)
   void releasesImageMemoryOnEveryOutcome() throws Exception {
     Manifest manifest = manifest("FP32[-1,1,256,256]", "decode(gray) resize(256,256)", "");
     DeclaredSteps steps = DeclaredSteps.of(manifest, Path.of(""), new ImageMemory(700 << 10));
@@ -197,7 +198,7 @@ class DeclaredStepsTest {
       assertThat(failure).hasMessageContaining("output 'y' has NaN for item 1");
       var asked =
           new Executor.Inference(
-              id("m"), List.of(scores), List.of("y"), ModelFixtures.inMillis(20_000));
+              id("m"), List.of(scores), List.of("y"), ModelFixtures.distantDeadline());
       assertThat(infer(executor, asked).outputs()).hasSize(1);
       await(executor.unload(id("m")));
     }
@@ -231,7 +232,7 @@ class DeclaredStepsTest {
     List<Tensor> inputs = List.of(floats("x", List.of(1L, 3L), 1, 2, 3));
     var asked =
         new Executor.Inference(
-            id("m"), inputs, List.of("classification"), ModelFixtures.inMillis(20_000));
+            id("m"), inputs, List.of("classification"), ModelFixtures.distantDeadline());
 
     assertThat(infer(executor, asked).outputs())
         .extracting(Tensor::name)

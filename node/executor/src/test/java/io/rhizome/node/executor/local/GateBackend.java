@@ -4,6 +4,7 @@ package io.rhizome.node.executor.local;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ModelFixtures;
+import io.rhizome.node.executor.Patience;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.backend.Backend;
 import io.rhizome.node.executor.backend.LoadedModel;
@@ -58,7 +59,7 @@ final class GateBackend implements Backend {
   private void pass() throws InferenceException {
     entered.release();
     try {
-      if (!permits.tryAcquire(20, TimeUnit.SECONDS)) {
+      if (!permits.tryAcquire(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)) {
         throw new AssertionError("the test did not open the gate");
       }
     } catch (InterruptedException e) {
@@ -69,7 +70,7 @@ final class GateBackend implements Backend {
 
   /** Waits until {@code count} more requests are running. */
   void awaitRunning(int count) throws InterruptedException {
-    if (!entered.tryAcquire(count, 20, TimeUnit.SECONDS)) {
+    if (!entered.tryAcquire(count, Patience.LIMIT_SECONDS, TimeUnit.SECONDS)) {
       throw new AssertionError("no worker took the request");
     }
   }

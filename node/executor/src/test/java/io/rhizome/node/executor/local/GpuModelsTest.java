@@ -79,7 +79,8 @@ class GpuModelsTest {
         new LocalExecutor(
             new ExecutorConfig(1, 1),
             List.of(new CudaEngine(), new EchoBackend()),
-            GpuMonitor.start(Map.of("PATH", directory.toString())));
+            GpuMonitor.start(Map.of("PATH", directory.toString())),
+            ExecutorClocks.SYSTEM);
   }
 
   @AfterEach

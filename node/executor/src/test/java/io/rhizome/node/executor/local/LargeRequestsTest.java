@@ -6,6 +6,7 @@ import static io.rhizome.node.executor.ModelFixtures.floats;
 import static io.rhizome.node.executor.ModelFixtures.id;
 import static io.rhizome.node.executor.ModelFixtures.infer;
 import static io.rhizome.node.executor.ModelFixtures.request;
+import static io.rhizome.node.executor.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -39,11 +40,9 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -66,8 +65,8 @@ class LargeRequestsTest {
 
   private volatile Runnable afterCall = () -> {};
   private volatile UnaryOperator<List<Tensor>> mediaModel = inputs -> inputs;
-  private LocalExecutor executor =
-      new LocalExecutor(new ExecutorConfig(1, 10), List.of(new WatchedEngine()));
+  private final SteppedClocks clocks = new SteppedClocks();
+  private LocalExecutor executor = clocks.start(new ExecutorConfig(1, 10), new WatchedEngine());
 
   @TempDir Path folder;
 
@@ -190,14 +189,14 @@ class LargeRequestsTest {
                 })
             .start();
       }
-      Awaitility.await().until(() -> executor.inFlight() == 2 && calls.size() == 1);
+      await().until(() -> executor.inFlight() == 2 && calls.size() == 1);
       new Thread(
               () -> {
                 var unused = infer(executor, request(id("m"), texts("text", List.of("cat"))));
               })
           .start();
 
-      Awaitility.await().until(() -> calls.size() == 2);
+      await().until(() -> calls.size() == 2);
       assertThat(calls).containsExactly(List.of(1L, 8_192L), List.of(1L, 3L));
     } finally {
       gate.complete(null);
@@ -263,19 +262,14 @@ class LargeRequestsTest {
   void stopsBetweenPartsAtTheDeadline() throws Exception {
     copy("embedding");
     load(TOKENS, HIDDEN);
-    long deadline = ModelFixtures.inMillis(500);
-    afterCall =
-        () -> {
-          while (System.nanoTime() - deadline < 0) {
-            LockSupport.parkNanos(deadline - System.nanoTime());
-          }
-        };
+    long deadline = clocks.nowNanos() + 1;
+    afterCall = () -> clocks.pass(1);
 
     RecordingListener answer =
         infer(executor, new Executor.Inference(id("m"), List.of(cats(5_000)), List.of(), deadline));
 
     assertThat(answer.failure().code()).isEqualTo(Code.DEADLINE_EXCEEDED);
-    assertThat(calls).hasSizeLessThanOrEqualTo(1);
+    assertThat(calls).hasSize(1);
   }
 
   @Test

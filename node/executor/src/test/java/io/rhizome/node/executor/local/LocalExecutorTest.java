@@ -5,9 +5,9 @@ import static io.rhizome.node.executor.ModelFixtures.await;
 import static io.rhizome.node.executor.ModelFixtures.floats;
 import static io.rhizome.node.executor.ModelFixtures.infer;
 import static io.rhizome.node.executor.ModelFixtures.request;
+import static io.rhizome.node.executor.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.Executor.Inference;
@@ -16,6 +16,7 @@ import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ModelFixtures;
+import io.rhizome.node.executor.Patience;
 import io.rhizome.node.executor.RecordingListener;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.backend.EchoBackend;
@@ -38,16 +39,17 @@ class LocalExecutorTest {
   private static final Path NOWHERE = Path.of(".");
 
   private final GateBackend gate = new GateBackend();
+  private final SteppedClocks clocks = new SteppedClocks();
   private LocalExecutor executor;
 
   @BeforeEach
   void loadTheGate() throws Exception {
-    executor = start(new ExecutorConfig(1, 2));
+    executor =
+        withGate(
+            clocks.start(new ExecutorConfig(1, 2), gate, new EchoBackend(), new TimerBackend()));
   }
 
-  private LocalExecutor start(ExecutorConfig config) throws Exception {
-    LocalExecutor started =
-        new LocalExecutor(config, List.of(gate, new EchoBackend(), new TimerBackend()));
+  private static LocalExecutor withGate(LocalExecutor started) throws Exception {
     await(started.load(ID, GateBackend.MANIFEST, NOWHERE, Device.CPU));
     return started;
   }
@@ -121,12 +123,12 @@ class LocalExecutorTest {
           }
         });
     gate.open(1);
-    assertThat(seen.await(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(seen.await(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 
   @Test
   void doesNotRunARequestWhoseDeadlinePassedInTheQueue() throws Exception {
-    Inference late = new Inference(ID, x(1).inputs(), List.of(), ModelFixtures.inMillis(-1));
+    Inference late = new Inference(ID, x(1).inputs(), List.of(), clocks.nowNanos() - 1);
     RecordingListener answer = infer(executor, late);
     assertThat(answer.failure().code()).isEqualTo(Code.DEADLINE_EXCEEDED);
     assertThat(gate.runs()).isZero();
@@ -134,10 +136,10 @@ class LocalExecutorTest {
 
   @Test
   void failsARequestWhoseDeadlinePassesWhileItRuns() throws Exception {
-    Inference tight = new Inference(ID, x(1).inputs(), List.of(), ModelFixtures.inMillis(500));
+    Inference tight = new Inference(ID, x(1).inputs(), List.of(), clocks.nowNanos() + 1);
     RecordingListener answer = infer(executor, tight);
     gate.awaitRunning(1);
-    await().until(() -> System.nanoTime() - tight.deadlineNanos() > 0);
+    clocks.pass(1);
     gate.open(1);
     assertThat(answer.failure().code()).isEqualTo(Code.DEADLINE_EXCEEDED);
   }
@@ -175,7 +177,7 @@ class LocalExecutorTest {
 
   @Test
   void completesEveryRequestExactlyOnceUnderRaces() throws Exception {
-    LocalExecutor racing = start(new ExecutorConfig(4, 16));
+    LocalExecutor racing = withGate(new LocalExecutor(new ExecutorConfig(4, 16), List.of(gate)));
     gate.open(1_000_000);
     SplittableRandom random = new SplittableRandom(11);
     List<RecordingListener> answers = new ArrayList<>();
@@ -201,7 +203,7 @@ class LocalExecutorTest {
       }
     }
     for (Thread thread : cancellers) {
-      thread.join(20_000);
+      thread.join(Patience.LIMIT.toMillis());
     }
     racing.close();
     assertThat(answers).allSatisfy(answer -> assertThat(answer.ends()).isEqualTo(1));
@@ -292,7 +294,7 @@ class LocalExecutorTest {
     assertThat(running.ends()).isZero();
     gate.open(1);
     running.outputs();
-    closer.join(20_000);
+    closer.join(Patience.LIMIT.toMillis());
     assertThat(gate.freed()).isTrue();
     assertThat(infer(executor, x(3)).failure().code()).isEqualTo(Code.CLOSED);
     assertThatThrownBy(

@@ -21,7 +21,6 @@ import io.rhizome.node.executor.backend.LoadedModel;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -36,7 +35,7 @@ class SharedCallTest {
   private static final Digest MODEL = id("doubler");
 
   /** Doubles each row; a call costs {@code callNanos}, and a row {@code rowNanos}. */
-  private static final class Doubler implements Backend {
+  private final class Doubler implements Backend {
     final List<Integer> calls = Collections.synchronizedList(new ArrayList<>());
     private final long callNanos;
     private final long rowNanos;
@@ -57,7 +56,7 @@ class SharedCallTest {
       return inputs -> {
         float[] values = floats(inputs.get(0));
         calls.add(values.length);
-        compute(callNanos + rowNanos * values.length);
+        clocks.compute(callNanos + rowNanos * values.length);
         for (int i = 0; i < values.length; i++) {
           if (values[i] == 13) {
             beforeFailure.run();
@@ -68,22 +67,15 @@ class SharedCallTest {
         return List.of(floats("y", List.of((long) values.length, 1L), values));
       };
     }
-
-    private static void compute(long nanos) {
-      var threads = ManagementFactory.getThreadMXBean();
-      long end = threads.getCurrentThreadCpuTime() + nanos;
-      while (threads.getCurrentThreadCpuTime() < end) {
-        Thread.onSpinWait();
-      }
-    }
   }
 
-  private LocalExecutor executor = new LocalExecutor(new ExecutorConfig(1, 100), List.of());
+  private final SteppedClocks clocks = new SteppedClocks();
+  private LocalExecutor executor = clocks.start(new ExecutorConfig(1, 100));
 
   private Doubler load(long callNanos, long rowNanos, String inputs) throws Exception {
     Doubler engine = new Doubler(callNanos, rowNanos);
     executor.close();
-    executor = new LocalExecutor(new ExecutorConfig(1, 100), List.of(engine));
+    executor = clocks.start(new ExecutorConfig(1, 100), engine);
     await(
         executor.load(
             MODEL, manifest("doubler", "", inputs, "y:FP32[-1,1]"), Path.of("."), Device.CPU));
@@ -168,7 +160,7 @@ class SharedCallTest {
   @Test
   void aRequestWhoseDeadlinePassedIsLeftOut() throws Exception {
     Doubler engine = load(4 * MILLI, 0, "x:FP32[-1,1]");
-    Inference late = new Inference(MODEL, rows(5).inputs(), List.of(), System.nanoTime() - 1);
+    Inference late = new Inference(MODEL, rows(5).inputs(), List.of(), clocks.nowNanos() - 1);
 
     List<RecordingListener> answers = together(rows(1), late, rows(3));
 

@@ -68,10 +68,10 @@ class SimpleBackendsTest {
     load(manifest("echo", "", "x:FP32[1] n:FP32[1]", "y:FP32[1] n:FP32[1]"));
     List<Tensor> inputs = List.of(floats("x", List.of(1L), 3), floats("n", List.of(1L), 4));
     var asked =
-        new Executor.Inference(id("m"), inputs, List.of("n"), ModelFixtures.inMillis(20_000));
+        new Executor.Inference(id("m"), inputs, List.of("n"), ModelFixtures.distantDeadline());
     assertThat(infer(executor, asked).outputs()).extracting(Tensor::name).containsExactly("n");
     var unknown =
-        new Executor.Inference(id("m"), inputs, List.of("z"), ModelFixtures.inMillis(20_000));
+        new Executor.Inference(id("m"), inputs, List.of("z"), ModelFixtures.distantDeadline());
     assertThat(infer(executor, unknown).failure().code()).isEqualTo(Code.INVALID_ARGUMENT);
   }
 

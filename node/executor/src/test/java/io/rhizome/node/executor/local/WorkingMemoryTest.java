@@ -4,6 +4,7 @@ package io.rhizome.node.executor.local;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.Patience;
 import io.rhizome.node.executor.StopSignal;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,7 +54,7 @@ class WorkingMemoryTest {
                       }));
       thread.start();
       threads.add(thread);
-      assertThat(waiting.poll(20, TimeUnit.SECONDS)).isEqualTo(i);
+      assertThat(waiting.poll(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)).isEqualTo(i);
     }
 
     assertThat(run(LARGE, () -> "ran")).isEqualTo("OVERLOADED");

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import static io.rhizome.node.executor.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
+import io.rhizome.node.executor.Patience;
 import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.nio.ByteBuffer;
@@ -14,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(20)
+@Timeout(Patience.LIMIT_SECONDS)
 class ImageMemoryTest {
   private static final int MIB = 1 << 20;
 
@@ -39,7 +40,7 @@ class ImageMemoryTest {
 
     first.keep(2 * MIB);
 
-    second.get(10, TimeUnit.SECONDS).close();
+    second.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS).close();
     first.close();
     memory.reserve(4 * MIB).close();
   }
