@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class FirstStepsIT {
   private static final String HOST = "127.0.0.9";
   private static final String OTHER_HOST = "127.0.0.8";
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration LIMIT = Duration.ofMinutes(5);
 
   private final Checkout checkout = Checkout.find();
   private final PortPlan ports = PortPlan.free(1, new Random());

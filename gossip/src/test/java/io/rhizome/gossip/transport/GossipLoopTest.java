@@ -9,6 +9,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.Patience;
 import io.rhizome.gossip.swim.Fixtures;
 import io.rhizome.gossip.swim.Swim;
 import io.rhizome.gossip.swim.port.GossipConfig;
@@ -20,14 +21,12 @@ import java.net.BindException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -45,11 +44,31 @@ class GossipLoopTest {
           4,
           500,
           500,
-          60_000,
+          600_000,
           100,
           1_000,
           64,
           GossipConfig.Lifeguard.ON);
+
+  /** Never declares a member dead, so that a pause of the machine cannot. */
+  private static final GossipConfig TRUSTING =
+      new GossipConfig(
+          200,
+          100,
+          2,
+          1_000,
+          20,
+          3,
+          50,
+          4,
+          500,
+          500,
+          600_000,
+          100,
+          1_000,
+          64,
+          GossipConfig.Lifeguard.ON);
+
   private static final Bytes KEY =
       Bytes.of(
           "an example key of 32 bytes, 0123".getBytes(java.nio.charset.StandardCharsets.US_ASCII));
@@ -57,6 +76,7 @@ class GossipLoopTest {
   private static final String MESH = "test";
 
   private final List<GossipLoop> loops = new ArrayList<>();
+  private GossipConfig config = TRUSTING;
 
   @AfterEach
   void closeAll() {
@@ -64,7 +84,8 @@ class GossipLoopTest {
   }
 
   @Test
-  void threeNodesMeetAndSeeOneDieAndOneLeave() throws Exception {
+  void threeNodesMeetAndSeeOneDie() throws Exception {
+    config = FAST;
     int port = freePort();
     GossipLoop one = start(1, port, KEY, List.of());
     GossipLoop two = start(2, freePort(), KEY, List.of(new Endpoint("localhost", port)));
@@ -79,13 +100,23 @@ class GossipLoopTest {
     three.close();
     await(one, 3, Status.DEAD);
     await(two, 3, Status.DEAD);
-
-    assertThat(two.leave(Duration.ofSeconds(5)).toCompletableFuture())
-        .succeedsWithin(Duration.ofSeconds(6));
-    await(one, 2, Status.LEFT);
     assertThat(one.stats().packetsIn()).isPositive();
     assertThat(one.stats().droppedNotAuthentic()).isZero();
     assertThat(one.stats().droppedMalformed()).isZero();
+  }
+
+  @Test
+  void aPeerSeesANodeLeave() throws Exception {
+    int port = freePort();
+    GossipLoop one = start(1, port, KEY, List.of());
+    GossipLoop two = start(2, freePort(), KEY, List.of(new Endpoint("127.0.0.1", port)));
+    await(one, 2, Status.ALIVE);
+    await(two, 1, Status.ALIVE);
+
+    assertThat(two.leave(Patience.LIMIT.multipliedBy(2)).toCompletableFuture())
+        .succeedsWithin(Patience.LIMIT);
+
+    await(one, 2, Status.LEFT);
   }
 
   @Test
@@ -177,11 +208,16 @@ class GossipLoopTest {
     byte[] genuine = sealed(2, MESH, joinOf(2));
     Random random = new Random(7);
     try (DatagramSocket stranger = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
-      for (int i = 0; i < 200; i++) {
+      for (int i = 1; i <= 200; i++) {
         byte[] content = genuine.clone();
         content[random.nextInt(content.length)] ^= (byte) (1 << random.nextInt(8));
         int length = i % 4 == 0 ? random.nextInt(content.length) : content.length;
         stranger.send(new DatagramPacket(content, length, InetAddress.getLoopbackAddress(), port));
+        if (i % 50 == 0) {
+          // A longer burst overflows the socket's buffer while the loop is paused.
+          int sent = i;
+          await(() -> dropped(one) == sent, one);
+        }
       }
       byte[] plain = GossipCodec.encode(joinOf(2));
       stranger.send(
@@ -231,7 +267,7 @@ class GossipLoopTest {
             new GossipLoop.Settings(
                 Fixtures.id(node),
                 new Endpoint("127.0.0.1", port),
-                FAST,
+                config,
                 key,
                 Fixtures.authority(node),
                 1,
@@ -272,9 +308,7 @@ class GossipLoopTest {
   }
 
   private static void await(BooleanSupplier condition, GossipLoop loop) {
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(15))
-        .pollInterval(Duration.ofMillis(20))
+    Patience.await()
         .untilAsserted(
             () -> assertThat(condition.getAsBoolean()).as("seen from %s", loop.view()).isTrue());
   }

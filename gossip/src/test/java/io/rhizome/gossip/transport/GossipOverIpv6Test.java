@@ -6,18 +6,17 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.Patience;
 import io.rhizome.gossip.swim.Fixtures;
 import io.rhizome.gossip.swim.port.GossipConfig;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.SocketException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -79,9 +78,7 @@ class GossipOverIpv6Test {
   }
 
   private void await(int loop, int members) {
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
-        .pollInterval(Duration.ofMillis(20))
+    Patience.await()
         .until(
             () ->
                 loops.get(loop).view().members().values().stream()

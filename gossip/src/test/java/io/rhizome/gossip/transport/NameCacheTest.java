@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.gossip.transport;
 
+import static io.rhizome.gossip.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -56,10 +55,7 @@ class NameCacheTest {
   }
 
   private List<InetAddress> found(String name) {
-    return Awaitility.await()
-        .atMost(Duration.ofSeconds(15))
-        .pollInterval(Duration.ofMillis(10))
-        .until(() -> resolve(name), addresses -> !addresses.isEmpty());
+    return await().until(() -> resolve(name), addresses -> !addresses.isEmpty());
   }
 
   private List<InetAddress> resolve(String host) throws Exception {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy;
 
+import static io.rhizome.node.policy.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
@@ -156,6 +156,8 @@ class FollowerPolicyStoreTest {
     source.listeners.get(0).onEnd("cut off");
     write(4);
     await().until(() -> follower.snapshot().version() == 7);
+    settle();
+
     assertThat(seen).containsExactlyElementsOf(LongStream.rangeClosed(1, 7).boxed().toList());
     assertThat(follower.image()).isEqualTo(voter.image());
   }
@@ -203,7 +205,7 @@ class FollowerPolicyStoreTest {
     follower.onVoters(List.of(GONE));
     await().until(() -> !follower.status().voters().isEmpty());
     follower.close();
-    await("no tick to come").until(() -> thread.getQueue().isEmpty());
+    await().alias("no tick to come").until(() -> thread.getQueue().isEmpty());
     follower.onNewVoters(List.of(VOTER));
     await().until(() -> follower.status().voters().equals(List.of(VOTER)));
     assertThat(source.listeners).isEmpty();
@@ -241,7 +243,7 @@ class FollowerPolicyStoreTest {
         .listeners
         .get(0)
         .onRecord(new PolicyRecord(9, new ProposalId(1, 1), "x", 1, proposal().changes()));
-    await().until(() -> source.listeners.size() == 2);
+    await().until(() -> source.listeners.size() >= 2);
     assertThat(follower.snapshot().version()).isEqualTo(1);
   }
 

@@ -119,7 +119,7 @@ class SwitchingPolicyStoreTest {
           public void onRecord(PolicyRecord record) {
             told.countDown();
             try {
-              assertThat(switched.await(20, TimeUnit.SECONDS)).isTrue();
+              assertThat(switched.await(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)).isTrue();
             } catch (InterruptedException e) {
               throw new AssertionError(e);
             }
@@ -132,13 +132,13 @@ class SwitchingPolicyStoreTest {
     stops.add(switching.watch(0, watcher));
     Thread writer = new Thread(() -> write(switching));
     writer.start();
-    assertThat(told.await(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(told.await(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)).isTrue();
 
     PolicyStore next = store();
     switching.switchTo(next);
     switched.countDown();
 
-    writer.join(20_000);
+    writer.join(Patience.LIMIT.toMillis());
     assertThat(writer.isAlive()).isFalse();
   }
 }

@@ -3,7 +3,6 @@ package io.rhizome.node.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
@@ -12,12 +11,14 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -34,13 +35,34 @@ class VoterRoundTest {
           List.of(Change.put(new ResourceKey("Site", "edge"), "{}", Change.ANY)),
           new Proof(Proof.By.OPERATOR, "anna", Bytes.EMPTY, Bytes.EMPTY));
 
-  private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
+  private final HeldTimers timers = new HeldTimers();
   private final Map<NodeId, CompletableFuture<Long>> asked = new ConcurrentSkipListMap<>();
 
   private static NodeId node(int first) {
     byte[] id = new byte[NodeId.BYTES];
     id[0] = (byte) first;
     return NodeId.of(id);
+  }
+
+  /** Runs a task only when the test has let its delay pass. */
+  private static final class HeldTimers extends ScheduledThreadPoolExecutor {
+    private final NavigableMap<Long, Runnable> byDelayMillis = new TreeMap<>();
+
+    HeldTimers() {
+      super(0);
+    }
+
+    @Override
+    public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+      byDelayMillis.put(unit.toMillis(delay), task);
+      return super.schedule(() -> {}, 1, TimeUnit.DAYS);
+    }
+
+    void passUntil(long millis) {
+      while (byDelayMillis.floorKey(millis) != null) {
+        byDelayMillis.pollFirstEntry().getValue().run();
+      }
+    }
   }
 
   /** Records requests, which the test completes. */
@@ -59,7 +81,7 @@ class VoterRoundTest {
   }
 
   private CompletableFuture<Long> propose() {
-    return VoterRound.propose(new Source(), PROPOSAL, List.of(A, B, C), thread)
+    return VoterRound.propose(new Source(), PROPOSAL, List.of(A, B, C), timers)
         .toCompletableFuture();
   }
 
@@ -78,7 +100,7 @@ class VoterRoundTest {
 
   @AfterEach
   void stop() {
-    thread.shutdownNow();
+    timers.shutdownNow();
   }
 
   @Test
@@ -101,7 +123,8 @@ class VoterRoundTest {
   @Test
   void asksAllOtherVotersIfTheFirstIsSilent() {
     CompletableFuture<Long> result = propose();
-    await().until(() -> asked.size() == 3);
+    timers.passUntil(VoterRound.PATIENCE_MILLIS);
+    assertThat(asked).containsOnlyKeys(A, B, C);
     of(B).complete(9L);
     assertThat(result.join()).isEqualTo(9);
   }
@@ -118,11 +141,16 @@ class VoterRoundTest {
   }
 
   @Test
-  void failsWithinThreeSecondsIfTwoVotersNeverAnswer() throws Exception {
+  void failsWithinThreeSecondsIfTwoVotersNeverAnswer() {
     CompletableFuture<Long> result = propose();
-    await().until(() -> asked.size() == 3);
+    timers.passUntil(VoterRound.PATIENCE_MILLIS);
+    assertThat(asked).containsOnlyKeys(A, B, C);
     of(B).completeExceptionally(noQuorum());
-    assertThatThrownBy(() -> result.get(3, TimeUnit.SECONDS))
+    assertThat(result).isNotDone();
+
+    timers.passUntil(3_000);
+
+    assertThatThrownBy(() -> result.getNow(0L))
         .hasMessageContaining("may or may not be committed; no quorum (2 of 3 voters unreachable)");
     assertThat(code(result)).isEqualTo(Code.UNKNOWN);
   }

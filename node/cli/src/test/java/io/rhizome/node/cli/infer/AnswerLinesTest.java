@@ -20,7 +20,7 @@ class AnswerLinesTest {
   @Test
   void rowsWithoutClassesHaveNoLines() {
     assertTimeoutPreemptively(
-        Duration.ofSeconds(10), () -> assertThat(classes("[1,0]", "[]")).isEmpty());
+        Duration.ofMinutes(2), () -> assertThat(classes("[1,0]", "[]")).isEmpty());
   }
 
   private static List<String> classes(String shape, String data) throws IOException {

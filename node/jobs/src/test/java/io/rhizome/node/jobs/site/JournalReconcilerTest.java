@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.site;
 
+import static io.rhizome.node.jobs.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,7 +22,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,9 +64,7 @@ final class JournalReconcilerTest {
 
   private static void run(TestNode node) {
     node.runner.start();
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> node.jobs.status(SPEC.id()).state() == JobStatus.State.DONE);
+    await().until(() -> node.jobs.status(SPEC.id()).state() == JobStatus.State.DONE);
   }
 
   @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.site;
 
+import static io.rhizome.node.jobs.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -189,18 +189,12 @@ final class OffloaderTest {
   }
 
   private Job part() {
-    return Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
-        .until(southStore::jobs, jobs -> !jobs.isEmpty())
-        .get(0)
-        .job();
+    return await().until(southStore::jobs, jobs -> !jobs.isEmpty()).get(0).job();
   }
 
   private void awaitSouthDone() {
     south.runner.start();
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> south.jobs.status(part().id()).state() == State.DONE);
+    await().until(() -> south.jobs.status(part().id()).state() == State.DONE);
   }
 
   private void assertAllFromSouth() throws JobException {
@@ -286,7 +280,7 @@ final class OffloaderTest {
 
   private void assertAllDoneHere() throws JobException {
     north.runner.start();
-    Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> status().state() == State.DONE);
+    await().until(() -> status().state() == State.DONE);
     assertThat(status().reruns()).isZero();
     assertThat(read(north.jobs.results(SPEC.id(), 7, 1).get(0).value())).isEqualTo("north 7");
   }
@@ -374,7 +368,7 @@ final class OffloaderTest {
     assertThat(status().done()).isEqualTo(800 - 110 * 6);
     offloader.once();
     // A job is added to the store asynchronously after acceptance.
-    Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> southStore.jobs().size() == 2);
+    await().until(() -> southStore.jobs().size() == 2);
   }
 
   @Test

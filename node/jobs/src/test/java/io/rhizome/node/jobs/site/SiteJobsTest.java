@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.site;
 
+import static io.rhizome.node.jobs.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,10 +33,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -84,9 +85,7 @@ final class SiteJobsTest {
   }
 
   private static JobStatus awaitState(TestNode node, State state) {
-    return Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> node.jobs.status(SPEC.id()), status -> status.state() == state);
+    return await().until(() -> node.jobs.status(SPEC.id()), status -> status.state() == state);
   }
 
   @Test
@@ -120,8 +119,7 @@ final class SiteJobsTest {
     }
     one.runner.start();
     List<JobStatus> listed =
-        Awaitility.await()
-            .atMost(Duration.ofSeconds(20))
+        await()
             .until(
                 one.jobs::list,
                 all -> all.stream().allMatch(status -> status.state() == State.DONE));
@@ -220,9 +218,7 @@ final class SiteJobsTest {
     assertThat(one.jobs.list()).containsExactly(one.jobs.status(SPEC.id()));
     assertThat(failed.get(0).value()).asString(StandardCharsets.UTF_8).isEqualTo("the model broke");
     one.jobs.retry(SPEC.id());
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> one.jobs.status(SPEC.id()).failed() == 0);
+    await().until(() -> one.jobs.status(SPEC.id()).failed() == 0);
     assertThat(awaitState(one, State.DONE).failed()).isZero();
     assertThat(one.jobs.list()).containsExactly(one.jobs.status(SPEC.id()));
     assertThat(runs.get()).as("only the failed one ran again").isEqualTo(21);
@@ -231,20 +227,15 @@ final class SiteJobsTest {
   @Test
   void reportsWhyItemsWaitAndResumesThemLater() throws Exception {
     JobStore store = new MemoryJobStore("a");
-    AtomicInteger refusals = new AtomicInteger(70);
+    AtomicBoolean held = new AtomicBoolean();
     TestNode one =
         node(
-            "a",
-            store,
-            item ->
-                refusals.decrementAndGet() > 0
-                    ? new Later("nobody holds digits")
-                    : new Answered(item));
+            "a", store, item -> held.get() ? new Answered(item) : new Later("nobody holds digits"));
     submit(one, SPEC, 20);
     one.runner.start();
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
+    await()
         .until(() -> one.jobs.status(SPEC.id()).waiting(), List.of("nobody holds digits")::equals);
+    held.set(true);
     assertThat(awaitState(one, State.DONE).reruns()).isZero();
   }
 
@@ -270,8 +261,7 @@ final class SiteJobsTest {
     one.runner.start();
 
     JobStatus shut =
-        Awaitility.await()
-            .atMost(Duration.ofSeconds(20))
+        await()
             .until(
                 () -> one.jobs.status(SPEC.id()),
                 status -> status.done() > 0 && status.running() == 0);
@@ -321,9 +311,7 @@ final class SiteJobsTest {
     assertThat(one.jobs.cancel(SPEC.id()).state()).isEqualTo(State.CANCELLED);
     submit(one, new JobSpec(new JobId("other"), "", "digits", 0, 0, Duration.ofHours(1)), 20);
     one.runner.start();
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(20))
-        .until(() -> one.jobs.status(new JobId("other")).state() == State.DONE);
+    await().until(() -> one.jobs.status(new JobId("other")).state() == State.DONE);
     assertThat(one.jobs.status(SPEC.id()).done()).isZero();
     one.jobs.retry(SPEC.id());
     assertThat(awaitState(one, State.DONE).done()).isEqualTo(20);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.site;
 
+import static io.rhizome.node.jobs.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.jobs.ItemResult;
@@ -29,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,7 +38,6 @@ import org.junit.jupiter.api.io.TempDir;
 final class SliceRunTest {
   private static final JobSpec SPEC =
       new JobSpec(new JobId("night-1"), "lab", "digits", 0, 0, Duration.ofHours(1));
-  private static final Duration LIMIT = Duration.ofSeconds(20);
 
   private final List<TestNode> nodes = new ArrayList<>();
   private final TestNode.Nodes site = new TestNode.Nodes();
@@ -71,9 +70,7 @@ final class SliceRunTest {
   }
 
   private static JobStatus awaitDone(TestNode node) {
-    return Awaitility.await()
-        .atMost(LIMIT)
-        .until(() -> node.jobs.status(SPEC.id()), status -> status.state() == State.DONE);
+    return await().until(() -> node.jobs.status(SPEC.id()), status -> status.state() == State.DONE);
   }
 
   @Test
@@ -92,7 +89,7 @@ final class SliceRunTest {
     one.runner.start();
     byte[] large = new byte[ItemMemory.MAX_KIB * 1024 * 3 / 4];
     for (int i = 0; i < 4; i++) {
-      Awaitility.await().atMost(LIMIT).until(() -> !open.isEmpty());
+      await().until(() -> !open.isEmpty());
       assertThat(open).as("under way when item %s is", i).hasSize(1);
       open.remove().complete(new Answered(large));
     }
@@ -111,7 +108,7 @@ final class SliceRunTest {
     bytes[4] ^= 1;
     Files.write(file, bytes);
     one.runner.start();
-    Awaitility.await().atMost(LIMIT).until(() -> one.journal.needsFetch(SPEC.id()));
+    await().until(() -> one.journal.needsFetch(SPEC.id()));
 
     two.runner.start();
 
@@ -236,7 +233,7 @@ final class SliceRunTest {
             });
     Slice slice = submit(one, 1).slice(0);
     one.runner.start();
-    Awaitility.await().atMost(LIMIT).until(() -> store.job(SPEC.id()).isEmpty());
+    await().until(() -> store.job(SPEC.id()).isEmpty());
     one.runner.close();
 
     assertThat(store.results(slice)).isEmpty();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.site;
 
+import static io.rhizome.node.jobs.Patience.await;
+
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobStore;
@@ -30,7 +32,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import org.awaitility.Awaitility;
 
 /** Nodes of a site in this process, over one store in memory. */
 public final class TestNode implements AutoCloseable {
@@ -111,7 +112,7 @@ public final class TestNode implements AutoCloseable {
   /** Waits until the store contains the job. */
   void awaitStored(JobId id) throws JobException {
     JobStore store = context.stores().current();
-    Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> store.job(id).isPresent());
+    await().until(() -> store.job(id).isPresent());
   }
 
   private JobStores stores(JobStore store) {

@@ -7,6 +7,7 @@ import io.atomix.protocols.raft.partition.impl.RaftNamespaces;
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.storage.log.entry.RaftLogEntry;
 import io.atomix.utils.serializer.Serializer;
+import io.rhizome.node.policy.Patience;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
 import java.io.IOException;
@@ -26,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads files and messages of the first release (commit b2f5de6). */
-@Timeout(90)
+@Timeout(3 * Patience.LIMIT_SECONDS)
 class ReleasedFormatsTest {
   private static final Serializer MESSAGES = Serializer.using(RaftNamespaces.RAFT_PROTOCOL);
 

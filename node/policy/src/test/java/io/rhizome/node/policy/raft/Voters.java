@@ -7,6 +7,7 @@ import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.Patience;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
@@ -32,7 +33,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Some voters of one mesh in this process. */
 public final class Voters implements AutoCloseable {
-  static final Duration SOON = Duration.ofSeconds(30);
+  static final Duration SOON = Patience.LIMIT;
 
   final InMemoryVoterNetwork wires = new InMemoryVoterNetwork();
   final SortedMap<NodeId, AtomixPolicyStore> stores = new TreeMap<>();
@@ -93,7 +94,10 @@ public final class Voters implements AutoCloseable {
   public void grow(int number) throws Exception {
     for (int i = 1; i <= number; i++) {
       SortedSet<NodeId> seeds = new TreeSet<>(stores.keySet());
-      start(node(i), seeds).ready().toCompletableFuture().get(30, TimeUnit.SECONDS);
+      start(node(i), seeds)
+          .ready()
+          .toCompletableFuture()
+          .get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     }
     int wanted = number;
     await()
@@ -144,7 +148,7 @@ public final class Voters implements AutoCloseable {
     return store
         .propose(put(name, "{}", Change.ANY, store.snapshot().version()))
         .toCompletableFuture()
-        .get(40, TimeUnit.SECONDS);
+        .get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Override
