@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.quorum;
 
+import io.rhizome.scheduler.time.EventQueue;
+import io.rhizome.scheduler.time.VirtualTime;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.PriorityQueue;
-import java.util.Queue;
 import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Delayed;
@@ -24,39 +23,40 @@ import org.jspecify.annotations.Nullable;
  * process can be killed between any two pieces of blocking work.
  */
 final class VirtualScheduler extends AbstractExecutorService implements ScheduledExecutorService {
-  private static final Comparator<Task<?>> IN_TIME =
-      Comparator.<Task<?>>comparingLong(task -> task.dueNanos).thenComparing(task -> task.number);
-
-  private final Queue<Task<?>> tasks = new PriorityQueue<>(IN_TIME);
-  private long nowNanos;
-  private long made;
+  private final VirtualTime time = new VirtualTime();
+  private final EventQueue events = new EventQueue(time);
   private long blockingLeft = Long.MAX_VALUE;
   private boolean rejects;
   private boolean killed;
 
   private final class Task<T> extends FutureTask<T> implements ScheduledFuture<T> {
-    private final long number = made++;
     private final long periodNanos;
     private long dueNanos;
 
-    Task(Callable<T> body, long delayNanos, long periodNanos) {
+    Task(Callable<T> body, long periodNanos) {
       super(body);
-      this.dueNanos = nowNanos + delayNanos;
       this.periodNanos = periodNanos;
     }
 
-    void step() {
+    void runAfter(long delayNanos) {
+      dueNanos = time.nowNanos() + delayNanos;
+      events.at(dueNanos, this::step);
+    }
+
+    private void step() {
+      if (killed) {
+        return;
+      }
       if (periodNanos == 0) {
         run();
       } else if (runAndReset()) { // As in the JDK, an exception cancels a periodic task.
-        dueNanos = nowNanos + periodNanos;
-        tasks.add(this);
+        runAfter(periodNanos);
       }
     }
 
     @Override
     public long getDelay(TimeUnit unit) {
-      return unit.convert(dueNanos - nowNanos, TimeUnit.NANOSECONDS);
+      return unit.convert(dueNanos - time.nowNanos(), TimeUnit.NANOSECONDS);
     }
 
     @Override
@@ -66,7 +66,7 @@ final class VirtualScheduler extends AbstractExecutorService implements Schedule
   }
 
   long nanoTime() {
-    return nowNanos;
+    return time.nowNanos();
   }
 
   /** An executor for work that blocks. */
@@ -104,21 +104,13 @@ final class VirtualScheduler extends AbstractExecutorService implements Schedule
   }
 
   /** Advances time. A killed process runs nothing. */
-  void pass(Duration time) {
-    long end = nowNanos + time.toNanos();
-    while (!killed && !tasks.isEmpty() && tasks.element().dueNanos <= end) {
-      Task<?> next = tasks.remove();
-      nowNanos = Math.max(nowNanos, next.dueNanos);
-      if (!next.isCancelled()) {
-        next.step();
-      }
-    }
-    nowNanos = end;
+  void pass(Duration duration) {
+    events.runUntil(time.nowNanos() + duration.toNanos());
   }
 
   private <T> Task<T> add(Callable<T> body, long delayNanos, long periodNanos) {
-    Task<T> task = new Task<>(body, delayNanos, periodNanos);
-    tasks.add(task);
+    Task<T> task = new Task<>(body, periodNanos);
+    task.runAfter(delayNanos);
     return task;
   }
 

@@ -3,26 +3,34 @@ package io.rhizome.node.request.serving;
 
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.scheduler.time.EventQueue;
+import io.rhizome.scheduler.time.VirtualTime;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 
 /** Timers whose time passes when the test says so; tasks run on the test's thread. */
 final class VirtualTimers implements Timers {
-  private static final Comparator<Timer> EARLIEST = Comparator.comparingLong(Timer::atNanos);
+  /** The clock does not start at 0, which could pass for a time that was never set. */
+  private static final long ORIGIN_NANOS = 1_000_000_000L;
 
-  private final List<Timer> pending = new ArrayList<>();
-  private long now = 1_000_000_000L;
+  private final VirtualTime time = new VirtualTime();
+  private final EventQueue events = new EventQueue(time);
+  private final List<Object> pending = new ArrayList<>();
 
   /** The reported event loop lag. */
   long lagNanos;
 
-  private record Timer(Runnable task, long atNanos) {}
-
   @Override
   public Cancellable schedule(Runnable task, long delayNanos) {
-    Timer timer = new Timer(task, now + delayNanos);
+    Object timer = new Object();
     pending.add(timer);
+    events.at(
+        time.nowNanos() + delayNanos,
+        () -> {
+          if (pending.remove(timer)) {
+            task.run();
+          }
+        });
     return () -> pending.remove(timer);
   }
 
@@ -32,14 +40,11 @@ final class VirtualTimers implements Timers {
   }
 
   long now() {
-    return now;
+    return ORIGIN_NANOS + time.nowNanos();
   }
 
   void advance(long nanos) {
-    now += nanos;
-    List<Timer> due = pending.stream().filter(t -> t.atNanos() <= now).sorted(EARLIEST).toList();
-    pending.removeAll(due);
-    due.forEach(timer -> timer.task().run());
+    events.runUntil(time.nowNanos() + nanos);
   }
 
   int pending() {
