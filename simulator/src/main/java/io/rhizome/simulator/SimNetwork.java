@@ -271,7 +271,7 @@ public final class SimNetwork {
   }
 
   /** Decides whether the datagram just sent is duplicated. */
-  boolean duplicates() {
+  public boolean duplicates() {
     return duplicated > 0 && random.nextDouble() < duplicated;
   }
 

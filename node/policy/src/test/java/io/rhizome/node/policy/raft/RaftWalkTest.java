@@ -24,8 +24,13 @@ class RaftWalkTest {
 
   @TempDir private Path directory;
 
+  /**
+   * Seed 25 loses an acknowledged write without {@code StaleEntryGuard}, and seed 104 has two
+   * leaders in one term without {@code StepDownGuard}. A change to the order of events or draws
+   * needs new seeds that fail in these ways.
+   */
   private static List<Long> seeds() {
-    String seeds = System.getProperty("rhizome.walk.seeds", "9,104");
+    String seeds = System.getProperty("rhizome.walk.seeds", "25,104");
     return Arrays.stream(seeds.split(",")).map(Long::parseLong).toList();
   }
 

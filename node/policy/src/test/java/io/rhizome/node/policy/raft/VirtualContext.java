@@ -44,7 +44,7 @@ public final class VirtualContext extends AbstractThreadContext {
   public Scheduled schedule(Duration delay, Runnable command) {
     VirtualWorld.Event event =
         world.at(world.nowNanos() + delay.toNanos(), process, this, () -> run(command));
-    return () -> world.cancel(event);
+    return event::cancel;
   }
 
   @Override

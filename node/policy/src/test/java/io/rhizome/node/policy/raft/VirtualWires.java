@@ -2,9 +2,11 @@
 package io.rhizome.node.policy.raft;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.simulator.SimNetwork;
 import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -14,14 +16,14 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** A voter network that loses, duplicates, delays and reorders calls as the walk dictates. */
+/** Carries the calls of voters over a {@link SimNetwork}, whose faults the walk dictates. */
 final class VirtualWires {
-  private static final long QUICK_NANOS = 1_000_000;
+  /** With the jitter, a message that is not late takes 0.5 to 1 ms. */
+  private static final long LATENCY_NANOS = 500_000;
 
   private final VirtualWorld world;
+  private final SimNetwork network;
   private final SortedMap<NodeId, Server> servers = new TreeMap<>();
-  private final TreeSet<NodeId> cut = new TreeSet<>();
-  private final TreeSet<NodeId> cutLink = new TreeSet<>();
   private List<String> unknownSubjects = List.of();
   private final TreeSet<NodeId> stalled = new TreeSet<>();
   private final List<Runnable> held = new ArrayList<>();
@@ -31,6 +33,9 @@ final class VirtualWires {
 
   VirtualWires(VirtualWorld world) {
     this.world = world;
+    network = world.newNetwork();
+    network.topology((one, other) -> LATENCY_NANOS);
+    network.jitter(1);
   }
 
   /** A registered handler and its process. */
@@ -50,16 +55,22 @@ final class VirtualWires {
 
   void weather(Weather now) {
     weather = now;
+    network.loss(now.lost() / 1000.0);
+    network.duplication(now.repeated() / 1000.0);
+    network.reordering(now.late() / 1000.0, now.lateNanos());
   }
 
   void cut(NodeId node) {
-    cut.add(node);
+    network.mute(node.toString(), true);
+    network.deaf(node.toString(), true);
   }
 
-  /** Drops the messages between two nodes, which still reach all others. */
+  /**
+   * Drops the messages between two nodes, which still reach all others. Restores any other link.
+   */
   void cutLink(NodeId one, NodeId other) {
-    cutLink.clear();
-    cutLink.addAll(List.of(one, other));
+    network.heal();
+    network.partition(List.of(one.toString()), List.of(other.toString()));
   }
 
   /** Makes all nodes reject the subjects that release 0.3 does not know, as it does. */
@@ -85,9 +96,10 @@ final class VirtualWires {
     return lost;
   }
 
+  /** Ends all cuts and stalls. The weather stays. */
   void heal() {
-    cut.clear();
-    cutLink.clear();
+    network.recover();
+    weather(weather);
     stalled.clear();
     held.forEach(Runnable::run);
     held.clear();
@@ -134,7 +146,7 @@ final class VirtualWires {
                 answer.completeExceptionally(new TimeoutException(subject + " was not answered")));
     Runnable arrive = () -> arrive(from, caller, to, subject, body, answer);
     send(from, to, null, arrive);
-    if (chance(weather.repeated())) {
+    if (network.duplicates()) {
       send(from, to, null, arrive);
     }
     return answer;
@@ -197,24 +209,14 @@ final class VirtualWires {
 
   private void send(
       NodeId from, NodeId to, VirtualWorld.@Nullable Incarnation owner, Runnable arrive) {
-    if (cut.contains(from)
-        || cut.contains(to)
-        || cutLink.containsAll(List.of(from, to))
-        || chance(weather.lost())) {
+    OptionalLong delay = network.datagramDelay(from.toString(), to.toString(), 0);
+    if (delay.isEmpty()) {
       return;
     }
     if (stalled.contains(from) || stalled.contains(to)) {
       held.add(() -> send(from, to, owner, arrive));
-      return;
+    } else {
+      var unused = world.at(world.nowNanos() + delay.getAsLong(), owner, null, arrive);
     }
-    long delay = QUICK_NANOS / 5 + world.random().nextLong(QUICK_NANOS);
-    if (chance(weather.late())) {
-      delay += world.random().nextLong(weather.lateNanos());
-    }
-    var unused = world.at(world.nowNanos() + delay, owner, null, arrive);
-  }
-
-  private boolean chance(int of1000) {
-    return of1000 > 0 && world.random().nextInt(1000) < of1000;
   }
 }

@@ -3,11 +3,13 @@ package io.rhizome.node.policy.raft;
 
 import io.atomix.utils.concurrent.AtomixThread;
 import io.atomix.utils.concurrent.ThreadContext;
-import java.util.Comparator;
-import java.util.Iterator;
+import io.rhizome.scheduler.time.EventQueue;
+import io.rhizome.scheduler.time.VirtualTime;
+import io.rhizome.simulator.SimNetwork;
+import java.util.ArrayDeque;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Random;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -29,11 +31,12 @@ final class VirtualWorld {
   private static @Nullable VirtualWorld current;
 
   private final Random random;
-  private final TreeSet<Event> events =
-      new TreeSet<>(
-          Comparator.<Event>comparingLong(e -> e.atNanos).thenComparingLong(e -> e.sequence));
-  private long nowNanos;
-  private long sequence;
+  private final VirtualTime time = new VirtualTime();
+  private final EventQueue events = new EventQueue(time);
+
+  /** The events whose time has come. They wait here while another process is in {@link #await}. */
+  private final Queue<Event> due = new ArrayDeque<>();
+
   private long trace;
   private @Nullable Incarnation process;
 
@@ -85,31 +88,32 @@ final class VirtualWorld {
     private final @Nullable Incarnation process;
     private final @Nullable ThreadContext context;
     private final Runnable task;
-    private final long sequence;
-    private long atNanos;
+    private boolean cancelled;
 
-    private Event(
-        @Nullable Incarnation process,
-        @Nullable ThreadContext context,
-        long atNanos,
-        long sequence,
-        Runnable task) {
+    private Event(@Nullable Incarnation process, @Nullable ThreadContext context, Runnable task) {
       this.process = process;
       this.context = context;
-      this.atNanos = atNanos;
-      this.sequence = sequence;
       this.task = task;
+    }
+
+    void cancel() {
+      cancelled = true;
     }
   }
 
+  /** Creates a network on this world's clock. */
+  SimNetwork newNetwork() {
+    return new SimNetwork(time, random);
+  }
+
   long nowNanos() {
-    return nowNanos;
+    return time.nowNanos();
   }
 
   /** Returns the wall clock of the current process. */
   long nowMillis() {
     return START_MILLIS
-        + TimeUnit.NANOSECONDS.toMillis(nowNanos)
+        + TimeUnit.NANOSECONDS.toMillis(nowNanos())
         + (process == null ? 0 : process.wallOffsetMillis);
   }
 
@@ -137,35 +141,30 @@ final class VirtualWorld {
 
   Event at(
       long atNanos, @Nullable Incarnation owner, @Nullable ThreadContext context, Runnable task) {
-    Event event = new Event(owner, context, Math.max(nowNanos, atNanos), sequence++, task);
-    events.add(event);
+    Event event = new Event(owner, context, task);
+    schedule(atNanos, event);
     return event;
   }
 
-  void cancel(Event event) {
-    events.remove(event);
+  private void schedule(long atNanos, Event event) {
+    events.at(atNanos, () -> due.add(event));
   }
 
   /** Runs a task immediately in the given process. */
   void as(Incarnation owner, @Nullable ThreadContext context, Runnable task) {
-    run(new Event(owner, context, nowNanos, sequence++, task));
+    run(new Event(owner, context, task));
   }
 
   /** Runs the next event if it is due by the given time, or else advances to that time. */
   boolean step(long untilNanos) {
-    while (!events.isEmpty()) {
-      Event event = events.first();
-      if (event.atNanos > untilNanos) {
-        break;
+    while (!due.isEmpty() || events.runNext(untilNanos)) {
+      Event event = due.remove();
+      if (!event.cancelled && ready(event)) {
+        run(event);
+        return true;
       }
-      events.remove(event);
-      if (!ready(event)) {
-        continue;
-      }
-      run(event);
-      return true;
     }
-    nowNanos = Math.max(nowNanos, untilNanos);
+    events.runUntil(Math.max(nowNanos(), untilNanos));
     return false;
   }
 
@@ -177,26 +176,24 @@ final class VirtualWorld {
     if (owner.killed) {
       return false;
     }
-    if (owner.hangsUntilNanos > event.atNanos) {
-      event.atNanos = owner.hangsUntilNanos;
-      events.add(event);
+    if (owner.hangsUntilNanos > nowNanos()) {
+      schedule(owner.hangsUntilNanos, event);
       return false;
     }
     return true;
   }
 
   private void run(Event event) {
-    nowNanos = Math.max(nowNanos, event.atNanos);
     trace =
         trace * 31
-            + Long.hashCode(nowNanos)
+            + Long.hashCode(nowNanos())
             + (event.process == null ? 0 : event.process.name.hashCode());
     AtomixThread thread = (AtomixThread) Thread.currentThread();
     ThreadContext contextBefore = thread.getContext();
     Incarnation processBefore = process;
     process = event.process;
     thread.setContext(event.context);
-    MDC.put("at", TimeUnit.NANOSECONDS.toMicros(nowNanos) + " us in " + process);
+    MDC.put("at", TimeUnit.NANOSECONDS.toMicros(nowNanos()) + " us in " + process);
     try {
       event.task.run();
     } finally {
@@ -209,28 +206,17 @@ final class VirtualWorld {
   <T> T await(CompletableFuture<T> future, long timeoutNanos)
       throws InterruptedException, ExecutionException, TimeoutException {
     Incarnation waiting = process;
-    long end = nowNanos + timeoutNanos;
+    long end = nowNanos() + timeoutNanos;
     while (!future.isDone()) {
-      Optional<Event> next = nextOf(waiting, end);
-      if (next.isEmpty()) {
+      Optional<Event> next =
+          due.stream().filter(event -> event.process == waiting && !event.cancelled).findFirst();
+      if (next.isPresent()) {
+        due.remove(next.get());
+        run(next.get());
+      } else if (!events.runNext(end)) {
         throw new TimeoutException("not within " + timeoutNanos + " ns");
       }
-      events.remove(next.get());
-      run(next.get());
     }
     return future.get();
-  }
-
-  private Optional<Event> nextOf(@Nullable Incarnation owner, long untilNanos) {
-    for (Iterator<Event> all = events.iterator(); all.hasNext(); ) {
-      Event event = all.next();
-      if (event.atNanos > untilNanos) {
-        break;
-      }
-      if (owner == event.process) {
-        return Optional.of(event);
-      }
-    }
-    return Optional.empty();
   }
 }
