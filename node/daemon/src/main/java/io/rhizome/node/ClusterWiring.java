@@ -7,8 +7,9 @@ import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.base.runtime.BlockingThreads;
+import io.rhizome.node.base.outbound.OutboundHttp;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ShutdownSequence;
 import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.core.cluster.Membership;
@@ -40,10 +41,8 @@ import io.rhizome.node.request.telemetry.LogFormat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +54,7 @@ final class ClusterWiring {
 
   final NodeConfig config;
   final ShutdownSequence shutdown;
+  final NodeRuntime runtime;
   final DiskSeal seal;
   final Identity identity;
   final NodeId id;
@@ -76,10 +76,13 @@ final class ClusterWiring {
   final LinkTraffic traffic;
   final MeshChannels channels;
   final PeerCalls peers;
+  final OutboundHttp outbound;
 
-  ClusterWiring(NodeConfig config, ShutdownSequence shutdown) throws IOException {
+  ClusterWiring(NodeConfig config, ShutdownSequence shutdown, NodeRuntime runtime)
+      throws IOException {
     this.config = config;
     this.shutdown = shutdown;
+    this.runtime = runtime;
     seal = NodeSealing.key(config, System.getenv());
     NodeSealing.seal(config, seal);
     if (seal.hasKey()) {
@@ -106,19 +109,20 @@ final class ClusterWiring {
     }
     address =
         shutdown.add(
-            new OwnAddress(new SystemInterfaces(), config.mesh().onAnyIpv6(), config.seeds()));
+            new OwnAddress(
+                new SystemInterfaces(), config.mesh().onAnyIpv6(), config.seeds(), runtime));
     advertisement =
         new NodeAdvertisement(config, address, NodeAdvertisement.labels(config, id, enrolled));
     LogFormat.name(name());
-    certificates = new PortCertificates(config, identity, advertisement, seal);
+    certificates = new PortCertificates(config, identity, advertisement, seal, runtime);
     signing = new Signing(identity, enrolled);
     tls = new MeshTls(identity, enrolled);
-    loops = shutdown.add(new EventLoops(Runtime.getRuntime().availableProcessors()));
-    blocking = BlockingThreads.start(shutdown, "rhizome-blocking");
-    proofs = new OperatorProofs(id, enrolled, System::nanoTime);
+    loops = shutdown.add(runtime.eventLoops(Runtime.getRuntime().availableProcessors()));
+    blocking = runtime.blockingPool(shutdown, "rhizome-blocking");
+    proofs = new OperatorProofs(id, enrolled, runtime::nanos);
     membership = new Membership(id, enrolled);
     sightingsFile = new SightingsFile(config.data().resolve("members"));
-    Sightings sightings = new Sightings(membership, enrolled::isNode, System::currentTimeMillis);
+    Sightings sightings = new Sightings(membership, enrolled::isNode, runtime::wallMillis);
     sightings.restore(sightingsFile.load());
     members = new KnownMembers(sightings, enrolled::current);
     traffic = new LinkTraffic(siteOf(id), this::siteOf);
@@ -126,6 +130,7 @@ final class ClusterWiring {
         shutdown.add(
             new MeshChannels(loops, tls, membership, config.request().maxBytes(), traffic));
     peers = channels.calls(Lane.CONTROL);
+    outbound = shutdown.add(new OutboundHttp(System.getenv(), runtime));
     meshId = enrollments.known().mesh().orElseThrow();
   }
 
@@ -168,7 +173,7 @@ final class ClusterWiring {
     advertisement.startPublishing(
         gossip,
         config.discover()
-            ? shutdown.add(new LanDiscovery(meshId, id.toString(), seeds, gossip::seeds))
+            ? shutdown.add(new LanDiscovery(meshId, id.toString(), seeds, gossip::seeds, runtime))
             : null);
     membership.attachGossip(gossip);
     gossip.observeDatagrams(new GossipTraffic(traffic, membership));
@@ -186,7 +191,7 @@ final class ClusterWiring {
         BootEpoch.next(epochFile()),
         advertisement.state(),
         advertisement.otherSeeds(),
-        new Random(new SecureRandom().nextLong()),
+        runtime.newRandom(),
         meshId,
         streams,
         event -> {

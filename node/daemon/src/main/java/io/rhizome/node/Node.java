@@ -8,6 +8,7 @@ import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.events.PendingEvents;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.PrivateDirectory;
 import io.rhizome.node.base.runtime.ShutdownSequence;
 import io.rhizome.node.base.secret.NodeSecrets;
@@ -111,9 +112,9 @@ public final class Node implements AutoCloseable {
     LocalExecutor executor =
         shutdown.add(LocalExecutor.start(ServingWiring.executorConfig(config)));
     gpuLoss = executor.gpuLoss();
-    cluster = new ClusterWiring(config, shutdown);
-    revocation = new RevocationNotice(config.data(), cluster.id, System::nanoTime);
-    events = new PendingEvents(cluster.name(), cluster.traffic.site(), System::currentTimeMillis);
+    cluster = new ClusterWiring(config, shutdown, NodeRuntime.system());
+    revocation = new RevocationNotice(config.data(), cluster.id, cluster.runtime::nanos);
+    events = new PendingEvents(cluster.name(), cluster.traffic.site(), cluster.runtime::wallMillis);
     policy = new PolicyWiring(cluster);
     revocation.whenReported(policy.access::refuseInference, Runnable::run);
     // Models open before gossip starts, because gossip advertises them.
@@ -198,10 +199,12 @@ public final class Node implements AutoCloseable {
             cluster.members,
             requests.serving,
             requests.local.executor(),
-            this::problems);
+            this::problems,
+            cluster.runtime::nanos);
     return new FeatureContext(
         config,
         shutdown,
+        cluster.runtime,
         cluster.loops,
         cluster.blocking,
         cluster.id,
@@ -212,6 +215,7 @@ public final class Node implements AutoCloseable {
         cluster.tls,
         cluster.channels,
         cluster.peers,
+        cluster.outbound,
         cluster.traffic,
         policy.store(),
         policy.access,
@@ -241,7 +245,7 @@ public final class Node implements AutoCloseable {
     services.addAll(ports.peerServices());
     JoinService join =
         new JoinService(
-            new JoinHandler(cluster.id, policy.store(), System::nanoTime),
+            new JoinHandler(cluster.id, policy.store(), cluster.runtime),
             cluster.enrolled,
             policy.store(),
             policy.access::isOpen);
@@ -345,7 +349,7 @@ public final class Node implements AutoCloseable {
     policy.handOver();
     ClusterWiring.leave(gossip);
     streams.close();
-    long end = System.nanoTime() + limit.toNanos();
+    long end = cluster.runtime.nanos() + limit.toNanos();
     mesh.shutdown();
     api.shutdown();
     rest.shutdown();

@@ -3,7 +3,6 @@ package io.rhizome.node;
 
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.runtime.BackgroundTask;
-import io.rhizome.node.base.runtime.BlockingThreads;
 import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.cluster.EnrollmentsWriter;
@@ -58,7 +57,7 @@ final class PolicyWiring {
 
   PolicyWiring(ClusterWiring cluster) throws IOException {
     this.cluster = cluster;
-    blocking = BlockingThreads.start(cluster.shutdown, "rhizome-policy-files");
+    blocking = cluster.runtime.blockingPool(cluster.shutdown, "rhizome-policy-files");
     voters = new GrpcVoterTransport(cluster.channels);
     epochs = openEpochs();
     quorum = cluster.shutdown.add(openQuorum());
@@ -72,14 +71,16 @@ final class PolicyWiring {
                 leastVersion,
                 cluster.enrolled::name,
                 quorum.thread(),
-                System::nanoTime));
+                cluster.runtime::nanos));
     access =
         cluster.shutdown.add(
             Access.watching(
-                store(), cluster.region(), System::nanoTime, System::currentTimeMillis));
+                store(), cluster.region(), cluster.runtime::nanos, cluster.runtime::wallMillis));
     routing =
         PolicyRouting.watching(
-            store(), KnownRules.get().routers(), () -> LocalTime.now(ZoneOffset.UTC));
+            store(),
+            KnownRules.get().routers(),
+            () -> LocalTime.ofInstant(cluster.runtime.wall().instant(), ZoneOffset.UTC));
     // Created last, so that access and routing have the policy when it counts as arrived.
     first = new FirstPolicy(store(), leastVersion, quorum.replayed());
     access.closeWhile(first::isAwaited);
@@ -111,7 +112,7 @@ final class PolicyWiring {
             cluster.meshId,
             cluster.enrollments.founding(),
             resources::check,
-            System::currentTimeMillis);
+            cluster.runtime::wallMillis);
     QuorumDependencies.VoterOpening opening =
         (directory, label, otherVoters, welcome, gone, thread) ->
             AtomixPolicyStore.start(
@@ -120,7 +121,7 @@ final class PolicyWiring {
                 new FencedTransport(voters, epochs, label),
                 rules,
                 thread,
-                new ElapsedTime());
+                new ElapsedTime(cluster.runtime::nanos, cluster.runtime::wallMillis));
     return new QuorumMember(
         new QuorumConfig(
             cluster.config.data().resolve("policy"),
@@ -139,7 +140,8 @@ final class PolicyWiring {
             cluster.membership,
             cluster.enrolled,
             new VoterLinks(
-                cluster.channels.links()::isMetered, cluster.channels.links()::dialsOutOnly)),
+                cluster.channels.links()::isMetered, cluster.channels.links()::dialsOutOnly),
+            cluster.runtime),
         blocking);
   }
 
@@ -182,7 +184,12 @@ final class PolicyWiring {
         founding == null
             ? null
             : new BootstrapProposer(
-                founding, cluster.identity, store(), cluster.enrolled, quorum.thread());
+                founding,
+                cluster.identity,
+                store(),
+                cluster.enrolled,
+                quorum.thread(),
+                cluster.runtime);
     return new PolicyFeature(
         cluster.id,
         cluster.meshId,

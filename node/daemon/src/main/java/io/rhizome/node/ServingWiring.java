@@ -45,7 +45,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -91,7 +90,7 @@ final class ServingWiring {
     this.local = local;
     inFlight =
         new InFlightBytes(
-            HeapShares.forRequests(Runtime.getRuntime().maxMemory()), System::nanoTime);
+            HeapShares.forRequests(Runtime.getRuntime().maxMemory()), cluster.runtime::nanos);
     tracing = startTracing(cluster);
     forwarder = new GrpcForwarder(cluster.channels, inFlight);
     routing = policy.routing;
@@ -110,13 +109,12 @@ final class ServingWiring {
                 engines,
                 cluster.config.request().streamIdleTimeout(),
                 () -> cluster.enrolled.current().meshKey().orElse(Bytes.EMPTY),
-                withSlowRequests(cluster.config, tracing)),
+                withSlowRequests(cluster, tracing)),
             policy.access::requireModel,
             routing,
             local.admission(),
             inFlight,
-            System::nanoTime,
-            ThreadLocalRandom::current);
+            cluster.runtime);
     cluster.loops.every(TICK, serving::tick);
     cluster.loops.every(TICK, engines::tick);
     manifests =
@@ -185,7 +183,8 @@ final class ServingWiring {
     ExecutorConfig capacity = executorConfig(config);
     AdmissionDriver admission =
         new AdmissionDriver(
-            AdmissionConfig.of(capacity.workers(), capacity.queueCapacity()), System::nanoTime);
+            AdmissionConfig.of(capacity.workers(), capacity.queueCapacity()),
+            cluster.runtime::nanos);
     Function<String, RelayRule> relayRules =
         model -> relay -> routing.objectionToRelay(model, relay);
     ModelSource source = new GrpcModelSource(cluster.peers, cluster.blocking, relayRules);
@@ -203,7 +202,8 @@ final class ServingWiring {
                     cluster.signing,
                     cluster.membership,
                     cluster.advertisement::setModels,
-                    admission::requestsWait)));
+                    admission::requestsWait,
+                    cluster.runtime)));
     return new LocalModels(executor, admission, source, models);
   }
 
@@ -223,7 +223,7 @@ final class ServingWiring {
                 local::hasRequestOnGpu,
                 routing::hasLocationRules,
                 () -> cluster.enrolled.current().meshKey().orElseThrow(),
-                System::nanoTime)));
+                cluster.runtime::nanos)));
   }
 
   /** The problems of the export of traces. */
@@ -245,15 +245,21 @@ final class ServingWiring {
                     OtlpTracing.QUEUE_BYTES,
                     DiskQueue.WhenFull.DROP_OLDEST),
                 cluster.id.toString(),
-                cluster.name()));
+                cluster.name(),
+                cluster.outbound,
+                cluster.runtime));
   }
 
   /** Adds a log of slow requests, if the configuration asks for one. */
-  private static @Nullable Tracing withSlowRequests(NodeConfig config, @Nullable Tracing tracing) {
-    Duration threshold = config.telemetry().slowRequests();
+  private static @Nullable Tracing withSlowRequests(
+      ClusterWiring cluster, @Nullable Tracing tracing) {
+    Duration threshold = cluster.config.telemetry().slowRequests();
     return threshold.isZero()
         ? tracing
         : new SlowRequestLog(
-            threshold, tracing == null ? new TraceIds() : tracing, System::nanoTime, log::info);
+            threshold,
+            tracing == null ? new TraceIds(cluster.runtime) : tracing,
+            cluster.runtime::nanos,
+            log::info);
   }
 }

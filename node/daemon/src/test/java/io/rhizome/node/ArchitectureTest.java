@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
@@ -14,16 +15,28 @@ import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.request.serving.Serving;
+import java.security.SecureRandom;
+import java.util.Random;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
 import java.util.stream.Stream;
 
 @AnalyzeClasses(packages = "io.rhizome.node", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
+  private static final String FUTURES = "java.util.concurrent.(CompletableFuture|CompletionStage)";
+
   @ArchTest
   static final ArchRule seesTheEngineThroughItsPortOnly =
       noClasses()
@@ -182,6 +195,116 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(below("api..", "ports..", "ingress"));
+
+  @ArchTest
+  static final ArchRule readsClocksThroughTheRuntimeOnly =
+      outsideTheRuntime()
+          .should()
+          .accessTargetWhere(
+              uses("java.lang.System", "nanoTime|currentTimeMillis")
+                  .or(uses("java.time..*", "now|system.*|tick(Millis|Seconds|Minutes)"))
+                  .or(uses("java.util.Date", "<init>").and(not(taking(long.class))))
+                  .or(uses("java.util.(Gregorian)?Calendar", "getInstance|<init>"))
+                  .or(uses("com.google.common.base.(Stopwatch|Ticker)", ".*"))
+                  .or(uses("com.google.common.base.Suppliers", "memoizeWithExpiration")));
+
+  @ArchTest
+  static final ArchRule getsThreadsFromTheRuntimeOnly =
+      outsideTheRuntime()
+          .should()
+          .accessTargetWhere(
+              uses("java.lang.Thread|java.util.Timer|.*[.]DefaultThreadFactory", "<init>")
+                  .or(
+                      uses(".*[.](Executors|EventLoopGroups)", "new.*|.*ThreadFactory")
+                          .or(uses(".*(ThreadPoolExecutor|EventLoopGroup)", "<init>"))
+                          .and(not(taking(ThreadFactory.class)))));
+
+  @ArchTest
+  static final ArchRule usesNoHiddenTimerOrPool =
+      outsideTheRuntime()
+          .should()
+          .accessTargetWhere(
+              uses(FUTURES, "orTimeout|completeOnTimeout|delayedExecutor|defaultExecutor")
+                  .or(uses(FUTURES, ".*Async").and(not(taking(Executor.class))))
+                  .or(uses("java.util..*", "parallel.*"))
+                  .or(uses(".*[.](ForkJoinPool|CommonPools|GlobalEventExecutor)", ".*")));
+
+  /** A generator with a given seed is a pure function, and so is allowed. */
+  @ArchTest
+  static final ArchRule getsRandomnessFromTheRuntimeOnly =
+      outsideTheRuntime()
+          .should()
+          .accessTargetWhere(
+              uses("java.util.(Splittable)?Random", "<init>")
+                  .and(not(taking(long.class)))
+                  .or(uses("java.util.concurrent.ThreadLocalRandom", "current"))
+                  .or(uses("java.util.random..*", "of|getDefault"))
+                  .or(uses("java.lang.(Strict)?Math|java.util.UUID", "random.*"))
+                  .or(uses("java.util.Collections", "shuffle").and(not(taking(Random.class)))));
+
+  /** Secrets bypass the runtime, so that no substitute for it can make them predictable. */
+  @ArchTest
+  static final ArchRule usesSecureRandomForSecretsOnly =
+      outsideTheRuntime()
+          .and()
+          .haveNameNotMatching(".*[.](MeshKey|MeshKeyBody|TokenKey|Nonces|RelayTicket)")
+          .should()
+          .dependOnClassesThat()
+          .areAssignableTo(SecureRandom.class);
+
+  @ArchTest
+  static final ArchRule createsTheRuntimeInNodeOnly =
+      outsideTheRuntime()
+          .and()
+          .doNotBelongToAnyOf(Node.class)
+          .should()
+          .accessTargetWhere(uses(NodeRuntime.class.getName(), "system|<init>"));
+
+  @ArchTest
+  static final ArchRule givesFeaturesTheirStateFilesThroughTheContext =
+      noClasses()
+          .that()
+          .resideInAPackage("io.rhizome.node.features..")
+          .and()
+          .doNotBelongToAnyOf(FeatureContext.class)
+          .should()
+          .accessTargetWhere(uses(NodeConfig.class.getName(), "data"));
+
+  @ArchTest
+  static final ArchRule givesFeaturesTheirConnectionsThroughTheContext =
+      noClasses()
+          .that()
+          .resideInAPackage("io.rhizome.node.features..")
+          .should()
+          .accessTargetWhere(
+              uses("io.grpc..*ChannelBuilder|io.grpc.Grpc", "for.*|new.*")
+                  .or(uses("io.rhizome..*[.](MeshChannels|OutboundHttp)", "<init>")));
+
+  /** Selects the daemon's classes. Other modules share its root package, but not its layers. */
+  private static GivenClassesConjunction outsideTheRuntime() {
+    return noClasses()
+        .that()
+        .resideInAnyPackage("io.rhizome.node", "io.rhizome.node.(base|core|request|features)..")
+        .and()
+        .resideOutsideOfPackage("io.rhizome.node.base.runtime");
+  }
+
+  /** Matches calls and method references by patterns for the names of the class and its member. */
+  private static DescribedPredicate<JavaAccess<?>> uses(String owner, String member) {
+    return DescribedPredicate.describe(
+        owner + "#" + member,
+        access ->
+            access.getTargetOwner().getName().matches(owner) && access.getName().matches(member));
+  }
+
+  private static DescribedPredicate<JavaAccess<?>> taking(Class<?> parameter) {
+    return DescribedPredicate.describe(
+        "taking a " + parameter.getSimpleName(),
+        access ->
+            access.getTarget() instanceof CodeUnitAccessTarget target
+                && target.getRawParameterTypes().stream()
+                    .anyMatch(type -> type.isEquivalentTo(parameter)));
+  }
 
   private static String[] below(String... packages) {
     return Stream.of(packages)

@@ -10,6 +10,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.access.PortAuthenticator;
 import io.rhizome.node.core.identity.EnrolledMembers;
@@ -142,7 +143,8 @@ public final class FakeNode {
                             jobs,
                             access,
                             ModelNames.watching(policy, model -> Holders.NONE),
-                            name -> name),
+                            name -> name,
+                            NodeRuntime.system()),
                         () -> FakeNode::soon,
                         ForkJoinPool.commonPool())
                     .definition())

@@ -5,8 +5,10 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.events.EventSink;
+import io.rhizome.node.base.outbound.OutboundHttp;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ShutdownSequence;
 import io.rhizome.node.base.secret.NodeSecrets;
 import io.rhizome.node.core.access.Access;
@@ -30,6 +32,7 @@ import io.rhizome.node.request.serving.Forwarder;
 import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.v1.StatusResponse;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -40,9 +43,11 @@ import org.jspecify.annotations.Nullable;
  * as a further argument.
  *
  * @param shutdown closes what a feature adds to it, in reverse order
+ * @param runtime the clocks, randomness, timers and threads
  * @param blocking the shared threads for short tasks that block
  * @param members all admitted nodes, also the absent ones that {@code membership} has forgotten
  * @param peers makes unary calls to peers; streams use {@code channels}
+ * @param outbound makes HTTP requests that leave the mesh
  * @param proofs issues this node's challenges and verifies the proofs of operators
  * @param workers the number of requests that the executor runs at once
  * @param status the node's current status, with the problems of all features
@@ -53,6 +58,7 @@ import org.jspecify.annotations.Nullable;
 public record FeatureContext(
     NodeConfig config,
     ShutdownSequence shutdown,
+    NodeRuntime runtime,
     EventLoops loops,
     Executor blocking,
     NodeId id,
@@ -63,6 +69,7 @@ public record FeatureContext(
     MeshTls tls,
     MeshChannels channels,
     PeerCalls peers,
+    OutboundHttp outbound,
     LinkTraffic traffic,
     PolicyStore policy,
     Access access,
@@ -79,6 +86,16 @@ public record FeatureContext(
     Supplier<List<Problem>> problems,
     EventSink events,
     NodeSecrets secrets) {
+
+  /** The node's directory, which holds all state that outlives a restart. */
+  public Path stateDirectory() {
+    return config.data();
+  }
+
+  /** Returns the path of a feature's state file or directory, without creating it. */
+  public Path statePath(String name) {
+    return stateDirectory().resolve(name);
+  }
 
   /** What is known of the links to peers. */
   public LinkProfiles links() {

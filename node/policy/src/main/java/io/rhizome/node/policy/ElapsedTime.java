@@ -19,12 +19,7 @@ public final class ElapsedTime implements LongSupplier {
   private long lastMillis;
   private long sleptNanos;
 
-  /** Uses the system clocks. */
-  public ElapsedTime() {
-    this(System::nanoTime, System::currentTimeMillis);
-  }
-
-  ElapsedTime(LongSupplier nanoTime, LongSupplier wallMillis) {
+  public ElapsedTime(LongSupplier nanoTime, LongSupplier wallMillis) {
     this.nanoTime = nanoTime;
     this.wallMillis = wallMillis;
     this.lastNanos = nanoTime.getAsLong();

@@ -8,6 +8,7 @@ import io.rhizome.node.base.outbound.HttpTarget;
 import io.rhizome.node.base.outbound.IncomingResponse;
 import io.rhizome.node.base.outbound.OutboundException;
 import io.rhizome.node.base.outbound.OutboundHttp;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -59,7 +60,12 @@ public final class HubClient {
    */
   public static HubClient of(Map<String, String> environment, String ca, Consumer<String> report) {
     return of(
-        environment, ca, OutboundHttp.shared(), InstantSource.system(), Thread::sleep, report);
+        environment,
+        ca,
+        new OutboundHttp(System.getenv(), NodeRuntime.system()),
+        InstantSource.system(),
+        Thread::sleep,
+        report);
   }
 
   static HubClient of(

@@ -8,6 +8,7 @@ import io.rhizome.mesh.v1.JoinSeed;
 import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.cluster.join.JoinClient;
 import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
@@ -150,7 +151,7 @@ public final class JoinCommand implements Callable<Integer> {
     String nodeName = name.isEmpty() ? "node-" + identity.nodeId().shortName() : name;
     PrintWriter err = spec.commandLine().getErr();
     JoinClient.Joined joined =
-        new JoinClient(identity, joinToken)
+        new JoinClient(identity, joinToken, NodeRuntime.system())
             .join(nodeName, claims(joinToken), line -> err.println(line));
     saveEnrollments(dir, joined.response(), identity);
     JoinBinding binding =

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.rhizome.node.base.outbound.OutboundHttp;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,6 +25,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -82,7 +84,9 @@ class HubClientTest {
     Map<String, String> environment =
         new HashMap<>(Map.of("HF_ENDPOINT", address(hub), "HOME", folder.toString()));
     environment.putAll(variables);
-    OutboundHttp http = new OutboundHttp(environment, CLOCK);
+    OutboundHttp http =
+        new OutboundHttp(
+            environment, new NodeRuntime(System::nanoTime, CLOCK, ThreadLocalRandom::current));
     opened.add(http);
     return HubClient.of(environment, "", http, CLOCK, wait -> {}, waits::add);
   }

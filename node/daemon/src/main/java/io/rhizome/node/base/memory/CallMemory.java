@@ -32,8 +32,9 @@ public final class CallMemory extends ServerStreamTracer.Factory {
 
   private static final Context.Key<Call> CALL = Context.key("rhizome-call-memory");
 
+  /** This budget never runs out, so it evicts no stalled call and needs no clock. */
   private static final InFlightBytes UNBOUNDED =
-      new InFlightBytes(Long.MAX_VALUE / 2, System::nanoTime, () -> false);
+      new InFlightBytes(Long.MAX_VALUE / 2, () -> 0, () -> false);
 
   private final InFlightBytes inFlight;
   private final ToIntFunction<String> maxBytes;

@@ -23,13 +23,12 @@ import com.linecorp.armeria.common.util.EventLoopGroups;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.micrometer.core.instrument.config.MeterFilter;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.rhizome.node.base.outbound.OutboundException.Reason;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Executor;
@@ -58,24 +57,16 @@ public final class OutboundHttp implements AutoCloseable {
   private static final Pattern WORD_START = Pattern.compile("\\b[a-z]");
   private static final Pattern HEADER_VALUE = Pattern.compile("[\\t -~\\x80-\\xff]*");
 
-  private static final OutboundHttp SHARED =
-      new OutboundHttp(System.getenv(), InstantSource.system());
-
   private final Proxies proxies;
   private final Authorities authorities;
-  private final InstantSource clock;
+  private final NodeRuntime runtime;
   private @Nullable ClientFactory connections;
 
   /** Creates a client with the proxies and authorities of an environment. */
-  public OutboundHttp(Map<String, String> environment, InstantSource clock) {
+  public OutboundHttp(Map<String, String> environment, NodeRuntime runtime) {
     this.proxies = new Proxies(environment);
     this.authorities = Authorities.of(environment);
-    this.clock = clock;
-  }
-
-  /** Returns the client of this process's environment. Nobody closes it. */
-  public static OutboundHttp shared() {
-    return SHARED;
+    this.runtime = runtime;
   }
 
   /** Posts a body, and returns the answer within {@code limit}. */
@@ -110,7 +101,7 @@ public final class OutboundHttp implements AutoCloseable {
 
   /** Returns the wait that a response asks for; zero if it names none. */
   public Duration retryAfter(IncomingResponse response) {
-    return response.retryAfter(clock.instant());
+    return response.retryAfter(runtime.wall().instant());
   }
 
   /** Sends a request. A {@code totalLimit} of zero stands for none. */
@@ -197,11 +188,11 @@ public final class OutboundHttp implements AutoCloseable {
       MeterRegistry noMeters = new CompositeMeterRegistry();
       noMeters.config().meterFilter(MeterFilter.deny());
       // An idle thread ends after a minute.
-      Executor lookups =
-          Executors.newCachedThreadPool(new DefaultThreadFactory("rhizome-lookup", true));
+      Executor lookups = Executors.newCachedThreadPool(runtime.threads("rhizome-lookup"));
       connections =
           ClientFactory.builder()
-              .workerGroup(EventLoopGroups.newEventLoopGroup(1, "rhizome-outbound", true), true)
+              .workerGroup(
+                  EventLoopGroups.newEventLoopGroup(1, runtime.threads("rhizome-outbound")), true)
               .addressResolverGroupFactory(group -> new HostResolver(lookups))
               .proxyConfig(this::tunnel)
               .option(ClientFactoryOptions.CHANNEL_PIPELINE_CUSTOMIZER, TunnelWatcher::addTo)

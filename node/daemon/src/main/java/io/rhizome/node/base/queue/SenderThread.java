@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.base.queue;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.WorkerThread;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -19,8 +20,8 @@ public final class SenderThread implements AutoCloseable {
   }
 
   /** Creates a thread called {@code rhizome-NAME}, without starting it. */
-  public SenderThread(String name, Step step, Outlet outlet) {
-    thread = new WorkerThread(name, () -> repeat(step, outlet));
+  public SenderThread(String name, Step step, Outlet outlet, NodeRuntime runtime) {
+    thread = runtime.worker(name, () -> repeat(step, outlet));
   }
 
   public void start() {

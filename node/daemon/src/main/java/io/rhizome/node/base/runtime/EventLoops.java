@@ -16,7 +16,6 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.rhizome.node.executor.Executor.Cancellable;
@@ -42,6 +41,7 @@ public final class EventLoops implements AutoCloseable {
   private static final int KEEP_ALIVE_INTERVAL_SECONDS = 15;
   private static final int PEER_TIMEOUT_MILLIS = 120_000;
 
+  private final NodeRuntime runtime;
   private final EventLoopGroup group;
   private final List<EventLoop> loops = new ArrayList<>();
   private final AtomicLongArray beats;
@@ -50,10 +50,9 @@ public final class EventLoops implements AutoCloseable {
   private final IoHandlerFactory io =
       epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
 
-  /** Starts {@code threads} loops, on epoll if it is available. */
-  public EventLoops(int threads) {
-    group =
-        new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory("rhizome-io", true), io);
+  EventLoops(int threads, NodeRuntime runtime) {
+    this.runtime = runtime;
+    group = new MultiThreadIoEventLoopGroup(threads, runtime.threads("rhizome-io"), io);
     for (EventExecutor loop : group) {
       loops.add((EventLoop) loop);
     }
@@ -65,8 +64,13 @@ public final class EventLoops implements AutoCloseable {
 
   /** Schedules a loop's next heartbeat. */
   private void beat(int loop) {
-    beats.set(loop, System.nanoTime() + BEAT_NANOS);
+    beats.set(loop, runtime.nanos() + BEAT_NANOS);
     var unused = loops.get(loop).schedule(() -> beat(loop), BEAT_NANOS, TimeUnit.NANOSECONDS);
+  }
+
+  /** The runtime that started these loops, and whose clock their deadlines use. */
+  public NodeRuntime runtime() {
+    return runtime;
   }
 
   /** The group of all loops. */
@@ -106,7 +110,7 @@ public final class EventLoops implements AutoCloseable {
 
       @Override
       public long lagNanos() {
-        return Math.max(0, System.nanoTime() - beats.get(loops.indexOf(loop)));
+        return Math.max(0, runtime.nanos() - beats.get(loops.indexOf(loop)));
       }
     };
   }
@@ -121,7 +125,7 @@ public final class EventLoops implements AutoCloseable {
 
   /** Creates an acceptor loop that the caller shuts down. Shutdown skips the quiet period. */
   public EventLoopGroup acceptor(String name) {
-    return new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory(name, true), io) {
+    return new MultiThreadIoEventLoopGroup(1, runtime.threads(name), io) {
       @Override
       public Future<?> shutdownGracefully(long quietPeriod, long timeout, TimeUnit unit) {
         return super.shutdownGracefully(0, timeout, unit);

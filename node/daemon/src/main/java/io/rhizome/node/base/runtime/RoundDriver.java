@@ -43,8 +43,7 @@ public final class RoundDriver implements Executor, AutoCloseable {
     default void onRunning(boolean running) {}
   }
 
-  /** Creates an idle driver, whose thread is called {@code rhizome-NAME}. */
-  public RoundDriver(String name, Rounds rounds) {
+  RoundDriver(String name, Rounds rounds) {
     this.name = name;
     this.rounds = rounds;
     thread =

@@ -17,8 +17,7 @@ public final class WorkerThread implements AutoCloseable {
     void run() throws InterruptedException;
   }
 
-  /** Creates a thread called {@code rhizome-NAME}, without starting it. */
-  public WorkerThread(String name, Work work) {
+  WorkerThread(String name, Work work) {
     thread = new Thread(() -> run(name, work), "rhizome-" + name);
     thread.setDaemon(true);
   }

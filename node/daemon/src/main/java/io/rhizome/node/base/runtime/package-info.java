@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Threads, timers and shutdown of the process. Depends on no other package of the daemon. Start
- * reading at {@code EventLoops}.
+ * The clocks, randomness, timers, threads and shutdown of a node. Depends on no other package of
+ * the daemon. Start reading at {@code NodeRuntime}.
  */
 @NullMarked
 package io.rhizome.node.base.runtime;

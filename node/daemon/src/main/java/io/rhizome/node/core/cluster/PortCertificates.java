@@ -8,6 +8,7 @@ import io.rhizome.node.base.config.NodeConfig.PemFiles;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.PortCertificate;
 import io.rhizome.node.keys.DiskSeal;
@@ -42,6 +43,7 @@ public final class PortCertificates {
   private final NodeAdvertisement advertisement;
   private final Path issued;
   private final Set<PortCertificate> used = new CopyOnWriteArraySet<>();
+  private final NodeRuntime runtime;
   private @Nullable PortCertificate own;
 
   /** The issued certificate that is on disk, and the last one that could not be written. */
@@ -51,10 +53,15 @@ public final class PortCertificates {
   private Instant reminded = Instant.EPOCH;
 
   public PortCertificates(
-      NodeConfig config, Identity node, NodeAdvertisement advertisement, DiskSeal seal) {
+      NodeConfig config,
+      Identity node,
+      NodeAdvertisement advertisement,
+      DiskSeal seal,
+      NodeRuntime runtime) {
     this.seal = seal;
     this.node = node;
     this.advertisement = advertisement;
+    this.runtime = runtime;
     this.issued = config.data().resolve("identity").resolve(NodeCertificate.FILE);
   }
 
@@ -95,7 +102,7 @@ public final class PortCertificates {
    */
   public void startRenewal(PolicyStore policy, EventLoops loops, Executor blocking) {
     BackgroundTask refresh =
-        new BackgroundTask(blocking, () -> refresh(policy.snapshot(), Instant.now()));
+        new BackgroundTask(blocking, () -> refresh(policy.snapshot(), runtime.wall().instant()));
     loops.every(PERIOD, refresh::start);
   }
 
@@ -134,7 +141,7 @@ public final class PortCertificates {
 
   /** The certificates that expire soon, have expired, or name old addresses. */
   public List<Problem> problems() {
-    Instant now = Instant.now();
+    Instant now = runtime.wall().instant();
     return used.stream()
         .flatMap(
             certificate -> Stream.of(certificate.expiryProblem(now), certificate.hostProblem()))

@@ -2,6 +2,7 @@
 package io.rhizome.node.core.discovery;
 
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
@@ -38,8 +39,12 @@ public final class LanDiscovery implements AutoCloseable {
    * @param seeds receives the full list after each change, on any thread; must not block
    */
   public LanDiscovery(
-      String mesh, String self, List<Endpoint> configured, Consumer<List<Endpoint>> seeds) {
-    this(new JmdnsMulticast(), mesh, self, configured, seeds);
+      String mesh,
+      String self,
+      List<Endpoint> configured,
+      Consumer<List<Endpoint>> seeds,
+      NodeRuntime runtime) {
+    this(new JmdnsMulticast(), mesh, self, configured, seeds, runtime);
   }
 
   LanDiscovery(
@@ -47,18 +52,13 @@ public final class LanDiscovery implements AutoCloseable {
       String mesh,
       String self,
       List<Endpoint> configured,
-      Consumer<List<Endpoint>> seeds) {
+      Consumer<List<Endpoint>> seeds,
+      NodeRuntime runtime) {
     this.multicast = multicast;
     this.mesh = mesh;
     this.self = self;
     this.seeds = new LanSeeds(mesh, self, configured, seeds);
-    this.worker =
-        Executors.newSingleThreadExecutor(
-            task -> {
-              Thread thread = new Thread(task, "rhizome-lan");
-              thread.setDaemon(true);
-              return thread;
-            });
+    this.worker = Executors.newSingleThreadExecutor(runtime.threads("rhizome-lan"));
   }
 
   /** Starts announcing this node at an IP address, replacing any previous address. */

@@ -3,6 +3,7 @@ package io.rhizome.node.core.discovery;
 
 import io.netty.util.NetUtil;
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.List;
@@ -31,6 +32,7 @@ public final class OwnAddress implements AutoCloseable {
   private final Interfaces interfaces;
   private final boolean ipv6;
   private final List<InetAddress> seeds;
+  private final NodeRuntime runtime;
   private volatile String host;
   private @Nullable ScheduledExecutorService watch;
 
@@ -40,7 +42,9 @@ public final class OwnAddress implements AutoCloseable {
    * @param ipv6 whether to fall back to IPv6
    * @param seeds the configured seeds; those with a DNS name are ignored, so that nothing blocks
    */
-  public OwnAddress(Interfaces interfaces, boolean ipv6, List<Endpoint> seeds) {
+  public OwnAddress(
+      Interfaces interfaces, boolean ipv6, List<Endpoint> seeds, NodeRuntime runtime) {
+    this.runtime = runtime;
     this.seeds =
         seeds.stream()
             .map(seed -> NetUtil.createInetAddressFromIpAddressString(seed.host()))
@@ -62,12 +66,7 @@ public final class OwnAddress implements AutoCloseable {
       throw new IllegalStateException("watched already");
     }
     ScheduledExecutorService started =
-        Executors.newSingleThreadScheduledExecutor(
-            task -> {
-              Thread thread = new Thread(task, "rhizome-own-address");
-              thread.setDaemon(true);
-              return thread;
-            });
+        Executors.newSingleThreadScheduledExecutor(runtime.threads("rhizome-own-address"));
     watch = started;
     var unused =
         started.scheduleWithFixedDelay(

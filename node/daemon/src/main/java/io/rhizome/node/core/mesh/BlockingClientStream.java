@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 
 /** A blocking client-streaming call to a peer, with one response. Used by one sending thread. */
 public final class BlockingClientStream<M, R> implements ClientResponseObserver<M, R> {
@@ -25,7 +26,12 @@ public final class BlockingClientStream<M, R> implements ClientResponseObserver<
 
   private final CompletableFuture<R> done = new CompletableFuture<>();
   private final CompletableFuture<ClientCallStreamObserver<M>> call = new CompletableFuture<>();
+  private final LongSupplier nanoClock;
   private boolean mayBeDone;
+
+  public BlockingClientStream(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+  }
 
   /** Produces the messages of a call. */
   public interface Messages<M> {
@@ -55,7 +61,7 @@ public final class BlockingClientStream<M, R> implements ClientResponseObserver<
     try {
       messages.forEach(
           message -> {
-            BlockingFlowControl.await(to, done::isDone);
+            BlockingFlowControl.await(to, done::isDone, nanoClock);
             if (!done.isDone()) {
               to.onNext(message);
             }

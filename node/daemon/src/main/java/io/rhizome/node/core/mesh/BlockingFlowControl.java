@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /** Applies gRPC flow control to a sender by blocking its thread. */
 public final class BlockingFlowControl {
@@ -24,11 +25,13 @@ public final class BlockingFlowControl {
    *
    * @throws IOException if the receiver reads nothing for an hour
    */
-  public static void await(CallStreamObserver<?> call, BooleanSupplier ended) throws IOException {
+  public static void await(
+      CallStreamObserver<?> call, BooleanSupplier ended, LongSupplier nanoClock)
+      throws IOException {
     long limitNanos = TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
-    long begun = System.nanoTime();
+    long begun = nanoClock.getAsLong();
     while (!call.isReady() && !ended.getAsBoolean()) {
-      if (System.nanoTime() - begun > limitNanos) {
+      if (nanoClock.getAsLong() - begun > limitNanos) {
         throw new IOException("the receiver read nothing for " + LIMIT_SECONDS + " s");
       }
       LockSupport.parkNanos(PAUSE_NANOS);

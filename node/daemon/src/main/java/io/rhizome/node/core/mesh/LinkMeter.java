@@ -15,6 +15,7 @@ import io.netty.channel.ChannelPromise;
 import io.rhizome.node.core.mesh.link.LinkSampler;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 
 /**
  * Counts the encrypted bytes of a connection between two sites. Other connections have no meter.
@@ -30,10 +31,10 @@ final class LinkMeter extends ChannelDuplexHandler {
   }
 
   /** Meters and measures a connection from now on, and returns it. */
-  static Channel install(Channel connection, LinkTraffic.Counters link) {
+  static Channel install(Channel connection, LinkTraffic.Counters link, LongSupplier nanoClock) {
     connection
         .pipeline()
-        .addFirst(new LinkMeter(link), new LinkSampler(link.estimate(), System::nanoTime));
+        .addFirst(new LinkMeter(link), new LinkSampler(link.estimate(), nanoClock));
     return connection;
   }
 
@@ -46,10 +47,11 @@ final class LinkMeter extends ChannelDuplexHandler {
   static ChannelFactory<Channel> install(
       NettyChannelBuilder builder,
       ChannelFactory<? extends Channel> sockets,
-      LinkTraffic.Counters link) {
+      LinkTraffic.Counters link,
+      LongSupplier nanoClock) {
     builder.intercept(
         new ForwardCounter(link.requests()), new BackgroundCalls.Outbound(link.background()));
-    return () -> install(sockets.newChannel(), link);
+    return () -> install(sockets.newChannel(), link, nanoClock);
   }
 
   @Override

@@ -55,7 +55,7 @@ public final class LinkProfiles {
     LinkTraffic.Counters link = traffic.through(path.firstHop(), path.peer()).orElse(null);
     return ConnectionTimeouts.install(
         builder,
-        link == null ? sockets : LinkMeter.install(builder, sockets, link),
+        link == null ? sockets : LinkMeter.install(builder, sockets, link, loops.runtime()::nanos),
         loops,
         () -> to(path.peer()),
         watch);

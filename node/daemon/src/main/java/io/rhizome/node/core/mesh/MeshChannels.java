@@ -147,7 +147,7 @@ public final class MeshChannels implements AutoCloseable {
     boolean perLoop = path.isDirect() && lane != Lane.CONTROL;
     Key key = new Key(path, lane, perLoop ? loops.current() : loops.of(path.peer()));
     PeerConnection connection = connections.get(key);
-    if (connection != null && !connection.isStuck()) {
+    if (connection != null && !connection.isStuck(loops.runtime().nanos())) {
       return connection.channel();
     }
     if (connection != null && connections.remove(key, connection)) {
@@ -162,7 +162,8 @@ public final class MeshChannels implements AutoCloseable {
     PeerConnection made =
         connections.computeIfAbsent(key, k -> connect(k, peer, hop, new Watch(path)));
     // The membership listener may have run before the connection was registered.
-    if (made.fate(membership.get()) != PeerConnection.Fate.KEEP && connections.remove(key, made)) {
+    if (made.fate(membership.get(), loops.runtime().nanos()) != PeerConnection.Fate.KEEP
+        && connections.remove(key, made)) {
       made.channel().shutdown();
       return null;
     }
@@ -174,7 +175,7 @@ public final class MeshChannels implements AutoCloseable {
     contexts.keySet().retainAll(view.members().keySet());
     connections.forEach(
         (key, connection) -> {
-          PeerConnection.Fate fate = connection.fate(view);
+          PeerConnection.Fate fate = connection.fate(view, loops.runtime().nanos());
           if (fate != PeerConnection.Fate.KEEP && connections.remove(key, connection)) {
             if (fate == PeerConnection.Fate.ABORT) {
               connection.channel().shutdownNow();
@@ -188,7 +189,7 @@ public final class MeshChannels implements AutoCloseable {
   /** Starts the checks that are due, and ends needless detours. Call about twice a second. */
   public void reviewPaths() {
     MembershipView view = membership.get();
-    checks.onTick(System.nanoTime(), view).forEach(this::run);
+    checks.onTick(loops.runtime().nanos(), view).forEach(this::run);
     connections.forEach(
         (key, connection) -> {
           if (isNeedlessDetour(view, key.path(), connection)) {
@@ -206,14 +207,14 @@ public final class MeshChannels implements AutoCloseable {
   private boolean isNeedlessDetour(MembershipView view, PeerPath path, PeerConnection connection) {
     Member peer = path.isDirect() ? null : view.members().get(path.peer());
     return peer != null
-        && System.nanoTime() - connection.madeNanos() > MIN_DETOUR_NANOS
+        && loops.runtime().nanos() - connection.madeNanos() > MIN_DETOUR_NANOS
         && PeerPaths.firstHops(view, peer, checks.findings(peer.id())).equals(List.of(peer.id()));
   }
 
   private void run(PathChecks.Check check) {
     Consumer<Boolean> result =
         works -> {
-          PathChecks.Check next = checks.onResult(System.nanoTime(), check, works);
+          PathChecks.Check next = checks.onResult(loops.runtime().nanos(), check, works);
           if (next != null) {
             run(next);
           }
@@ -237,7 +238,7 @@ public final class MeshChannels implements AutoCloseable {
 
   /** Returns the peers whose direct path was replaced by a relay. */
   public List<Detour> detours() {
-    return checks.detours(System.nanoTime());
+    return checks.detours(loops.runtime().nanos());
   }
 
   /** Reports whether a member's key answers at its advertised address, on a new connection. */
@@ -292,7 +293,7 @@ public final class MeshChannels implements AutoCloseable {
               () -> own != null ? own.openCircuit().apply(peer.id()) : openCircuit(key.path()));
     }
     CallTimeouts calls = links.equip(builder, sockets, loops, key.path(), watch);
-    return new PeerConnection(builder.build(), peer, hop, System.nanoTime(), calls);
+    return new PeerConnection(builder.build(), peer, hop, loops.runtime().nanos(), calls);
   }
 
   private CompletableFuture<RelayTicket> openCircuit(PeerPath path) {
@@ -316,7 +317,7 @@ public final class MeshChannels implements AutoCloseable {
 
     @Override
     public void onTrouble() {
-      checks.onTrouble(System.nanoTime(), path);
+      checks.onTrouble(loops.runtime().nanos(), path);
     }
 
     @Override
@@ -396,7 +397,7 @@ public final class MeshChannels implements AutoCloseable {
           path.isDirect()
               && (cause instanceof ConnectTimeoutException
                   || cause instanceof NoRouteToHostException);
-      checks.onFailed(System.nanoTime(), path);
+      checks.onFailed(loops.runtime().nanos(), path);
     }
 
     @Override

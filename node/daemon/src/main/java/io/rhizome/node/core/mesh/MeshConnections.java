@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,7 @@ final class MeshConnections {
 
   private final AtomicInteger unadmitted = new AtomicInteger();
   private final HandshakeLimit handshakes = new HandshakeLimit();
+  private final LongSupplier nanoClock;
   private volatile Function<RelayTicket, @Nullable CircuitEnd> circuits = ticket -> null;
   private volatile @Nullable ServerChannel listening;
 
@@ -64,9 +66,10 @@ final class MeshConnections {
     }
   }
 
-  MeshConnections(EnrolledMembers enrolled, LinkProfiles links) {
+  MeshConnections(EnrolledMembers enrolled, LinkProfiles links, LongSupplier nanoClock) {
     this.enrolled = enrolled;
     this.links = links;
+    this.nanoClock = nanoClock;
   }
 
   /** Tracks the connections that a server socket accepts. Call before binding it. */
@@ -183,7 +186,7 @@ final class MeshConnections {
       links
           .traffic()
           .through(firstHop, peer)
-          .ifPresent(link -> LinkMeter.install(connection.channel, link));
+          .ifPresent(link -> LinkMeter.install(connection.channel, link, nanoClock));
       return;
     }
     Channel channel = connection.channel;

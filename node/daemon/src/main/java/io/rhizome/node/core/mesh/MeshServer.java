@@ -63,7 +63,7 @@ public final class MeshServer implements AutoCloseable {
       EventLoops loops,
       int maxMessageBytes)
       throws IOException {
-    MeshConnections connections = new MeshConnections(enrolled, links);
+    MeshConnections connections = new MeshConnections(enrolled, links, loops.runtime()::nanos);
     EnrolledPeerInterceptor admittedOnly = new EnrolledPeerInterceptor(enrolled);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
@@ -131,7 +131,7 @@ public final class MeshServer implements AutoCloseable {
 
   /** Waits for running calls until a deadline on the {@link System#nanoTime()} scale. */
   public void awaitEnd(long endNanos) throws InterruptedException {
-    server.awaitTermination(Math.max(0, endNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
+    server.awaitTermination(Math.max(0, endNanos - loops.runtime().nanos()), TimeUnit.NANOSECONDS);
   }
 
   @Override

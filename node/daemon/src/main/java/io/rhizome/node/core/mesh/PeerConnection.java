@@ -33,12 +33,12 @@ record PeerConnection(
     ABORT
   }
 
-  boolean isStuck() {
+  boolean isStuck(long nowNanos) {
     return channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE
-        && System.nanoTime() - madeNanos > RETRY_NANOS;
+        && nowNanos - madeNanos > RETRY_NANOS;
   }
 
-  Fate fate(MembershipView view) {
+  Fate fate(MembershipView view, long nowNanos) {
     Member target = view.members().get(peer.id());
     Fate ofPeer = fate(peer, target);
     if (firstHop.id().equals(peer.id()) || target == null) {
@@ -46,7 +46,9 @@ record PeerConnection(
     }
     Member relay = view.members().get(firstHop.id());
     Fate ofRelay =
-        isSilent(relay) && hasOtherPath(view, target) ? Fate.ABORT : fate(firstHop, relay);
+        isSilent(relay, nowNanos) && hasOtherPath(view, target)
+            ? Fate.ABORT
+            : fate(firstHop, relay);
     return ofRelay.compareTo(ofPeer) > 0 ? ofRelay : ofPeer;
   }
 
@@ -57,11 +59,11 @@ record PeerConnection(
   }
 
   /** Calls need not wait for a relay's death if they have another path. */
-  private boolean isSilent(@Nullable Member relay) {
+  private boolean isSilent(@Nullable Member relay, long nowNanos) {
     return relay != null
         && relay.status() == Member.Status.SUSPECT
         && relay.reachability() instanceof Reachability.None
-        && System.nanoTime() - calls.readNanos() > RECENT_NANOS;
+        && nowNanos - calls.readNanos() > RECENT_NANOS;
   }
 
   private static Fate fate(Member then, @Nullable Member now) {

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Decides which files a peer may get: those of a stored or arriving model that has a trusted signer
@@ -32,12 +33,19 @@ final class ExportRights {
   private final TransferPeers peers;
   private final Signers signers;
   private final Map<Digest, Long> trustedAt = new ConcurrentHashMap<>();
+  private final LongSupplier nanoClock;
 
-  ExportRights(Inventory inventory, RunningFetches running, TransferPeers peers, Signers signers) {
+  ExportRights(
+      Inventory inventory,
+      RunningFetches running,
+      TransferPeers peers,
+      Signers signers,
+      LongSupplier nanoClock) {
     this.inventory = inventory;
     this.running = running;
     this.peers = peers;
     this.signers = signers;
+    this.nanoClock = nanoClock;
   }
 
   Optional<SignedManifest> manifest(Digest id) {
@@ -87,7 +95,7 @@ final class ExportRights {
   }
 
   private boolean isTrusted(SignedManifest model) {
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     trustedAt.values().removeIf(at -> now - at > TRUST_NANOS);
     if (!trustedAt.containsKey(model.id())) {
       if (!model.trustedBy(signers)) {

@@ -2,6 +2,7 @@
 package io.rhizome.node.core.models;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.download.ChunkRange;
 import io.rhizome.node.core.models.download.FileFetch;
 import io.rhizome.node.core.models.download.RunningFetches;
@@ -27,7 +28,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -49,6 +49,8 @@ public final class ModelExports {
   /** Bounded by the files of this node, since those that nobody asks for are dropped. */
   private final Map<Digest, Audience> audiences = new HashMap<>();
 
+  private final NodeRuntime runtime;
+
   ModelExports(
       FileModelStore store,
       ExportRights rights,
@@ -56,7 +58,8 @@ public final class ModelExports {
       TransferPeers peers,
       FileRepair repair,
       TransferCounters transfers,
-      BooleanSupplier requestsWait) {
+      BooleanSupplier requestsWait,
+      NodeRuntime runtime) {
     this.store = store;
     this.rights = rights;
     this.running = running;
@@ -64,6 +67,7 @@ public final class ModelExports {
     this.repair = repair;
     this.transfers = transfers;
     this.requestsWait = requestsWait;
+    this.runtime = runtime;
   }
 
   /** Returns a stored manifest, if its signer is trusted. Any node may route requests by it. */
@@ -97,7 +101,7 @@ public final class ModelExports {
       return Offer.of(Offer.Kind.IDLE);
     }
     synchronized (audiences) {
-      long now = System.nanoTime();
+      long now = runtime.nanos();
       Audience audience = audience(digest, now);
       return own.isPresent()
           ? audience.answerFetching(now, describe(asker), own.get())
@@ -138,7 +142,7 @@ public final class ModelExports {
         range.position() >= 0 && range.position() <= file.bytes() / Chunker.MIN_BYTES;
     if (range.offset() == 0 && possible) {
       synchronized (audiences) {
-        audience(range.file(), System.nanoTime()).onSending(describe(asker), range.position());
+        audience(range.file(), runtime.nanos()).onSending(describe(asker), range.position());
       }
     }
     return bytes;
@@ -156,7 +160,7 @@ public final class ModelExports {
       audiences.values().removeIf(audience -> audience.isGone(nowNanos));
     }
     return audiences.computeIfAbsent(
-        file, digest -> new Audience(peers.siteOf(peers.self()), new SplittableRandom()));
+        file, digest -> new Audience(peers.siteOf(peers.self()), runtime.newRandom()));
   }
 
   private SwarmPeer describe(NodeId asker) {

@@ -83,7 +83,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   private final ModelLoader loader;
   private final ModelOperationQueue operations;
   private final TransferCounters transfers = new TransferCounters();
-  private final LoadTracker tracker = new LoadTracker();
+  private final LoadTracker tracker;
   private final ModelImport imports;
   private final ModelExports exports;
   private final StoreRoom room;
@@ -98,17 +98,24 @@ public final class Models implements ReadyModels, AutoCloseable {
     this.ports = ports;
     this.store = store;
     this.inventory = inventory;
+    this.tracker = new LoadTracker(ports.runtime()::nanos);
     this.peers = new TransferPeers(ports.membership());
     RunningFetches running = new RunningFetches(store);
     this.fetcher = new ModelFetcher(config, store, ports, peers, running, transfers);
     this.engine =
         new VerifyingLoader(
             config, store, ports.executor(), ports.signers(), inventory::configured);
-    this.loader = new ModelLoader(engine, new ModelMemory(ports.executor(), engine, inventory));
-    this.operations = new ModelOperationQueue("rhizome-models", 1, config.maxQueuedOperations());
-    this.room = new StoreRoom(config, inventory, engine, operations);
+    this.loader =
+        new ModelLoader(
+            engine,
+            new ModelMemory(ports.executor(), engine, inventory, ports.runtime()::nanos),
+            ports.runtime()::nanos);
+    this.operations =
+        new ModelOperationQueue("rhizome-models", 1, config.maxQueuedOperations(), ports.runtime());
+    this.room = new StoreRoom(config, inventory, engine, operations, ports.runtime()::nanos);
     this.downloads =
-        new ModelDownloads(config, inventory, room, fetcher, running, tracker, operations);
+        new ModelDownloads(
+            config, inventory, room, fetcher, running, tracker, operations, ports.runtime());
     this.repair = new FileRepair(store, inventory, fetcher, downloads);
     this.imports =
         new ModelImport(
@@ -116,12 +123,13 @@ public final class Models implements ReadyModels, AutoCloseable {
     this.exports =
         new ModelExports(
             store,
-            new ExportRights(inventory, running, peers, ports.signers()),
+            new ExportRights(inventory, running, peers, ports.signers(), ports.runtime()::nanos),
             running,
             peers,
             repair,
             transfers,
-            ports.requestsWait());
+            ports.requestsWait(),
+            ports.runtime());
   }
 
   /** Opens the models in that directory, creating it if need be. Nothing is loaded yet. Blocks. */
@@ -129,7 +137,7 @@ public final class Models implements ReadyModels, AutoCloseable {
       throws IOException {
     FileModelStore store =
         FileModelStore.open(directory, ManifestJson::parse, config.maxFileBytes(), LOG::warn);
-    ServedSet served = new ServedSet(directory, System::nanoTime);
+    ServedSet served = new ServedSet(directory, ports.runtime()::nanos);
     DiskReserve reserve = DiskReserve.of(directory);
     return new Models(
         config, ports, store, new Inventory(config, store, reserve, served, ports.advertise()));
@@ -226,7 +234,7 @@ public final class Models implements ReadyModels, AutoCloseable {
         manifest -> {
           unpinIfNew(manifest);
           ReadyModel loaded = loadAndServe(manifest, inventory.device(manifest), progress -> {});
-          inventory.use(loaded.id()).begin(System.nanoTime());
+          inventory.use(loaded.id()).begin(ports.runtime().nanos());
           return loaded;
         });
   }

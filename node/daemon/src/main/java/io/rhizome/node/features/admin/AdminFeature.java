@@ -35,7 +35,8 @@ public final class AdminFeature implements Feature {
             overview.overview(),
             node.serving()::nodeLoad,
             this::pause,
-            placement.pushWarnings());
+            placement.pushWarnings(),
+            node.runtime()::nanos);
   }
 
   private void pause(boolean paused) {

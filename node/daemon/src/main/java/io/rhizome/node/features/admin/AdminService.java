@@ -63,6 +63,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -94,6 +95,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final Supplier<NodeLoad> ownLoad;
   private final Consumer<Boolean> pause;
   private final PushWarnings pushWarnings;
+  private final LongSupplier nanoClock;
 
   public AdminService(
       OperatorProofs proofs,
@@ -107,7 +109,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       MeshOverview overview,
       Supplier<NodeLoad> ownLoad,
       Consumer<Boolean> pause,
-      PushWarnings pushWarnings) {
+      PushWarnings pushWarnings,
+      LongSupplier nanoClock) {
     this.pushWarnings = pushWarnings;
     this.proofs = proofs;
     this.models = models;
@@ -120,6 +123,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     this.overview = overview;
     this.ownLoad = ownLoad;
     this.pause = pause;
+    this.nanoClock = nanoClock;
   }
 
   @Override
@@ -300,7 +304,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   }
 
   /** Streams load progress to an operator. The load continues if the operator disconnects. */
-  private static final class LoadReport {
+  private final class LoadReport {
     private static final long MIN_STEP_BYTES = 1 << 20;
 
     /** A smaller step is reported after this time, so that a thin link shows progress too. */
@@ -309,7 +313,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     private final ServerCallStreamObserver<LoadModelProgress> observer;
     private LoadProgress.Stage stage = LoadProgress.Stage.FETCHING;
     private long reportedBytes = -MIN_STEP_BYTES;
-    private long reportedAt = System.nanoTime();
+    private long reportedAt = nanoClock.getAsLong();
 
     LoadReport(ServerCallStreamObserver<LoadModelProgress> observer) {
       this.observer = observer;
@@ -321,13 +325,13 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
           progress.stage() == stage
               && progress.bytesDone() < progress.bytesTotal()
               && progress.bytesDone() - reportedBytes < MIN_STEP_BYTES
-              && System.nanoTime() - reportedAt < MAX_PAUSE_NANOS;
+              && nanoClock.getAsLong() - reportedAt < MAX_PAUSE_NANOS;
       if (observer.isCancelled() || small) {
         return;
       }
       stage = progress.stage();
       reportedBytes = progress.bytesDone();
-      reportedAt = System.nanoTime();
+      reportedAt = nanoClock.getAsLong();
       observer.onNext(
           LoadModelProgress.newBuilder()
               .setStage(progress.stage().name())

@@ -10,7 +10,6 @@ import io.rhizome.mesh.v1.AlertState;
 import io.rhizome.mesh.v1.GetAlertStateRequest;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
-import io.rhizome.node.base.runtime.BlockingThreads;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.PeerService;
@@ -33,7 +32,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
 
 /** Sends the alerts that policy asks for. Does nothing until policy has an Alert or a Receiver. */
@@ -58,12 +56,12 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
     this.node = node;
     this.reports = reports;
     nodeName = diagnosis.nodeName();
-    client = new ReceiverClient(node.secrets(), nodeName);
-    Executor senders = BlockingThreads.start(node.shutdown(), "rhizome-alert-sender");
+    client = new ReceiverClient(node.secrets(), nodeName, node.outbound(), node.runtime().wall());
+    Executor senders = node.runtime().blockingPool(node.shutdown(), "rhizome-alert-sender");
     rounds =
         new AlertRounds(
             node.id(),
-            node.config().data().resolve("alerts"),
+            node.statePath("alerts"),
             new AlertRounds.Ports(
                 () -> policy,
                 diagnosis::sampleProblems,
@@ -72,8 +70,8 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
                 this::ask,
                 client,
                 senders,
-                System::currentTimeMillis));
-    driver = node.shutdown().add(new RoundDriver("alerts", this));
+                node.runtime()::wallMillis));
+    driver = node.shutdown().add(node.runtime().rounds("alerts", this));
     ReceiverProbe probe =
         new ReceiverProbe(
             client, (name, notice) -> driver.execute(() -> rounds.queue(name, notice)), nodeName);
@@ -84,22 +82,24 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
                     policy,
                     reports.owners(),
                     owner -> ask(owner, GetAlertStateRequest.getDefaultInstance()),
-                    System.currentTimeMillis()),
+                    node.runtime().wallMillis()),
             name ->
                 CompletableFuture.supplyAsync(
-                    () -> probe.send(policy, name, System.currentTimeMillis()), senders));
+                    () -> probe.send(policy, name, node.runtime().wallMillis()), senders));
   }
 
   private CompletableFuture<AlertState> ask(NodeId owner, GetAlertStateRequest request) {
-    return owner.equals(node.id())
-        ? CompletableFuture.completedFuture(rounds.state(request))
-        : node.peers()
+    if (owner.equals(node.id())) {
+      return CompletableFuture.completedFuture(rounds.state(request));
+    }
+    CompletableFuture<AlertState> answer =
+        node.peers()
             .call(
                 owner,
                 AlertPeerServiceGrpc.getGetAlertStateMethod(),
                 request,
-                PeerCalls.within(PEER_LIMIT))
-            .orTimeout(PEER_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+                PeerCalls.within(PEER_LIMIT));
+    return node.runtime().orTimeout(answer, PEER_LIMIT);
   }
 
   @Override

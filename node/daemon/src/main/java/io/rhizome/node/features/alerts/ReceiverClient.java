@@ -14,7 +14,7 @@ import io.rhizome.node.features.alerts.rules.AlertReceiver;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
-import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,10 +32,14 @@ final class ReceiverClient implements AlertOutbox.Sender {
   /** The URL of each receiver that has refused unknown fields, and gets only the text. */
   private final Map<String, URI> chatUrls = new ConcurrentHashMap<>();
 
+  private final OutboundHttp http;
+  private final InstantSource wall;
   private final NodeSecrets secrets;
   private final String nodeName;
 
-  ReceiverClient(NodeSecrets secrets, String nodeName) {
+  ReceiverClient(NodeSecrets secrets, String nodeName, OutboundHttp http, InstantSource wall) {
+    this.http = http;
+    this.wall = wall;
     this.secrets = secrets;
     this.nodeName = nodeName;
   }
@@ -45,7 +49,7 @@ final class ReceiverClient implements AlertOutbox.Sender {
       throws IOException, InterruptedException {
     HttpTarget target = target(receiver);
     if (receiver.alertmanager()) {
-      return post(target, AlertMessages.forAlertmanager(notices, Instant.now()));
+      return post(target, AlertMessages.forAlertmanager(notices, wall.instant()));
     }
     AlertNotice notice = Objects.requireNonNull(Iterables.getOnlyElement(notices));
     if (!target.url().equals(chatUrls.get(receiver.name()))) {
@@ -64,10 +68,9 @@ final class ReceiverClient implements AlertOutbox.Sender {
     return answer;
   }
 
-  private static HttpAnswer post(HttpTarget target, JsonNode body)
+  private HttpAnswer post(HttpTarget target, JsonNode body)
       throws IOException, InterruptedException {
-    return OutboundHttp.shared()
-        .post(target, "application/json", body.toString().getBytes(UTF_8), POST_LIMIT);
+    return http.post(target, "application/json", body.toString().getBytes(UTF_8), POST_LIMIT);
   }
 
   /** Throws if this node lacks a secret of the receiver. */

@@ -3,6 +3,7 @@ package io.rhizome.node.features.batch;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.mesh.RelayRule;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobPlacement.Objective;
@@ -26,7 +27,6 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -44,6 +44,7 @@ final class EligibleSites implements Function<Job, List<Offer>> {
   private final String site;
   private final String region;
   private final BooleanSupplier siteEncrypted;
+  private final NodeRuntime runtime;
 
   /**
    * Creates a source of offers from this node's view.
@@ -58,12 +59,14 @@ final class EligibleSites implements Function<Job, List<Offer>> {
       ModelNames names,
       String site,
       String region,
-      BooleanSupplier siteEncrypted) {
+      BooleanSupplier siteEncrypted,
+      NodeRuntime runtime) {
     this.siteEncrypted = siteEncrypted;
     this.view = view;
     this.names = names;
     this.site = site;
     this.region = region;
+    this.runtime = runtime;
   }
 
   @Override
@@ -143,7 +146,7 @@ final class EligibleSites implements Function<Job, List<Offer>> {
   }
 
   private Optional<Target> target(JobSpec spec) {
-    return names.resolve(spec.model(), spec.version(), ThreadLocalRandom.current());
+    return names.resolve(spec.model(), spec.version(), runtime.random());
   }
 
   private Request request(JobSpec spec, Target target) {

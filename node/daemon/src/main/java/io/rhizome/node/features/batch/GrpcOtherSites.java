@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** The client of {@link JobExchangeService}. Finds a site's nodes by their label {@code site}. */
@@ -49,16 +50,19 @@ public final class GrpcOtherSites implements OtherSites {
   private final Supplier<MembershipView> membership;
   private final Function<Job, List<Offer>> offers;
   private final Function<JobSpec, RelayRule> relayRules;
+  private final LongSupplier nanoClock;
 
   public GrpcOtherSites(
       MeshChannels channels,
       Supplier<MembershipView> membership,
       Function<Job, List<Offer>> offers,
-      Function<JobSpec, RelayRule> relayRules) {
+      Function<JobSpec, RelayRule> relayRules,
+      LongSupplier nanoClock) {
     this.channels = channels;
     this.membership = membership;
     this.offers = offers;
     this.relayRules = relayRules;
+    this.nanoClock = nanoClock;
   }
 
   @Override
@@ -154,7 +158,7 @@ public final class GrpcOtherSites implements OtherSites {
             Lane.BULK,
             node -> {
               BlockingClientStream<HandOverPart, HandOverResponse> sending =
-                  new BlockingClientStream<>();
+                  new BlockingClientStream<>(nanoClock);
               var call = node.newCall(JobExchangeGrpc.getHandOverMethod(), transferOf(job.spec()));
               var unusedRequests = ClientCalls.asyncClientStreamingCall(call, sending);
               try {

@@ -51,6 +51,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -82,6 +83,7 @@ public final class GrpcSitePeers implements SitePeers {
   private final String site;
   private final RelayRule relays;
   private final ConcurrentMap<NodeId, PeerReport> reports = new ConcurrentHashMap<>();
+  private final LongSupplier nanoClock;
 
   private record PeerReport(SitePeer.Part part, long wallMillis, long atNanos) {}
 
@@ -92,9 +94,14 @@ public final class GrpcSitePeers implements SitePeers {
    * @param relays restricts the relays of items and results if a link within the site fails
    */
   public GrpcSitePeers(
-      MeshChannels channels, Supplier<MembershipView> membership, String site, RelayRule relays) {
+      MeshChannels channels,
+      Supplier<MembershipView> membership,
+      String site,
+      RelayRule relays,
+      LongSupplier nanoClock) {
     this.relays = relays;
     this.channels = channels;
+    this.nanoClock = nanoClock;
     this.calls = channels.calls(Lane.CONTROL);
     this.membership = membership;
     this.site = site;
@@ -132,7 +139,7 @@ public final class GrpcSitePeers implements SitePeers {
 
   private @Nullable PeerReport fresh(NodeId id) {
     PeerReport last = reports.get(id);
-    return last != null && System.nanoTime() - last.atNanos() < STALE_NANOS ? last : null;
+    return last != null && nanoClock.getAsLong() - last.atNanos() < STALE_NANOS ? last : null;
   }
 
   private SortedMap<String, PeerReport> freshReports() {
@@ -155,7 +162,7 @@ public final class GrpcSitePeers implements SitePeers {
 
   @Override
   public Collection<Long> clocks() {
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     return freshReports().values().stream()
         .filter(GrpcSitePeers::reportsClock)
         .map(last -> last.wallMillis() + TimeUnit.NANOSECONDS.toMillis(now - last.atNanos()))
@@ -201,7 +208,7 @@ public final class GrpcSitePeers implements SitePeers {
       reports.put(
           id,
           new PeerReport(
-              SiteMessages.fromMessage(answer), answer.getWallMillis(), System.nanoTime()));
+              SiteMessages.fromMessage(answer), answer.getWallMillis(), nanoClock.getAsLong()));
     } catch (MalformedException e) {
       reports.remove(id);
     }
@@ -235,7 +242,7 @@ public final class GrpcSitePeers implements SitePeers {
 
   @Override
   public void keep(String peer, JournalEntry entry, Journal from) throws IOException {
-    BlockingClientStream<JobPart, KeepJobResponse> sending = new BlockingClientStream<>();
+    BlockingClientStream<JobPart, KeepJobResponse> sending = new BlockingClientStream<>(nanoClock);
     ClientCalls.asyncClientStreamingCall(
         channel(peer).newCall(SiteServiceGrpc.getKeepJobMethod(), transferOf(entry.bytes())),
         sending);

@@ -25,6 +25,7 @@ import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.ResultPages;
 import java.io.IOException;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,10 +39,13 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
 
   private final Jobs jobs;
   private final Supplier<MembershipView> membership;
+  private final LongSupplier nanoClock;
 
-  public JobExchangeService(Jobs jobs, Supplier<MembershipView> membership) {
+  public JobExchangeService(
+      Jobs jobs, Supplier<MembershipView> membership, LongSupplier nanoClock) {
     this.jobs = jobs;
     this.membership = membership;
+    this.nanoClock = nanoClock;
   }
 
   /** The body of an RPC. */
@@ -231,7 +235,7 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
           long bytes = 0;
           while (!pages.ended() && bytes < PAGE_BYTES) {
             for (ItemResult result : pages.next()) {
-              BlockingFlowControl.await(call, call::isCancelled);
+              BlockingFlowControl.await(call, call::isCancelled, nanoClock);
               call.onNext(message(result));
               bytes += result.value().length;
             }

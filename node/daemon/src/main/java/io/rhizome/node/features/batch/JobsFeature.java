@@ -5,7 +5,6 @@ import io.rhizome.gossip.Member;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
-import io.rhizome.node.base.runtime.BlockingThreads;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.RelayRule;
@@ -33,7 +32,6 @@ import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -81,19 +79,22 @@ public final class JobsFeature implements Feature {
   public JobsFeature(FeatureContext node, String host) throws IOException {
     NodeConfig config = node.config();
     SortedMap<String, String> labels = node.advertisement().labels();
-    this.jobThreads = BlockingThreads.start(node.shutdown(), "jobs-calls");
-    this.siteThreads = BlockingThreads.start(node.shutdown(), "jobs-peers");
-    Executor copying = BlockingThreads.start(node.shutdown(), "jobs-copies");
+    this.jobThreads = node.runtime().blockingPool(node.shutdown(), "jobs-calls");
+    this.siteThreads = node.runtime().blockingPool(node.shutdown(), "jobs-peers");
+    Executor copying = node.runtime().blockingPool(node.shutdown(), "jobs-copies");
     NodeConfig.Jobs limits = config.jobs();
     String self = node.id().toString();
     String name = labels.getOrDefault("site", "");
-    Path directory = config.data().resolve("jobs");
+    Path directory = node.statePath("jobs");
     JobsDirectory.open(directory, warning -> log.warn("jobs: {}", warning));
     this.enabled = limits.enabled();
-    this.peers = new GrpcSitePeers(node.channels(), node.membership(), name, relaysOfSite(node));
+    this.peers =
+        new GrpcSitePeers(
+            node.channels(), node.membership(), name, relaysOfSite(node), node.runtime()::nanos);
     this.loops = node.loops();
     Journal journal =
-        Journal.open(directory.resolve("journal"), limits.maxBytes(), System::nanoTime, log::warn);
+        Journal.open(
+            directory.resolve("journal"), limits.maxBytes(), node.runtime()::nanos, log::warn);
     this.site =
         new IgniteSite(
             new SiteNode(
@@ -106,24 +107,26 @@ public final class JobsFeature implements Feature {
                 node.tls().among(peer -> peer.equals(node.id()) || peers.isOfSite(peer)),
                 limits.forced(),
                 limits.forgetNodeAfter()));
-    this.clock = new SiteClock(System::currentTimeMillis, System::nanoTime, peers::clocks);
+    this.clock = new SiteClock(node.runtime()::wallMillis, node.runtime()::nanos, peers::clocks);
     this.service =
         new SiteJobService(
             journal,
             site::part,
-            System::currentTimeMillis,
-            peer -> enabled && peers.isOfSite(peer));
+            node.runtime()::wallMillis,
+            peer -> enabled && peers.isOfSite(peer),
+            node.runtime()::nanos);
     String region = labels.getOrDefault("region", "");
     EligibleSites offers =
         new EligibleSites(
-            () -> node.serving().view().current(System.nanoTime()),
+            () -> node.serving().view().current(node.runtime().nanos()),
             node.names(),
             name,
             region,
             () ->
                 node.members().all().stream()
                     .filter(member -> member.site().equals(node.traffic().site()))
-                    .allMatch(member -> Places.isEncrypted(member.labels())));
+                    .allMatch(member -> Places.isEncrypted(member.labels())),
+            node.runtime());
     InferenceItemRunner items =
         new InferenceItemRunner(
             node.ingress(),
@@ -138,12 +141,17 @@ public final class JobsFeature implements Feature {
             context,
             name,
             region,
-            new GrpcOtherSites(node.channels(), node.membership(), offers, offers::relayRule));
+            new GrpcOtherSites(
+                node.channels(),
+                node.membership(),
+                offers,
+                offers::relayRule,
+                node.runtime()::nanos));
     PlacementConditions conditions =
         new PlacementConditions(
             labels.getOrDefault("name", node.id().shortName()),
-            InstantSource.system(),
-            new MainsPower(MainsPower.SUPPLIES, System::nanoTime));
+            node.runtime().wall(),
+            new MainsPower(MainsPower.SUPPLIES, node.runtime()::nanos));
     this.runner = new JobRunner(context, items, conditions.and(offloader));
     this.reconciler = new JournalReconciler(context, runner);
     SiteJobs.Limits most = new SiteJobs.Limits(config.request().maxBytes(), JOB_BYTES);
@@ -151,14 +159,15 @@ public final class JobsFeature implements Feature {
         enabled
             ? new SiteJobs(context, most, offers::objection, this::waiting, runner::wake)
             : new NoJobs();
-    this.exchange = new JobExchangeService(jobs, node.membership());
+    this.exchange = new JobExchangeService(jobs, node.membership(), node.runtime()::nanos);
     LanguageModels languageModels =
         new LanguageModels(
             node.served(),
             node.access(),
             node.serving().engineNames(),
             node.serving().engineDetails());
-    this.tenantJobs = new TenantJobs(jobs, node.access(), node.names(), languageModels::meshName);
+    this.tenantJobs =
+        new TenantJobs(jobs, node.access(), node.names(), languageModels::meshName, node.runtime());
     this.publicService = new JobService(tenantJobs, loops::timers, jobThreads);
     node.shutdown().add(this::close);
   }

@@ -46,6 +46,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
   private final Supplier<SitePeer.Part> part;
   private final LongSupplier wallMillis;
   private final Predicate<NodeId> ofSite;
+  private final LongSupplier nanoClock;
 
   /**
    * Creates the service.
@@ -58,11 +59,13 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
       Journal journal,
       Supplier<SitePeer.Part> part,
       LongSupplier wallMillis,
-      Predicate<NodeId> ofSite) {
+      Predicate<NodeId> ofSite,
+      LongSupplier nanoClock) {
     this.journal = journal;
     this.part = part;
     this.wallMillis = wallMillis;
     this.ofSite = ofSite;
+    this.nanoClock = nanoClock;
   }
 
   /** The body of a unary RPC. */
@@ -234,7 +237,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
     journal.read(
         entry,
         piece -> {
-          BlockingFlowControl.await(call, call::isCancelled);
+          BlockingFlowControl.await(call, call::isCancelled, nanoClock);
           call.onNext(
               JobPart.newBuilder().setItems(UnsafeByteOperations.unsafeWrap(piece)).build());
         });
@@ -287,7 +290,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
           .list(
               request.getJobsList().stream().map(JobId::new).toList(),
               (job, digest) -> {
-                BlockingFlowControl.await(call, call::isCancelled);
+                BlockingFlowControl.await(call, call::isCancelled, nanoClock);
                 call.onNext(
                     KeptAnswer.newBuilder()
                         .setJob(job.text())

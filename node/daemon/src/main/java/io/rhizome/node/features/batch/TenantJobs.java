@@ -2,6 +2,7 @@
 package io.rhizome.node.features.batch;
 
 import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.core.access.Caller;
@@ -21,7 +22,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 
@@ -39,8 +39,9 @@ public final class TenantJobs {
   private final JobQuota places;
 
   /** Separate from request memory, so that readers of results may wait but never starve. */
-  private final InFlightBytes resultMemory =
-      new InFlightBytes(Runtime.getRuntime().maxMemory() / HEAP_SHARE_OF_RESULTS, System::nanoTime);
+  private final InFlightBytes resultMemory;
+
+  private final NodeRuntime runtime;
 
   /**
    * Creates the view.
@@ -49,11 +50,19 @@ public final class TenantJobs {
    * @param names resolves model aliases
    * @param meshName maps an engine's own name for a model to the mesh name
    */
-  public TenantJobs(Jobs jobs, Access access, ModelNames names, UnaryOperator<String> meshName) {
+  public TenantJobs(
+      Jobs jobs,
+      Access access,
+      ModelNames names,
+      UnaryOperator<String> meshName,
+      NodeRuntime runtime) {
     this.jobs = jobs;
     this.access = access;
     this.names = names;
     this.meshName = meshName;
+    this.runtime = runtime;
+    resultMemory =
+        new InFlightBytes(Runtime.getRuntime().maxMemory() / HEAP_SHARE_OF_RESULTS, runtime::nanos);
     this.places = new JobQuota(jobs, access);
   }
 
@@ -188,7 +197,7 @@ public final class TenantJobs {
   private Access.Permit admit(Caller caller, JobSpec spec) throws JobException, AccessException {
     ModelNames.Target target =
         names
-            .resolve(spec.model(), spec.version(), ThreadLocalRandom.current())
+            .resolve(spec.model(), spec.version(), runtime.random())
             .orElseThrow(
                 () ->
                     new JobException(

@@ -39,7 +39,7 @@ public final class ConflictsFeature implements Feature {
 
   public ConflictsFeature(FeatureContext node) {
     this.node = node;
-    thread = node.shutdown().add(new RoundDriver("conflicts", new ConflictRounds()));
+    thread = node.shutdown().add(node.runtime().rounds("conflicts", new ConflictRounds()));
     node.models()
         .setAbsentCopies(
             () -> node.members().absent().stream().flatMap(member -> member.models().stream()));

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.diagnosis;
 
-import com.google.common.base.Suppliers;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Observation;
@@ -24,8 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Tells operators what is wrong in the mesh, and checks disk, policy and the presence of sites. */
 public final class DiagnosisFeature implements Feature {
@@ -35,18 +33,20 @@ public final class DiagnosisFeature implements Feature {
   /** Reports change once a minute, so scrapes in between need not ask the regions again. */
   private static final Duration REUSE = Duration.ofSeconds(30);
 
-  private final long startedNanos = System.nanoTime();
+  private final long startedNanos;
   private final ProblemTimer timer = new ProblemTimer();
   private final FeatureContext node;
   private final SitesFeature sites;
   private final MeshReports reports;
-  private final Supplier<CompletableFuture<ReportAnswer>> scraped =
-      Suppliers.memoizeWithExpiration(() -> read(false), REUSE);
+  private final Object scrapeLock = new Object();
   private final ProblemService service = new ProblemService(this::listMesh);
+  private @Nullable CompletableFuture<ReportAnswer> scraped;
+  private long scrapedNanos;
 
   public DiagnosisFeature(FeatureContext node, SitesFeature sites, OverviewFeature overview) {
     this.node = node;
     this.sites = sites;
+    startedNanos = node.runtime().nanos();
     reports = overview.reports();
     overview.addMeshMetrics(this::scrapeMesh);
     reports.contribute(this::addToReport);
@@ -70,12 +70,12 @@ public final class DiagnosisFeature implements Feature {
    * Leaves out what only follows from a missing link. The times are as exact as calls are frequent.
    */
   public synchronized Map<Problem, Long> sampleProblems() {
-    return timer.sample(presence().causes(node.problems().get()), System.nanoTime());
+    return timer.sample(presence().causes(node.problems().get()), node.runtime().nanos());
   }
 
   private synchronized void addToReport(Report.Builder report) {
     var unused = sampleProblems();
-    timer.addToReport(report, System.nanoTime());
+    timer.addToReport(report, node.runtime().nanos());
   }
 
   /** Reads the problems in reports; if {@code live}, from the sites themselves. */
@@ -84,10 +84,9 @@ public final class DiagnosisFeature implements Feature {
         ReportAnswer.newBuilder()
             .addMissing(ReportGap.newBuilder().setReason("no answer in time"))
             .build();
-    return reports
-        .read(ReportedProblems.query().setLive(live).build())
-        .copy()
-        .completeOnTimeout(late, PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+    return node.runtime()
+        .completeOnTimeout(
+            reports.read(ReportedProblems.query().setLive(live).build()).copy(), late, PATIENCE);
   }
 
   private List<Problem> inMesh(ReportAnswer answer) {
@@ -96,9 +95,19 @@ public final class DiagnosisFeature implements Feature {
     return ReportedProblems.merge(node.problems().get(), reported, presence());
   }
 
+  private CompletableFuture<ReportAnswer> readForScrape() {
+    synchronized (scrapeLock) {
+      long now = node.runtime().nanos();
+      if (scraped == null || now - scrapedNanos >= REUSE.toNanos()) {
+        scraped = read(false);
+        scrapedNanos = now;
+      }
+      return scraped;
+    }
+  }
+
   private CompletableFuture<String> scrapeMesh() {
-    return scraped
-        .get()
+    return readForScrape()
         .thenApplyAsync(
             answer -> new ProblemMetrics(() -> inMesh(answer), reports.owners()::regionOf).text(),
             node.blocking());
@@ -137,7 +146,7 @@ public final class DiagnosisFeature implements Feature {
     NodeInventory machine = sites.inventory().get();
     NodeChecks.disk(machine.getDiskFreeBytes(), machine.getDiskTotalBytes())
         .ifPresent(problems::add);
-    NodeChecks.policy(node.policy().status(), System.nanoTime() - startedNanos)
+    NodeChecks.policy(node.policy().status(), node.runtime().nanos() - startedNanos)
         .ifPresent(problems::add);
     return problems;
   }

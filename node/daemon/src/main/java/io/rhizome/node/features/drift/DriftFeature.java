@@ -7,6 +7,7 @@ import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.FeatureContext;
@@ -32,11 +33,13 @@ public final class DriftFeature implements Feature {
    */
   private static final long REPORTED_MILLIS = TimeUnit.MINUTES.toMillis(15);
 
+  private final NodeRuntime runtime;
   private final DriftKeeper keeper;
   private final DriftSampler sampler;
   private final DriftService service;
 
   public DriftFeature(FeatureContext node, MeshReports reports) throws IOException {
+    runtime = node.runtime();
     keeper = node.shutdown().add(new DriftKeeper(node, reports));
     sampler = new DriftSampler(node, keeper.thread);
     service = new DriftService(node, reports, keeper);
@@ -49,7 +52,7 @@ public final class DriftFeature implements Feature {
 
   private void addToReport(Report.Builder report) {
     report.addAllDriftSamples(sampler.take());
-    long since = System.currentTimeMillis() - REPORTED_MILLIS;
+    long since = runtime.wallMillis() - REPORTED_MILLIS;
     scored()
         .filter(status -> status.getUpdatedMillis() > since)
         .forEach(

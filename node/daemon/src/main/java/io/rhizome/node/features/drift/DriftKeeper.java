@@ -45,7 +45,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
 
   private static final int MAX_WAITING_MINUTES = 256;
 
-  final RoundDriver thread = new RoundDriver("drift", this);
+  final RoundDriver thread;
   private final Semaphore waitingMinutes = new Semaphore(MAX_WAITING_MINUTES);
   private final FeatureContext node;
   private final MeshReports reports;
@@ -58,9 +58,10 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
   DriftKeeper(FeatureContext node, MeshReports reports) throws IOException {
     this.node = node;
     this.reports = reports;
+    thread = node.runtime().rounds("drift", this);
     site = node.traffic().site();
     drift = new SiteDrift(site);
-    files = new DetectorFiles(node.config().data().resolve("drift"));
+    files = new DetectorFiles(node.statePath("drift"));
     files.readAll().forEach(drift::adopt);
     var unused = drift.takeChanged();
   }
@@ -131,7 +132,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
   }
 
   private void save() throws IOException {
-    statuses = drift.statuses(System.currentTimeMillis());
+    statuses = drift.statuses(node.runtime().wallMillis());
     unsaved.addAll(drift.takeChanged());
     for (DriftSubject subject : List.copyOf(unsaved)) {
       Optional<DetectorState> state = drift.state(subject);
@@ -188,7 +189,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
         () -> {
           ReferenceChange change = command.getChange();
           // Samples from before a command are ignored, so a future date would end the watch.
-          long timeMillis = Math.min(command.getTimeMillis(), System.currentTimeMillis());
+          long timeMillis = Math.min(command.getTimeMillis(), node.runtime().wallMillis());
           List<DriftSubject> replaced =
               drift.change(change, node.routing().hasLocationRules(change.getModel()), timeMillis);
           try {

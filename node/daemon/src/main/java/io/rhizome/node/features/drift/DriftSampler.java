@@ -20,7 +20,6 @@ import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,7 +31,7 @@ final class DriftSampler implements TrafficSampler {
   /** Each sample counts as this much more, which bounds their number. */
   private static final int OVERHEAD_BYTES = 16 << 10;
 
-  private final SampleBudget budget = new SampleBudget(System.nanoTime());
+  private final SampleBudget budget;
   private final Semaphore room = new Semaphore(MAX_WAITING_BYTES);
   private final SampleOutbox outbox = new SampleOutbox();
   private final FeatureContext node;
@@ -45,12 +44,13 @@ final class DriftSampler implements TrafficSampler {
   DriftSampler(FeatureContext node, Executor thread) {
     this.node = node;
     this.thread = thread;
+    budget = new SampleBudget(node.runtime().nanos());
   }
 
   @Override
   public boolean wants(String model, int bytes) {
     return bytes + OVERHEAD_BYTES <= room.availablePermits()
-        && budget.tryTake(model, System.nanoTime());
+        && budget.tryTake(model, node.runtime().nanos());
   }
 
   @Override
@@ -60,10 +60,10 @@ final class DriftSampler implements TrafficSampler {
         () -> {
           ModelInferResponse answer = RawMessages.inferResponse(response);
           long version = RequestHead.parseVersion(answer.getModelVersion());
-          new TensorFeatures(sumsOf(request, version, false), ThreadLocalRandom.current())
+          new TensorFeatures(sumsOf(request, version, false), node.runtime().random())
               .addInputs(message);
           if (response.length > 0) {
-            new TensorFeatures(sumsOf(request, version, true), ThreadLocalRandom.current())
+            new TensorFeatures(sumsOf(request, version, true), node.runtime().random())
                 .addOutputs(answer);
           }
         });
@@ -95,7 +95,7 @@ final class DriftSampler implements TrafficSampler {
             .setVersion(Math.max(1, version))
             .setOutput(output)
             .build();
-    return outbox.addRequest(subject, restricted, System.currentTimeMillis());
+    return outbox.addRequest(subject, restricted, node.runtime().wallMillis());
   }
 
   private void offload(int bytes, Reading reading) {
@@ -115,15 +115,15 @@ final class DriftSampler implements TrafficSampler {
             log.debug("a sample for drift is unreadable: {}", e.getClass().getName());
           } finally {
             room.release(bytes + OVERHEAD_BYTES);
-            budget.chargeWork(cpuNanos() - began, System.nanoTime());
+            budget.chargeWork(cpuNanos() - began, node.runtime().nanos());
           }
         });
   }
 
   /** The CPU time of this thread. A clock would also charge the time for which others ran. */
-  private static long cpuNanos() {
+  private long cpuNanos() {
     long used = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
-    return used < 0 ? System.nanoTime() : used;
+    return used < 0 ? node.runtime().nanos() : used;
   }
 
   /** Returns the samples for a report. Waits for at most one sample that is being read. */

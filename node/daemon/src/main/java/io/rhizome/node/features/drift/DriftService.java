@@ -97,7 +97,7 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
     DatedReferenceChange command =
         DatedReferenceChange.newBuilder()
             .setChange(change.toBuilder().setModel(node.ingress().ownName(change.getModel())))
-            .setTimeMillis(System.currentTimeMillis())
+            .setTimeMillis(node.runtime().wallMillis())
             .build();
     UnaryReplies.send(
         askSites(

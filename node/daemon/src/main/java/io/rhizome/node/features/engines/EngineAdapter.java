@@ -13,7 +13,6 @@ import io.rhizome.node.features.engines.translate.Dialect;
 import io.rhizome.node.features.engines.translate.Translator;
 import io.rhizome.node.protocol.MalformedException;
 import java.nio.charset.StandardCharsets;
-import java.time.InstantSource;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +33,12 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
         ? kind != EngineKind.OLLAMA && kind != EngineKind.OPEN_INFERENCE
         : kind == null && Translator.asksForDimensions(request)) {
       return new Translator(
-              request, offer.model(), dialect(kind), requester, threads, InstantSource.system())
+              request,
+              offer.model(),
+              dialect(kind),
+              requester,
+              threads,
+              threads.loops().runtime().wall())
           .translate();
     }
     EngineRequest named = request.withModel(offer.model().requestName());

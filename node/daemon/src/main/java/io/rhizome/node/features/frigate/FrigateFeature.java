@@ -10,11 +10,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Serves Frigate's ZeroMQ detector, if {@code frigate.port} is set. */
 public final class FrigateFeature implements Feature {
-  private final FrigateFailures failures = new FrigateFailures(System::nanoTime);
+  private final FrigateFailures failures;
   private final @Nullable ZmqPort port;
 
   /** Binds the port, so that a taken one stops the node's start. */
   public FrigateFeature(FeatureContext node) {
+    failures = new FrigateFailures(node.runtime()::nanos);
     NodeConfig.Frigate config = node.config().frigate();
     if (config.port() == 0) {
       port = null;
@@ -22,7 +23,9 @@ public final class FrigateFeature implements Feature {
     }
     LabelMap labels = config.labels() == null ? LabelMap.COCO : LabelMap.read(config.labels());
     FrigateProtocol protocol = new FrigateProtocol(new IngressDetector(node), labels, failures);
-    port = node.shutdown().add(new ZmqPort(config.bind(), config.port(), protocol::answer));
+    port =
+        node.shutdown()
+            .add(new ZmqPort(config.bind(), config.port(), protocol::answer, node.runtime()));
   }
 
   @Override

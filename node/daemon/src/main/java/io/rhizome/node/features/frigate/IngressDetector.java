@@ -44,7 +44,8 @@ final class IngressDetector implements FrigateProtocol.Detector {
             node.ingress(),
             node.serving().inFlightBytes(),
             node.blocking(),
-            config.request().maxBytes());
+            config.request().maxBytes(),
+            node.runtime());
     port = new PortAuthenticator(node.access(), !config.frigate().onLoopback());
     secrets = node.secrets();
     steps = List.of(new PipelineSpec.Step(config.frigate().model(), false, "", null, null));
@@ -58,7 +59,7 @@ final class IngressDetector implements FrigateProtocol.Detector {
         new Sender.Client(new ClientCredentials(port, FROM, key, null), null, null, null);
     StepInput image = new StepInput.Payload(UnsafeByteOperations.unsafeWrap(jpeg), List.of());
     return StepRun.start(
-            steps, image, new IngressCalls(calls, sender, System.nanoTime() + timeoutNanos))
+            steps, image, new IngressCalls(calls, sender, calls.runtime().nanos() + timeoutNanos))
         .thenApply(StepResult::findings);
   }
 }

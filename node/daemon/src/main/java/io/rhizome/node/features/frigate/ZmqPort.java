@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.frigate;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.WorkerThread;
 import io.rhizome.text.ConfigException;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ final class ZmqPort implements AutoCloseable {
 
   private final String endpoint;
   private final Function<List<byte[]>, CompletableFuture<List<byte[]>>> handler;
-  private final WorkerThread thread = new WorkerThread("frigate", this::serve);
+  private final WorkerThread thread;
   private final Queue<List<byte[]>> answers = new ConcurrentLinkedQueue<>();
   private volatile boolean closed;
   private Listener listener;
@@ -43,7 +44,12 @@ final class ZmqPort implements AutoCloseable {
   private record Listener(ZContext context, ZMQ.Socket socket, ReceiveBudget budget) {}
 
   /** Binds the port. The handler must not throw, and its results must complete without failure. */
-  ZmqPort(String bind, int port, Function<List<byte[]>, CompletableFuture<List<byte[]>>> handler) {
+  ZmqPort(
+      String bind,
+      int port,
+      Function<List<byte[]>, CompletableFuture<List<byte[]>>> handler,
+      NodeRuntime runtime) {
+    thread = runtime.worker("frigate", this::serve);
     this.endpoint = (bind.contains(":") ? "tcp://[%s]:%d" : "tcp://%s:%d").formatted(bind, port);
     this.handler = handler;
     listener = listen(endpoint);

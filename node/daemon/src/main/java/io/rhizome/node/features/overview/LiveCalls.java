@@ -10,13 +10,13 @@ import io.rhizome.mesh.v1.LiveNode;
 import io.rhizome.mesh.v1.LiveReport;
 import io.rhizome.mesh.v1.LiveRequest;
 import io.rhizome.mesh.v1.RollupServiceGrpc;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.reports.ReportingNode;
 import io.rhizome.v1.NodeActivity;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -25,7 +25,11 @@ import java.util.function.Supplier;
  * @param loop the event loop that makes all calls, so that they need only one connection per peer
  */
 record LiveCalls(
-    PeerCalls calls, Executor loop, NodeId self, Supplier<CompletableFuture<LiveReport>> own)
+    PeerCalls calls,
+    Executor loop,
+    NodeId self,
+    Supplier<CompletableFuture<LiveReport>> own,
+    NodeRuntime runtime)
     implements LiveReports.Source {
   private static final Duration NODE_TIMEOUT = Duration.ofSeconds(2);
 
@@ -38,9 +42,8 @@ record LiveCalls(
   @Override
   public CompletableFuture<LiveReport> ofNode(ReportingNode node) {
     if (node.id().equals(self)) {
-      return CompletableFuture.completedFuture(self)
-          .thenCompose(same -> own.get())
-          .orTimeout(NODE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+      return runtime.orTimeout(
+          CompletableFuture.completedFuture(self).thenCompose(same -> own.get()), NODE_TIMEOUT);
     }
     return node.reports()
         ? call(

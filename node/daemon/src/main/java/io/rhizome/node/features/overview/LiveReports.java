@@ -4,11 +4,13 @@ package io.rhizome.node.features.overview;
 import com.google.protobuf.ByteString;
 import io.rhizome.mesh.v1.LiveNode;
 import io.rhizome.mesh.v1.LiveReport;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.features.overview.RecentAnswers.Answer;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportSum;
 import io.rhizome.node.reports.ReportingNode;
 import io.rhizome.v1.Report;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +19,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -34,11 +35,12 @@ final class LiveReports {
   static final long METERED_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   /** An owner answers for slower nodes with their last reports, before its viewer stops waiting. */
-  private static final long SITE_WAIT_MILLIS = 200;
+  private static final Duration SITE_WAIT = Duration.ofMillis(200);
 
   /** A viewer gets each site's report every second, so it has only the busiest models and links. */
   private static final int MAX_ROWS = 8;
 
+  private final NodeRuntime runtime;
   private final String ownSite;
   private final Supplier<ReportOwners> owners;
   private final Source source;
@@ -52,13 +54,13 @@ final class LiveReports {
     CompletableFuture<LiveReport> ofSite(ReportingNode owner, boolean waitForAll);
   }
 
-  LiveReports(
-      String ownSite, Supplier<ReportOwners> owners, Source source, LongSupplier nanoClock) {
+  LiveReports(String ownSite, Supplier<ReportOwners> owners, Source source, NodeRuntime runtime) {
+    this.runtime = runtime;
     this.ownSite = ownSite;
     this.owners = owners;
     this.source = source;
-    this.nodes = new RecentAnswers<>(nanoClock);
-    this.sites = new RecentAnswers<>(nanoClock);
+    this.nodes = new RecentAnswers<>(runtime::nanos);
+    this.sites = new RecentAnswers<>(runtime::nanos);
   }
 
   /**
@@ -96,7 +98,7 @@ final class LiveReports {
     CompletableFuture<Void> asked = refreshNodes(site, now);
     // Nodes at another site cannot answer within the wait of a LAN.
     boolean waits = waitForAll || !site.equals(ownSite);
-    return (waits ? asked : asked.completeOnTimeout(null, SITE_WAIT_MILLIS, TimeUnit.MILLISECONDS))
+    return (waits ? asked : runtime.completeOnTimeout(asked, null, SITE_WAIT))
         .thenApply(done -> fromNodes(site, now));
   }
 

@@ -8,17 +8,18 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.coordinate.Coordinate;
 import io.rhizome.mesh.v1.LiveNode;
 import io.rhizome.mesh.v1.LiveReport;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.reports.ReportSum;
 import io.rhizome.v1.GetOverviewResponse;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.NodeOverview;
 import io.rhizome.v1.Report;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the overview that {@code top} and the console show. Thread-safe; does not block. */
@@ -28,9 +29,11 @@ public final class MeshOverview {
   private static final double MICROS_PER_SECOND = 1e6;
 
   private final LiveReports live;
+  private final NodeRuntime runtime;
 
-  MeshOverview(LiveReports live) {
+  MeshOverview(LiveReports live, NodeRuntime runtime) {
     this.live = live;
+    this.runtime = runtime;
   }
 
   /**
@@ -40,9 +43,11 @@ public final class MeshOverview {
    */
   public CompletableFuture<GetOverviewResponse> of(
       MembershipView view, boolean waitForAll, List<NodeInfo> nodes) {
-    return live.refresh(waitForAll)
+    return runtime
         .completeOnTimeout(
-            null, waitForAll ? WAIT_FOR_ALL_MILLIS : WAIT_MILLIS, TimeUnit.MILLISECONDS)
+            live.refresh(waitForAll),
+            null,
+            Duration.ofMillis(waitForAll ? WAIT_FOR_ALL_MILLIS : WAIT_MILLIS))
         .thenApply(refreshed -> describe(view, live.latest(), nodes));
   }
 

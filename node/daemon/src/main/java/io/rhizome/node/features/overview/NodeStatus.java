@@ -17,11 +17,12 @@ import io.rhizome.scheduler.Load;
 import io.rhizome.v1.StatusResponse;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** The status that a node reports to operators. Thread-safe. */
 public final class NodeStatus {
-  private final long startedNanos = System.nanoTime();
+  private final long startedNanos;
   private final NodeId id;
   private final NodeAdvertisement advertisement;
   private final Membership membership;
@@ -29,6 +30,7 @@ public final class NodeStatus {
   private final Serving serving;
   private final LocalExecutor executor;
   private final Supplier<List<Problem>> problems;
+  private final LongSupplier nanoClock;
 
   public NodeStatus(
       NodeId id,
@@ -37,7 +39,8 @@ public final class NodeStatus {
       KnownMembers members,
       Serving serving,
       LocalExecutor executor,
-      Supplier<List<Problem>> problems) {
+      Supplier<List<Problem>> problems,
+      LongSupplier nanoClock) {
     this.id = id;
     this.advertisement = advertisement;
     this.membership = membership;
@@ -45,6 +48,8 @@ public final class NodeStatus {
     this.serving = serving;
     this.executor = executor;
     this.problems = problems;
+    this.nanoClock = nanoClock;
+    startedNanos = nanoClock.getAsLong();
   }
 
   public StatusResponse now() {
@@ -57,7 +62,7 @@ public final class NodeStatus {
         .setNodeId(id.toString())
         .setName(advertisement.labels().getOrDefault("name", id.shortName()))
         .setVersion(Version.NUMBER)
-        .setUptimeMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNanos))
+        .setUptimeMillis(TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - startedNanos))
         .setMeshAddress(advertisement.mesh().toString())
         .setApiAddress(advertisement.api().toString())
         .addAllRelays(PeerPaths.relayNames(view, id))

@@ -38,7 +38,7 @@ public final class OverviewFeature implements Feature {
   public OverviewFeature(FeatureContext node, SitesFeature sites, PendingEvents events) {
     this.node = node;
     this.events = events;
-    directory = node.config().data().resolve("history");
+    directory = node.statePath("history");
     meter =
         new ActivityMeter(
             new ActivitySampler(
@@ -47,27 +47,31 @@ public final class OverviewFeature implements Feature {
                 node.serving().counters(),
                 node.models(),
                 node.membership()),
-            System::nanoTime);
+            node.runtime()::nanos);
     OwnerView view = new OwnerView(node);
     self = view.self();
     own = new OwnMinutes(node, view);
     driver =
-        node.shutdown().add(new RollupDriver(directory, view, own, events, node.peersForSamples()));
+        node.shutdown()
+            .add(
+                new RollupDriver(
+                    directory, view, own, events, node.peersForSamples(), node.runtime()));
     LiveCalls calls =
-        new LiveCalls(node.peers(), node.loops().current(), node.id(), this::ownLiveReport);
-    LiveReports live = new LiveReports(self.site(), view, calls, System::nanoTime);
-    ReportHolders holders = new ReportHolders(self, driver, live, node.peers());
+        new LiveCalls(
+            node.peers(), node.loops().current(), node.id(), this::ownLiveReport, node.runtime());
+    LiveReports live = new LiveReports(self.site(), view, calls, node.runtime());
+    ReportHolders holders = new ReportHolders(self, driver, live, node.peers(), node.runtime());
     peerService = new RollupPeerService(holders, calls);
     reports = new RolledUpReports(view, holders, own, node.blocking());
-    overview = new MeshOverview(live);
-    meshMetrics = new MeshMetrics(reports, node.blocking(), System::nanoTime)::scrape;
+    overview = new MeshOverview(live, node.runtime());
+    meshMetrics = new MeshMetrics(reports, node.blocking(), node.runtime()::nanos)::scrape;
   }
 
   private CompletableFuture<LiveReport> ownLiveReport() {
     return CompletableFuture.supplyAsync(
         () ->
             LiveCalls.withActivity(node.id(), meter.report())
-                .addAllReports(own.recent(Minutes.of(System.currentTimeMillis())))
+                .addAllReports(own.recent(Minutes.of(node.runtime().wallMillis())))
                 .build(),
         node.blocking());
   }

@@ -36,12 +36,13 @@ final class OwnMinutes {
   private final FeatureContext node;
   private final Supplier<ReportOwners> owners;
   private final List<Consumer<Report.Builder>> contributors = new CopyOnWriteArrayList<>();
-  private long openMinute = Minutes.of(System.currentTimeMillis());
+  private long openMinute;
   private @Nullable Report lastClosed;
 
   OwnMinutes(FeatureContext node, Supplier<ReportOwners> owners) {
     this.node = node;
     this.owners = owners;
+    openMinute = Minutes.of(node.runtime().wallMillis());
   }
 
   void addContributor(Consumer<Report.Builder> contributor) {

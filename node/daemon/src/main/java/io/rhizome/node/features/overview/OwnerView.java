@@ -39,7 +39,7 @@ final class OwnerView implements Supplier<ReportOwners> {
   public ReportOwners get() {
     MembershipView view = node.membership().get();
     Latest known = latest;
-    long now = System.nanoTime();
+    long now = node.runtime().nanos();
     if (known == null
         || known.version() != view.version()
         || now - known.madeNanos() > MAX_AGE_NANOS) {

@@ -5,6 +5,7 @@ import io.grpc.CallOptions;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.HistoryQuery;
 import io.rhizome.mesh.v1.RollupServiceGrpc;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.reports.Minutes;
 import io.rhizome.node.reports.ReportingNode;
@@ -15,10 +16,10 @@ import io.rhizome.v1.ReportAnswer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /** Passes a part of a query to this node's history, or to a peer's. */
-record ReportHolders(ReportingNode self, RollupDriver driver, LiveReports live, PeerCalls peers)
+record ReportHolders(
+    ReportingNode self, RollupDriver driver, LiveReports live, PeerCalls peers, NodeRuntime runtime)
     implements ReportReader.Holders {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -39,13 +40,13 @@ record ReportHolders(ReportingNode self, RollupDriver driver, LiveReports live, 
         query.getLive() && query.getSitesList().contains(self.site())
             ? live.recentMinutes().thenCompose(recent -> driver.read(query, recent))
             : driver.read(query, Map.of());
-    return answer.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
+    return runtime.orTimeout(answer, timeout);
   }
 
   @Override
   public CompletableFuture<EventAnswer> events(NodeId holder, EventQuery query) {
     return holder.equals(self.id())
-        ? driver.read(query).orTimeout(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
+        ? runtime.orTimeout(driver.read(query), TIMEOUT)
         : peers.call(holder, RollupServiceGrpc.getReadEventsMethod(), query, options(TIMEOUT));
   }
 

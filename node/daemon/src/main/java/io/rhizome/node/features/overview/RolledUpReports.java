@@ -37,7 +37,8 @@ record RolledUpReports(OwnerView view, ReportHolders holders, OwnMinutes own, Ex
     return CompletableFuture.completedFuture(holders.self().id())
         .thenApply(
             self ->
-                new ReportReader(self, view.get(), holders, System.currentTimeMillis(), blocking))
+                new ReportReader(
+                    self, view.get(), holders, holders.runtime().wallMillis(), blocking))
         .thenCompose(read);
   }
 

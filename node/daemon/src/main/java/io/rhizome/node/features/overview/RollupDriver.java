@@ -8,6 +8,7 @@ import io.rhizome.mesh.v1.HistoryRecord;
 import io.rhizome.mesh.v1.PullRequest;
 import io.rhizome.mesh.v1.RollupServiceGrpc;
 import io.rhizome.node.base.events.PendingEvents;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.reports.Minutes;
@@ -30,7 +31,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -45,7 +45,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
   private static final Duration PULL_TIMEOUT = Duration.ofSeconds(10);
   private static final long CLOSE_SECONDS = 3;
 
-  private final RoundDriver thread = new RoundDriver("rollups", this);
+  private final RoundDriver thread;
   private final HistoryDirectory disk;
   private final OwnerView view;
   private final OwnMinutes own;
@@ -53,6 +53,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
   private final PeerCalls peers;
   private final NodeId self;
   private final MemberEvents members;
+  private final NodeRuntime runtime;
   private @Nullable Opened opened;
   private volatile @Nullable IOException diskFailure;
 
@@ -61,7 +62,14 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
   private record Opened(History history, Rollups rollups) {}
 
   RollupDriver(
-      Path directory, OwnerView view, OwnMinutes own, PendingEvents events, PeerCalls peers) {
+      Path directory,
+      OwnerView view,
+      OwnMinutes own,
+      PendingEvents events,
+      PeerCalls peers,
+      NodeRuntime runtime) {
+    this.runtime = runtime;
+    thread = runtime.rounds("rollups", this);
     this.disk = new HistoryDirectory(directory);
     this.view = view;
     this.own = own;
@@ -86,11 +94,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
         disk.close();
         History history = History.open(disk, History.MAX_BYTES);
         Rollups rollups =
-            new Rollups(
-                view.self(),
-                history,
-                ThreadLocalRandom.current().nextLong(),
-                System.currentTimeMillis());
+            new Rollups(view.self(), history, runtime.random().nextLong(), runtime.wallMillis());
         rollups.watchNodes(reports -> nodeWatcher.accept(reports));
         rollups.newestOwnMinute().ifPresent(own::resumeAfter);
         opened = new Opened(history, rollups);
@@ -115,7 +119,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
   public void runRound() {
     try {
       Opened state = opened();
-      long now = System.currentTimeMillis();
+      long now = runtime.wallMillis();
       ReportOwners owners = view.get();
       for (MemberEvents.Observed seen : members.tick(now, owners, view::hasLeft)) {
         events.recordAt(
@@ -178,13 +182,13 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
                 thread.execute(
                     () -> {
                       if (failure == null) {
-                        rollups.onPage(pull, page, System.currentTimeMillis());
+                        rollups.onPage(pull, page, runtime.wallMillis());
                       } else {
                         log.debug(
                             "cannot pull reports from {}: {}",
                             pull.peer().shortName(),
                             failure.toString());
-                        rollups.onFailure(pull, System.currentTimeMillis());
+                        rollups.onFailure(pull, runtime.wallMillis());
                       }
                     }));
   }
@@ -251,7 +255,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
     Opened state = opened();
     events.take().forEach(state.rollups()::addOwn);
     state.rollups().addOwn(report);
-    state.history().flush(Minutes.of(System.currentTimeMillis()));
+    state.history().flush(Minutes.of(runtime.wallMillis()));
     return report;
   }
 }

@@ -24,7 +24,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /** Finds the results that wait in queues, here and on other nodes. Thread-safe; does not block. */
 final class BacklogSurvey {
@@ -87,20 +86,22 @@ final class BacklogSurvey {
       return CompletableFuture.completedFuture(own());
     }
     Backlogs silent = Backlogs.newBuilder().putSilentNodes(member.name(), member.site()).build();
-    return node.peers()
-        .call(
-            member.id(),
-            PipelinePeerServiceGrpc.getListBacklogsMethod(),
-            ListBacklogsRequest.getDefaultInstance(),
-            PeerCalls.within(LIMIT))
-        .exceptionallyCompose(
-            failure ->
-                isUnimplemented(failure)
-                    ? askEarlierRelease(member.id())
-                    : CompletableFuture.failedFuture(failure))
-        // Release 0.2 has no pipelines.
-        .exceptionally(failure -> isUnimplemented(failure) ? Backlogs.getDefaultInstance() : silent)
-        .completeOnTimeout(silent, LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+    CompletableFuture<Backlogs> answer =
+        node.peers()
+            .call(
+                member.id(),
+                PipelinePeerServiceGrpc.getListBacklogsMethod(),
+                ListBacklogsRequest.getDefaultInstance(),
+                PeerCalls.within(LIMIT))
+            .exceptionallyCompose(
+                failure ->
+                    isUnimplemented(failure)
+                        ? askEarlierRelease(member.id())
+                        : CompletableFuture.failedFuture(failure))
+            // Release 0.2 has no pipelines.
+            .exceptionally(
+                failure -> isUnimplemented(failure) ? Backlogs.getDefaultInstance() : silent);
+    return node.runtime().completeOnTimeout(answer, silent, LIMIT);
   }
 
   private CompletableFuture<Backlogs> askEarlierRelease(NodeId peer) {

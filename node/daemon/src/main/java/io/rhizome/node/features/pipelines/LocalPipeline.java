@@ -144,7 +144,7 @@ final class LocalPipeline implements AutoCloseable {
   /** Returns false if the queues cannot be opened. */
   private boolean start() {
     try {
-      RecentResults recent = new RecentResults();
+      RecentResults recent = new RecentResults(factory.runtime());
       ResultPublisher publisher =
           new ResultPublisher(
               spec.name(),
@@ -153,10 +153,12 @@ final class LocalPipeline implements AutoCloseable {
               sinks.openAll(),
               recent);
       PipelineRun run =
-          new PipelineRun(spec, input -> factory.startSteps(spec, input), publisher, stats);
+          new PipelineRun(
+              spec, input -> factory.startSteps(spec, input), publisher, stats, factory.runtime());
       running =
           new Running(
-              new SourceReader(spec.name(), factory.source(spec, messageIds.ids), run, stats),
+              new SourceReader(
+                  spec.name(), factory.source(spec, messageIds.ids), run, stats, factory.runtime()),
               run,
               recent);
       return true;
@@ -208,9 +210,9 @@ final class LocalPipeline implements AutoCloseable {
   /** Stops the source, and gives the sinks that work a moment for their last results. */
   void finishDeliveries() {
     stop();
-    long began = System.nanoTime();
+    long began = factory.runtime().nanos();
     while (sinks.list().stream().anyMatch(queue -> queue.size() > 0 && isFlowing(queue))
-        && System.nanoTime() - began < FINISH_NANOS) {
+        && factory.runtime().nanos() - began < FINISH_NANOS) {
       LockSupport.parkNanos(FINISH_NANOS / 100);
     }
   }
@@ -254,7 +256,7 @@ final class LocalPipeline implements AutoCloseable {
     Running now = running;
     return now == null
         ? 0
-        : TimeUnit.NANOSECONDS.toMillis(now.run().oldestAgeNanos(System.nanoTime()));
+        : TimeUnit.NANOSECONDS.toMillis(now.run().oldestAgeNanos(factory.runtime().nanos()));
   }
 
   List<Problem> problems() {

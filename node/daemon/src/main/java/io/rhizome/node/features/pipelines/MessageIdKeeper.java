@@ -2,12 +2,12 @@
 package io.rhizome.node.features.pipelines;
 
 import io.rhizome.mesh.v1.MessageSerials;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.features.pipelines.mqtt.MessageIds;
 import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +27,7 @@ final class MessageIdKeeper {
   /** The next owner connects well within this time, unless it is cut off from the broker too. */
   private static final long NOTES_LIFE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  final MessageIds ids = new MessageIds(new SecureRandom()::nextLong);
+  final MessageIds ids;
 
   private final Path file;
   private final Executor blocking;
@@ -38,9 +38,10 @@ final class MessageIdKeeper {
   /** False until this node has connected or heard from an owner; the file then still holds. */
   private boolean fileOutdated;
 
-  MessageIdKeeper(Path file, Executor blocking, long nowNanos) {
+  MessageIdKeeper(Path file, Executor blocking, long nowNanos, NodeRuntime runtime) {
     this.file = file;
     this.blocking = blocking;
+    ids = new MessageIds(runtime.entropy()::nextLong);
     adoptedNanos = nowNanos;
     try {
       if (Files.exists(file)) {

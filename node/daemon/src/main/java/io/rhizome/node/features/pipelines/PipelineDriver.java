@@ -49,7 +49,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   private final PipelineSites sites;
   private final RunFactory factory;
   private final SetAsideQueues setAside;
-  private final RoundDriver rounds = new RoundDriver("pipelines", this);
+  private final RoundDriver rounds;
   private final ParsedResources<Optional<PipelineSpec>> parsed =
       new ParsedResources<>(KIND, PipelineDriver::parse);
   private final AtomicBoolean policyChanged = new AtomicBoolean();
@@ -64,6 +64,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   PipelineDriver(FeatureContext node, PipelineSites sites) {
     this.node = node;
     this.sites = sites;
+    rounds = node.runtime().rounds("pipelines", this);
     this.factory = new RunFactory(node);
     this.setAside = new SetAsideQueues(factory.queueDirectory());
   }
@@ -120,7 +121,8 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
                 next.computeIfAbsent(
                     spec.name(),
                     name ->
-                        new LocalPipeline(spec, pipelines.get(name), factory, System.nanoTime())));
+                        new LocalPipeline(
+                            spec, pipelines.get(name), factory, node.runtime().nanos())));
     pipelines = next;
     offerAsModels();
     // Version 0 means that the node has no complete policy yet.
@@ -172,13 +174,13 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
 
   /** Gives up all pipelines, and takes none for this long. Call it on {@link #thread}. */
   void holdSources(Duration time) {
-    heldUntilNanos = System.nanoTime() + time.toNanos();
+    heldUntilNanos = node.runtime().nanos() + time.toNanos();
     runRound();
   }
 
   /** Call it on {@link #thread}. */
   boolean holdsSources() {
-    return stopping || (heldUntilNanos != null && System.nanoTime() - heldUntilNanos < 0);
+    return stopping || (heldUntilNanos != null && node.runtime().nanos() - heldUntilNanos < 0);
   }
 
   @Override
@@ -201,7 +203,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
           pipeline.spec.source() != null
               && candidates.isEmpty()
               && sites.isAtSite(pipeline.spec, node.id()));
-      long now = System.nanoTime();
+      long now = node.runtime().nanos();
       Optional<MessageSerials> serials = pipeline.messageIds.onRound(now);
       Claim claim =
           (holdsSources() ? pipeline.release(now) : pipeline.onRound(now, candidates)).orElse(null);
@@ -246,7 +248,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     if (pipeline != null
         && !stopping
         && (claim == Claim.RELEASED || sites.candidates(pipeline.spec).contains(from))) {
-      long now = System.nanoTime();
+      long now = node.runtime().nanos();
       // An owner of release 0.3 sends no notes, and outdates ours all the same.
       if (serials != null || claim == Claim.FLOWING) {
         pipeline.messageIds.onNotes(

@@ -2,6 +2,7 @@
 package io.rhizome.node.features.pipelines;
 
 import io.rhizome.gossip.Backoff;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.WorkerThread;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.features.pipelines.PipelineStats.Outcome;
@@ -56,6 +57,8 @@ final class PipelineRun implements AutoCloseable {
   /** Guarded by this object, whose monitor also announces each change. */
   private final InputWindow<Task> window;
 
+  private final NodeRuntime runtime;
+
   private @Nullable StepResult lastResult;
 
   /**
@@ -87,17 +90,19 @@ final class PipelineRun implements AutoCloseable {
       PipelineSpec spec,
       Function<SourceInput, CompletableFuture<StepResult>> steps,
       ResultPublisher publisher,
-      PipelineStats stats) {
+      PipelineStats stats,
+      NodeRuntime runtime) {
     this.steps = steps;
     this.publisher = publisher;
     this.stats = stats;
+    this.runtime = runtime;
     live = Objects.requireNonNull(spec.source()).isLive();
     still =
         spec.source() instanceof PipelineSpec.Video video && video.skipUnchanged()
             ? new StillFrames()
             : null;
     window = new InputWindow<>(spec.concurrency(), live);
-    thread = new WorkerThread("pipeline-" + spec.name(), this::work);
+    thread = runtime.worker("pipeline-" + spec.name(), this::work);
     thread.start();
   }
 
@@ -175,7 +180,7 @@ final class PipelineRun implements AutoCloseable {
       }
     }
     task.input.acknowledge().run();
-    stats.setLag(System.nanoTime() - task.input.arrivedNanos());
+    stats.setLag(runtime.nanos() - task.input.arrivedNanos());
     synchronized (this) {
       window.removeOldest();
     }
@@ -187,7 +192,7 @@ final class PipelineRun implements AutoCloseable {
     for (long retryMillis = RETRY_MILLIS.first(); ; retryMillis = RETRY_MILLIS.next(retryMillis)) {
       try {
         StepResult result = attempt.get();
-        stats.onResult(result, System.nanoTime());
+        stats.onResult(result, runtime.nanos());
         lastResult = result;
         lastKept = result.kept() ? new SoftReference<>(task.input) : lastKept;
         publisher.publish(task.input, result, false);

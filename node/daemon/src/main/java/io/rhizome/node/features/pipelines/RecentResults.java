@@ -3,10 +3,10 @@ package io.rhizome.node.features.pipelines;
 
 import com.google.protobuf.ByteString;
 import io.rhizome.mesh.v1.PipelineFrame;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.v1.TailPipelineResponse;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.UUID;
 
 /** The latest results and the latest frame of one run, for people who watch it. Thread-safe. */
 final class RecentResults {
@@ -18,12 +18,16 @@ final class RecentResults {
   private static final int FIRST_RESULTS = 10;
 
   /** Begins each cursor, so that the cursor of another run is not misread. */
-  private final String prefix = UUID.randomUUID() + ":";
+  private final String prefix;
 
   private final Deque<String> results = new ArrayDeque<>();
   private long added;
   private long chars;
   private PipelineFrame frame = PipelineFrame.getDefaultInstance();
+
+  RecentResults(NodeRuntime runtime) {
+    prefix = runtime.newId() + ":";
+  }
 
   synchronized void add(String result) {
     results.add(result);

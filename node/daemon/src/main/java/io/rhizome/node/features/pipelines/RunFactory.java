@@ -2,10 +2,13 @@
 package io.rhizome.node.features.pipelines;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.features.pipelines.mqtt.Brokers;
 import io.rhizome.node.features.pipelines.mqtt.MessageIds;
+import io.rhizome.node.features.pipelines.sinks.Outlets;
 import io.rhizome.node.features.pipelines.sinks.SinkQueues;
 import io.rhizome.node.features.pipelines.sources.InputMemory;
 import io.rhizome.node.features.pipelines.sources.InputSource;
@@ -33,12 +36,15 @@ final class RunFactory {
   private static final int HEAP_PARTS = 8;
 
   private final FeatureContext node;
+  private final Outlets outlets;
   private final InputMemory memory;
   private final PipelineSites sites;
   private final IngressCalls.Dependencies calls;
 
   RunFactory(FeatureContext node) {
     this.node = node;
+    Brokers brokers = node.shutdown().add(new Brokers(node.secrets(), node.runtime()));
+    outlets = new Outlets(brokers, node.outbound(), node.secrets(), node.runtime());
     memory =
         new InputMemory(
             Runtime.getRuntime().maxMemory() / HEAP_PARTS, node.config().request().maxBytes());
@@ -48,7 +54,12 @@ final class RunFactory {
             node.ingress(),
             node.serving().inFlightBytes(),
             node.blocking(),
-            node.config().request().maxBytes());
+            node.config().request().maxBytes(),
+            node.runtime());
+  }
+
+  NodeRuntime runtime() {
+    return node.runtime();
   }
 
   NodeId self() {
@@ -61,28 +72,29 @@ final class RunFactory {
 
   /** The directory with a directory of queues for each pipeline. */
   Path queueDirectory() {
-    return node.config().data().resolve("pipelines");
+    return node.statePath("pipelines");
   }
 
   SinkQueues sinks(PipelineSpec spec) {
-    return new SinkQueues(spec, queueDirectory().resolve(spec.name()), node.secrets());
+    return new SinkQueues(spec, queueDirectory().resolve(spec.name()), outlets);
   }
 
   MessageIdKeeper messageIds(PipelineSpec spec, long nowNanos) {
-    Path file = node.config().data().resolve("message-ids").resolve(spec.name());
-    return new MessageIdKeeper(file, node.blocking(), nowNanos);
+    Path file = node.statePath("message-ids").resolve(spec.name());
+    return new MessageIdKeeper(file, node.blocking(), nowNanos, node.runtime());
   }
 
   InputSource source(PipelineSpec spec, MessageIds ids) {
     String identity = node.enrolled().current().mesh().orElse("") + "/" + spec.name();
     return spec.source() instanceof PipelineSpec.Subscription topic
-        ? new MqttSource(identity, topic, node.secrets(), ids, memory)
+        ? new MqttSource(identity, topic, outlets.brokers(), ids, memory, node.runtime())
         : new VideoSource(
             identity,
             (PipelineSpec.Video) Objects.requireNonNull(spec.source()),
-            node.config().data().resolve("videos").toAbsolutePath(),
+            node.statePath("videos").toAbsolutePath(),
             node.secrets(),
-            memory);
+            memory,
+            node.runtime());
   }
 
   /** Starts the steps of an input, as requests of the pipeline's tenant from this node's region. */
@@ -99,7 +111,8 @@ final class RunFactory {
     if (refusal != null) {
       return CompletableFuture.failedFuture(new RefusedException(ErrorCode.FORBIDDEN, refusal));
     }
-    long deadlineNanos = System.nanoTime() + node.config().request().defaultTimeout().toNanos();
+    long deadlineNanos =
+        node.runtime().nanos() + node.config().request().defaultTimeout().toNanos();
     IngressCalls ingress = new IngressCalls(calls, sender, deadlineNanos);
     List<String> fields =
         spec.source() instanceof PipelineSpec.Subscription topic ? topic.fields() : List.of();
@@ -120,7 +133,7 @@ final class RunFactory {
         spec,
         calls,
         steps -> sites.objectionToRun(spec, steps),
-        result -> stats.onResult(result, System.nanoTime()));
+        result -> stats.onResult(result, node.runtime().nanos()));
   }
 
   void recordStart(PipelineSpec spec) {

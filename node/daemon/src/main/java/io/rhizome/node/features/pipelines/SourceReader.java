@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.WorkerThread;
 import io.rhizome.node.features.pipelines.Ownership.Health;
 import io.rhizome.node.features.pipelines.sources.InputSource;
@@ -20,11 +21,16 @@ final class SourceReader implements InputSource.Receiver, AutoCloseable {
   private volatile String fault = "";
   private volatile boolean ended;
 
-  SourceReader(String pipeline, InputSource source, PipelineRun run, PipelineStats stats) {
+  SourceReader(
+      String pipeline,
+      InputSource source,
+      PipelineRun run,
+      PipelineStats stats,
+      NodeRuntime runtime) {
     this.source = source;
     this.run = run;
     this.stats = stats;
-    thread = new WorkerThread("source-" + pipeline, this::read);
+    thread = runtime.worker("source-" + pipeline, this::read);
     thread.start();
   }
 

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,14 +61,15 @@ public final class LocalReplicas {
       PlacementFacts facts,
       LivePlacementPolicy policy,
       CopyMarks marks,
-      Path drainMarker) {
+      Path drainMarker,
+      LongSupplier nanoClock) {
     this.marks = marks;
     this.models = models;
     this.serving = serving;
     this.facts = facts;
     this.policy = policy;
     this.drainMarker = drainMarker;
-    meter = new DemandMeter(serving, System.nanoTime());
+    meter = new DemandMeter(serving, nanoClock.getAsLong());
     draining = Files.exists(drainMarker);
   }
 

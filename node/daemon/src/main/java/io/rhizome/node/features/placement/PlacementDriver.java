@@ -4,6 +4,7 @@ package io.rhizome.node.features.placement;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.events.EventSink;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.scheduler.placement.IntentRunner;
 import io.rhizome.scheduler.placement.Move;
@@ -14,11 +15,11 @@ import io.rhizome.scheduler.placement.PlacementTiming;
 import io.rhizome.scheduler.placement.PlacementView;
 import io.rhizome.scheduler.placement.ShardOwner;
 import io.rhizome.scheduler.placement.Shards;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +40,8 @@ public final class PlacementDriver implements AutoCloseable {
   private final IntentRunner runner = new IntentRunner(new ReplicaHost());
   private final PlacementAgent agent;
   private final ShardOwner owner;
-  private final RoundDriver thread = new RoundDriver("placement", new PlacementRounds());
+  private final RoundDriver thread;
+  private final NodeRuntime runtime;
   private volatile boolean started;
   private volatile boolean progressed;
 
@@ -50,13 +52,16 @@ public final class PlacementDriver implements AutoCloseable {
       LocalReplicas replicas,
       PlacementPeers peers,
       CopyCounts counts,
-      EventSink events) {
+      EventSink events,
+      NodeRuntime runtime) {
     this.counts = counts;
     this.events = events;
     this.view = view;
     this.policy = policy;
     this.replicas = replicas;
     this.peers = peers;
+    this.runtime = runtime;
+    thread = runtime.rounds("placement", new PlacementRounds());
     agent = new PlacementAgent(view, policy, this::send, runner);
     owner = new ShardOwner(view, policy);
   }
@@ -84,7 +89,7 @@ public final class PlacementDriver implements AutoCloseable {
                 thread.execute(
                     () -> {
                       if (error == null) {
-                        agent.onAnswer(System.nanoTime(), call, reply);
+                        agent.onAnswer(runtime.nanos(), call, reply);
                       } else {
                         log.debug(
                             "owner {} does not answer: {}",
@@ -99,7 +104,7 @@ public final class PlacementDriver implements AutoCloseable {
   CompletableFuture<ShardOwner.Answer> onReport(
       NodeId from, Shards shards, NodeReport report, boolean standing) {
     return thread.isRunning() && policy.isEnforcing()
-        ? thread.submit(() -> owner.onReport(System.nanoTime(), from, shards, report, standing))
+        ? thread.submit(() -> owner.onReport(runtime.nanos(), from, shards, report, standing))
         : CompletableFuture.failedFuture(
             new IllegalStateException("this node enforces no Placement"));
   }
@@ -115,7 +120,8 @@ public final class PlacementDriver implements AutoCloseable {
 
   /** The report of this node for all models. */
   CompletableFuture<NodeReport> report() {
-    return thread.submit(agent::report).orTimeout(PlacementPeers.SURVEY_SECONDS, TimeUnit.SECONDS);
+    return runtime.orTimeout(
+        thread.submit(agent::report), Duration.ofSeconds(PlacementPeers.SURVEY_SECONDS));
   }
 
   /** Asks all living nodes for their reports. Blocks for a few seconds at most. */
@@ -147,14 +153,14 @@ public final class PlacementDriver implements AutoCloseable {
 
     @Override
     public void runRound() {
-      replicas.meter.update(System.nanoTime());
+      replicas.meter.update(runtime.nanos());
       if (progressed) {
         progressed = false;
         runner.onProgress();
       }
-      owner.onRound(System.nanoTime()).forEach(peers::wantReport);
+      owner.onRound(runtime.nanos()).forEach(peers::wantReport);
       if (policy.isEnforcing()) {
-        agent.onRound(System.nanoTime());
+        agent.onRound(runtime.nanos());
       }
       counts.onRound();
     }

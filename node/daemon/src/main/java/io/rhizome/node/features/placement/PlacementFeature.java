@@ -54,12 +54,11 @@ public final class PlacementFeature implements Feature {
     rules =
         new LivePlacementPolicy(
             node.policy(), node.routing(), facts, model -> versions.apply(model));
-    CopyMarks marks = new CopyMarks(node.config().data().resolve("copy-marks"), System::nanoTime);
-    PlacementPeers peers = new PlacementPeers(node.peers());
+    CopyMarks marks = new CopyMarks(node.statePath("copy-marks"), node.runtime()::nanos);
+    PlacementPeers peers = new PlacementPeers(node.peers(), node.runtime()::nanos);
     Function<String, Holders> holders = node.serving()::holders;
     MissedWithdrawals missed =
-        new MissedWithdrawals(
-            node.config().data().resolve("missed-withdrawals"), node.members()::all);
+        new MissedWithdrawals(node.statePath("missed-withdrawals"), node.members()::all);
     withdrawal =
         new CopyWithdrawal(
             node.models(), rules, marks, missed, node.membership(), peers, node.blocking());
@@ -72,10 +71,13 @@ public final class PlacementFeature implements Feature {
             facts,
             rules,
             marks,
-            node.config().data().resolve("drained"));
+            node.statePath("drained"),
+            node.runtime()::nanos);
     driver =
         node.shutdown()
-            .add(new PlacementDriver(facts, rules, replicas, peers, counts, node.events()));
+            .add(
+                new PlacementDriver(
+                    facts, rules, replicas, peers, counts, node.events(), node.runtime()));
     service =
         new PlacementService(
             new PlacementControl(driver, rules, replicas, facts, node.advertisement()),

@@ -15,15 +15,18 @@ import io.rhizome.scheduler.placement.PlacementAgent;
 import io.rhizome.scheduler.placement.ShardOwner;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 
 /** Calls the {@link PlacementPeerService} of other nodes. Thread-safe; does not block. */
 final class PlacementPeers {
   static final long SURVEY_SECONDS = 3;
 
   private final PeerCalls calls;
+  private final LongSupplier nanoClock;
 
-  PlacementPeers(PeerCalls calls) {
+  PlacementPeers(PeerCalls calls, LongSupplier nanoClock) {
     this.calls = calls;
+    this.nanoClock = nanoClock;
   }
 
   /** Sends a report and returns the intents for this node. */
@@ -39,7 +42,7 @@ final class PlacementPeers {
             call.owner(),
             PlacementPeerServiceGrpc.getReportShardsMethod(),
             request,
-            within(Duration.ofNanos(call.expiresNanos() - System.nanoTime())))
+            within(Duration.ofNanos(call.expiresNanos() - nanoClock.getAsLong())))
         .thenApply(response -> PlacementMessages.decode(response, self));
   }
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.quorum;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.enrollment.Founding;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.PolicyStatus.Role;
 import io.rhizome.node.policy.PolicyStore;
-import java.security.SecureRandom;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +26,7 @@ public final class BootstrapProposer {
   private final PolicyStore store;
   private final PolicyEnrolledMembers enrolled;
   private final ScheduledExecutorService thread;
-  private final SecureRandom random = new SecureRandom();
+  private final NodeRuntime runtime;
   private boolean proposing;
 
   public BootstrapProposer(
@@ -34,12 +34,14 @@ public final class BootstrapProposer {
       Identity self,
       PolicyStore store,
       PolicyEnrolledMembers enrolled,
-      ScheduledExecutorService thread) {
+      ScheduledExecutorService thread,
+      NodeRuntime runtime) {
     this.founding = founding;
     this.self = self;
     this.store = store;
     this.enrolled = enrolled;
     this.thread = thread;
+    this.runtime = runtime;
   }
 
   /** Schedules the next check for a missing initial policy. */
@@ -56,7 +58,7 @@ public final class BootstrapProposer {
       return;
     }
     CompletionStage<Long> proposed =
-        store.propose(founding.proposal(self, store.snapshot().version(), random));
+        store.propose(founding.proposal(self, store.snapshot().version(), runtime.entropy()));
     proposing = true;
     var unused =
         proposed.whenComplete(

@@ -2,6 +2,7 @@
 package io.rhizome.node.features.quorum;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.policy.FollowerPolicyStore;
 import io.rhizome.node.policy.ImageFile;
 import io.rhizome.node.policy.PolicyImage;
@@ -10,9 +11,7 @@ import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.SwitchingPolicyStore;
 import io.rhizome.node.policy.VotingPolicyStore;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +34,8 @@ final class PolicyStores implements AutoCloseable {
   /** Held while the copy on disk is written. */
   private final Object copying = new Object();
 
+  private final NodeRuntime runtime;
+
   /**
    * Starts with the follower copy on disk.
    *
@@ -44,9 +45,11 @@ final class PolicyStores implements AutoCloseable {
       PolicySource source,
       ImageFile copy,
       ScheduledExecutorService thread,
-      LongSupplier elapsedNanos)
+      LongSupplier elapsedNanos,
+      NodeRuntime runtime)
       throws IOException {
     this.source = source;
+    this.runtime = runtime;
     this.writers = new CopyWriters(copy);
     this.thread = thread;
     this.elapsedNanos = elapsedNanos;
@@ -55,8 +58,7 @@ final class PolicyStores implements AutoCloseable {
   }
 
   private FollowerPolicyStore openCopy(ImageFile copy) throws IOException {
-    return new FollowerPolicyStore(
-        source, copy, thread, elapsedNanos, new Random(new SecureRandom().nextLong()));
+    return new FollowerPolicyStore(source, copy, thread, elapsedNanos, runtime.newRandom());
   }
 
   SwitchingPolicyStore active() {

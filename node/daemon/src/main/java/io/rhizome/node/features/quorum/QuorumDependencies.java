@@ -3,6 +3,7 @@ package io.rhizome.node.features.quorum;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.features.quorum.peers.PeerPolicy;
 import io.rhizome.node.policy.Epochs;
@@ -39,7 +40,8 @@ public record QuorumDependencies(
     Epochs epochs,
     Supplier<MembershipView> membership,
     EnrolledMembers enrolled,
-    VoterLinks links) {
+    VoterLinks links,
+    NodeRuntime runtime) {
   /** Makes this node a voter. */
   @FunctionalInterface
   public interface VoterOpening {

@@ -14,7 +14,6 @@ import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.VotingPolicyStore;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -392,7 +391,9 @@ final class QuorumDriver {
               PolicyImage last = lastImage();
               run.image =
                   run.epoch.begin(
-                      last, ProposalId.random(new SecureRandom()), System.currentTimeMillis());
+                      last,
+                      ProposalId.random(ports.runtime().entropy()),
+                      ports.runtime().wallMillis());
               recovery.prepare(run.epoch, run.image);
             },
             () -> recovery.declare(run.epoch)),

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.quorum;
 
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
@@ -62,10 +61,9 @@ public final class QuorumMember implements AutoCloseable {
         config,
         ports,
         blocking,
-        Executors.newSingleThreadScheduledExecutor(
-            new DefaultThreadFactory("rhizome-policy", true)),
-        System::nanoTime,
-        new ElapsedTime());
+        Executors.newSingleThreadScheduledExecutor(ports.runtime().threads("rhizome-policy")),
+        ports.runtime()::nanos,
+        new ElapsedTime(ports.runtime()::nanos, ports.runtime()::wallMillis));
   }
 
   QuorumMember(
@@ -81,7 +79,7 @@ public final class QuorumMember implements AutoCloseable {
     this.thread = thread;
     Files.createDirectories(config.directory());
     PolicyCopyFile copy = new PolicyCopyFile(config.directory().resolve("copy"), config.seal());
-    stores = new PolicyStores(ports.source(), copy, thread, elapsedNanos);
+    stores = new PolicyStores(ports.source(), copy, thread, elapsedNanos, ports.runtime());
     snapshots = new PolicySnapshotWriter(stores, blocking, nanoTime);
     planner =
         new VoterPlanner(
@@ -194,7 +192,7 @@ public final class QuorumMember implements AutoCloseable {
       SortedSet<NodeId> others = new TreeSet<>(status.voters());
       others.addAll(own.voters());
       others.remove(self);
-      VoterSetQuery.ask(ports.source(), others, voting -> onVoting(voting, voter, others));
+      VoterSetQuery.ask(ports, others, voting -> onVoting(voting, voter, others));
     } else if (status.role() == Role.LEADER) {
       reconciler.tick(usable.keySet(), status, store().snapshot(), voter);
     }
@@ -216,7 +214,7 @@ public final class QuorumMember implements AutoCloseable {
     unknown.removeAll(asked);
     SortedSet<NodeId> all = new TreeSet<>(asked);
     all.addAll(unknown);
-    VoterSetQuery.ask(ports.source(), unknown, answer -> onVoting(answer, voter, all));
+    VoterSetQuery.ask(ports, unknown, answer -> onVoting(answer, voter, all));
   }
 
   private void resign(VotingPolicyStore voter, Collection<NodeId> remaining) {

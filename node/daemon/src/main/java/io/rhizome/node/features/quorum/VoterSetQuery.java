@@ -9,7 +9,6 @@ import io.rhizome.node.policy.PolicySource.Voting;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -23,13 +22,15 @@ record VoterSetQuery(CompletableFuture<Void> done, Consumer<Voting> onAnswer)
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /** Asks each of these nodes once; does not wait for their answers. */
-  static void ask(PolicySource source, Collection<NodeId> nodes, Consumer<Voting> onAnswer) {
+  static void ask(QuorumDependencies ports, Collection<NodeId> nodes, Consumer<Voting> onAnswer) {
+    PolicySource source = ports.source();
     for (NodeId node : nodes) {
       CompletableFuture<Void> done = new CompletableFuture<>();
       Runnable cancel = source.follow(node, Long.MAX_VALUE, new VoterSetQuery(done, onAnswer));
       var unused =
-          done.completeOnTimeout(
-                  null, source.allow(node, TIMEOUT).toMillis(), TimeUnit.MILLISECONDS)
+          ports
+              .runtime()
+              .completeOnTimeout(done, null, source.allow(node, TIMEOUT))
               .whenComplete((any, failure) -> cancel.run());
     }
   }

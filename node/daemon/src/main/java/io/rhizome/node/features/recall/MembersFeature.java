@@ -44,7 +44,7 @@ public final class MembersFeature implements Feature {
                         SightingServiceGrpc.getRecallMethod(),
                         request,
                         PeerCalls.within(CALL_TIMEOUT)));
-    node.shutdown().add(() -> file.save(sightings.current().values(), System.currentTimeMillis()));
+    node.shutdown().add(() -> file.save(sightings.current().values(), node.runtime().wallMillis()));
   }
 
   @Override
@@ -74,7 +74,7 @@ public final class MembersFeature implements Feature {
 
   private void tick() {
     sightings.tick();
-    inquiry.tick(System.nanoTime());
-    file.saveIfDue(sightings.current().values(), System.currentTimeMillis());
+    inquiry.tick(node.runtime().nanos());
+    file.saveIfDue(sightings.current().values(), node.runtime().wallMillis());
   }
 }

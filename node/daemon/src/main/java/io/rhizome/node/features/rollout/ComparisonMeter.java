@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.rollout;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.serving.names.AnswerComparer;
 import io.rhizome.scheduler.rollout.Agreement;
 import io.rhizome.scheduler.rollout.RolloutPlan;
 import java.io.IOException;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -31,16 +31,18 @@ final class ComparisonMeter implements AnswerComparer {
   private final AtomicInteger selected = new AtomicInteger();
   private final AtomicLong comparable = new AtomicLong();
   private final AtomicReference<Agreement> compared = new AtomicReference<>(Agreement.EMPTY);
+  private final NodeRuntime runtime;
 
-  ComparisonMeter(RolloutPlan plan, AnswerComparison comparison) {
+  ComparisonMeter(RolloutPlan plan, AnswerComparison comparison, NodeRuntime runtime) {
     this.plan = plan;
     this.comparison = comparison;
+    this.runtime = runtime;
   }
 
   @Override
   public boolean select() {
     comparable.incrementAndGet();
-    if (ThreadLocalRandom.current().nextInt(100) >= comparison.percent()
+    if (runtime.random().nextInt(100) >= comparison.percent()
         || selected.get() >= MAX_PER_ROUND
         || !running.compareAndSet(false, true)) {
       return false;

@@ -2,6 +2,7 @@
 package io.rhizome.node.features.rollout;
 
 import io.rhizome.mesh.v1.RolloutState;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.request.serving.names.AnswerComparer;
@@ -24,7 +25,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Random;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -56,19 +56,25 @@ final class LiveRollout implements VersionSteering {
   private final VersionMeter baseline = new VersionMeter();
   private final VersionMeter canary = new VersionMeter();
   private final Queue<RolloutState> inbox = new ArrayBlockingQueue<>(MAX_INBOX);
+  private final NodeRuntime runtime;
   private volatile Published published;
   private @Nullable String failure;
 
   private record Published(RolloutProgress progress, VersionSplit split, RolloutState state) {}
 
-  LiveRollout(RolloutDocument document, RolloutState predecessor, RolloutProgress initial) {
+  LiveRollout(
+      RolloutDocument document,
+      RolloutState predecessor,
+      RolloutProgress initial,
+      NodeRuntime runtime) {
+    this.runtime = runtime;
     id = document.id();
     plan = document.plan();
     this.predecessor = predecessor;
     spec = document.spec();
     AnswerComparison comparison = document.comparison();
-    comparisons = comparison == null ? null : new ComparisonMeter(plan, comparison);
-    rollout = new Rollout(plan, initial, System.nanoTime(), new Random());
+    comparisons = comparison == null ? null : new ComparisonMeter(plan, comparison, runtime);
+    rollout = new Rollout(plan, initial, runtime.nanos(), runtime.newRandom());
     published =
         new Published(rollout.progress(), rollout.split(), RolloutState.getDefaultInstance());
   }
@@ -76,6 +82,11 @@ final class LiveRollout implements VersionSteering {
   @Override
   public VersionSplit split() {
     return published.split();
+  }
+
+  @Override
+  public long nowNanos() {
+    return runtime.nanos();
   }
 
   @Override
@@ -118,7 +129,7 @@ final class LiveRollout implements VersionSteering {
       }
     }
     return rollout.onRound(
-        System.nanoTime(),
+        runtime.nanos(),
         view,
         baseline.drain(),
         canary.drain(),
@@ -173,7 +184,7 @@ final class LiveRollout implements VersionSteering {
   }
 
   void onEnded(Operation operation, String node, @Nullable Throwable error) {
-    rollout.onOperationEnded(System.nanoTime(), error == null);
+    rollout.onOperationEnded(runtime.nanos(), error == null);
     failure = null;
     if (error != null) {
       String reason =

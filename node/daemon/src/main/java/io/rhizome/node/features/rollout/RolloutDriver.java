@@ -6,6 +6,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.base.events.EventSink;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.gossip.RareUpdates;
@@ -62,7 +63,7 @@ public final class RolloutDriver implements AutoCloseable {
   private final RolloutFile file;
   final RolloutFetches fetches;
   final RolloutReports reports;
-  private final RoundDriver thread = new RoundDriver("rollouts", new RolloutRounds());
+  private final RoundDriver thread;
   private final AtomicReference<@Nullable PolicySnapshot> changedPolicy = new AtomicReference<>();
   private final List<String> ignored = new ArrayList<>();
   private Map<String, LiveRollout> rollouts = Map.of();
@@ -87,15 +88,17 @@ public final class RolloutDriver implements AutoCloseable {
       ModelNames names,
       PeerCalls peers,
       RareUpdates updates,
-      EventSink events) {}
+      EventSink events,
+      NodeRuntime runtime) {}
 
   private record Decided(LiveRollout rollout, RolloutView view, Rollout.Effects effects) {}
 
   /** Reads the stored progress, which blocks. Nothing runs before {@link #watch}. */
   public RolloutDriver(Path file, Dependencies ports) {
+    thread = ports.runtime().rounds("rollouts", new RolloutRounds());
     this.file = new RolloutFile(file);
     this.ports = ports;
-    this.fetches = new RolloutFetches(ports.models()::runningFetch, ports.peers());
+    this.fetches = new RolloutFetches(ports.models()::runningFetch, ports.peers(), ports.runtime());
     this.reports = new RolloutReports(ports.events());
   }
 
@@ -181,7 +184,8 @@ public final class RolloutDriver implements AutoCloseable {
           new LiveRollout(
               document,
               earlier,
-              RolloutRevisions.initial(resource, earlier, ports.history().get()));
+              RolloutRevisions.initial(resource, earlier, ports.history().get()),
+              ports.runtime());
       file.get(rollout.id).ifPresent(rollout::receive);
     }
     return rollout;

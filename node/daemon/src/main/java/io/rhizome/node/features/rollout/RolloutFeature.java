@@ -24,7 +24,7 @@ public final class RolloutFeature implements Feature {
         node.shutdown()
             .add(
                 new RolloutDriver(
-                    node.config().data().resolve("rollouts"),
+                    node.statePath("rollouts"),
                     new RolloutDriver.Dependencies(
                         node.membership(),
                         () -> node.enrolled().current().nodes().size(),
@@ -33,8 +33,9 @@ public final class RolloutFeature implements Feature {
                         placement::obstacleToLoad,
                         node.names(),
                         node.peers(),
-                        new RareUpdates(node.links(), System::nanoTime),
-                        node.events())));
+                        new RareUpdates(node.links(), node.runtime()::nanos),
+                        node.events(),
+                        node.runtime())));
     placement.followVersions(driver::versions);
     driver.watch(node.policy());
   }

@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.GetRolloutFetchRequest;
 import io.rhizome.mesh.v1.RolloutFetch;
 import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.models.loading.RunningLoad;
 import io.rhizome.scheduler.rollout.RolloutView;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 
 /**
@@ -31,14 +31,19 @@ final class RolloutFetches {
 
   private final BiFunction<String, Long, Optional<RunningLoad>> running;
   private final PeerCalls peers;
+  private final NodeRuntime runtime;
 
   private record Asked(
       RolloutInfo.Builder rollout, Host host, CompletableFuture<RolloutFetch> call) {}
 
   /** Reads this node's downloads from {@code running}, by model and version. */
-  RolloutFetches(BiFunction<String, Long, Optional<RunningLoad>> running, PeerCalls peers) {
+  RolloutFetches(
+      BiFunction<String, Long, Optional<RunningLoad>> running,
+      PeerCalls peers,
+      NodeRuntime runtime) {
     this.running = running;
     this.peers = peers;
+    this.runtime = runtime;
   }
 
   /** This node's download of a version; empty if there is none. */
@@ -94,12 +99,16 @@ final class RolloutFetches {
   }
 
   private CompletableFuture<RolloutFetch> ask(NodeId peer, GetRolloutFetchRequest request) {
-    return peers
-        .call(peer, RolloutPeerServiceGrpc.getGetFetchMethod(), request, PeerCalls.within(TIMEOUT))
-        .exceptionally(error -> RolloutFetch.getDefaultInstance())
-        // A call gets more time on a thin link, but the status must not wait for it.
-        .completeOnTimeout(
-            RolloutFetch.getDefaultInstance(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    CompletableFuture<RolloutFetch> answer =
+        peers
+            .call(
+                peer,
+                RolloutPeerServiceGrpc.getGetFetchMethod(),
+                request,
+                PeerCalls.within(TIMEOUT))
+            .exceptionally(error -> RolloutFetch.getDefaultInstance());
+    // A call gets more time on a thin link, but the status must not wait for it.
+    return runtime.completeOnTimeout(answer, RolloutFetch.getDefaultInstance(), TIMEOUT);
   }
 
   private static void addAnswer(Asked asked) {

@@ -15,6 +15,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -33,16 +34,18 @@ public final class LocalInventory implements Supplier<NodeInventory> {
   private volatile double wattsPerCore;
 
   public LocalInventory(
-      NodeConfig config,
+      Path directory,
+      NodeConfig.Power rated,
       LocalExecutor executor,
       SiteAccounts accounts,
-      Supplier<MembershipView> membership) {
-    this.directory = config.data().toFile();
+      Supplier<MembershipView> membership,
+      LongSupplier nanoClock) {
+    this.directory = directory.toFile();
     this.executor = executor;
     this.accounts = accounts;
     this.membership = membership;
-    this.power = new PowerMeter(Path.of("/sys/class"), config.power(), this::utilisation);
-    measure(System.nanoTime());
+    this.power = new PowerMeter(Path.of("/sys/class"), rated, this::utilisation);
+    measure(nanoClock.getAsLong());
   }
 
   synchronized void measure(long nowNanos) {

@@ -4,11 +4,11 @@ package io.rhizome.node.features.sites;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.scheduler.LinkState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -27,7 +27,8 @@ public final class SiteMonitor implements AutoCloseable {
   private final Supplier<MembershipView> membership;
   private final Consumer<NodeId> exchange;
   private final Consumer<Map<String, LinkState>> avoidedLinks;
-  private long sampledNanos = System.nanoTime();
+  private final NodeRuntime runtime;
+  private long sampledNanos;
   private long ticks;
   private boolean closed;
 
@@ -42,12 +43,15 @@ public final class SiteMonitor implements AutoCloseable {
       LocalInventory inventory,
       Supplier<MembershipView> membership,
       Consumer<NodeId> exchange,
-      Consumer<Map<String, LinkState>> avoidedLinks) {
+      Consumer<Map<String, LinkState>> avoidedLinks,
+      NodeRuntime runtime) {
     this.accounts = accounts;
     this.inventory = inventory;
     this.membership = membership;
     this.exchange = exchange;
     this.avoidedLinks = avoidedLinks;
+    this.runtime = runtime;
+    sampledNanos = runtime.nanos();
     avoidedLinks.accept(accounts.avoidedLinks());
   }
 
@@ -66,8 +70,7 @@ public final class SiteMonitor implements AutoCloseable {
       exchangeWithOneOf(peers(true));
     }
     // On average one node of the site calls out, because the exchange itself uses metered links.
-    if (ticks % MESH_EXCHANGE_TICKS == 0
-        && ThreadLocalRandom.current().nextInt(peers(true).size() + 1) == 0) {
+    if (ticks % MESH_EXCHANGE_TICKS == 0 && runtime.random().nextInt(peers(true).size() + 1) == 0) {
       exchangeWithOneOf(peers(false));
     }
     if (ticks % SAVE_TICKS == 0) {
@@ -76,7 +79,7 @@ public final class SiteMonitor implements AutoCloseable {
   }
 
   private void sampleTraffic() {
-    long now = System.nanoTime();
+    long now = runtime.nanos();
     accounts.sample(now - sampledNanos);
     sampledNanos = now;
   }
@@ -92,7 +95,7 @@ public final class SiteMonitor implements AutoCloseable {
 
   private void exchangeWithOneOf(List<NodeId> peers) {
     if (!peers.isEmpty()) {
-      exchange.accept(peers.get(ThreadLocalRandom.current().nextInt(peers.size())));
+      exchange.accept(peers.get(runtime.random().nextInt(peers.size())));
     }
   }
 

@@ -11,7 +11,6 @@ import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.gossip.RareUpdates;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.FeatureContext;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -32,16 +31,19 @@ public final class SitesFeature implements Feature {
     membership = node.membership();
     accounts =
         new SiteAccounts(
-            node.id(),
-            node.links(),
-            node.policy(),
-            node.config().data().resolve("links"),
-            InstantSource.system());
+            node.id(), node.links(), node.policy(), node.statePath("links"), node.runtime().wall());
     node.links().setPriced(accounts::isPriced);
-    inventory = new LocalInventory(node.config(), node.executor(), accounts, node.membership());
+    inventory =
+        new LocalInventory(
+            node.stateDirectory(),
+            node.config().power(),
+            node.executor(),
+            accounts,
+            node.membership(),
+            node.runtime()::nanos);
     exchange =
         new LinkUsageExchange(
-            node.peers(), new RareUpdates(node.links(), System::nanoTime), accounts);
+            node.peers(), new RareUpdates(node.links(), node.runtime()::nanos), accounts);
     SiteMonitor monitor =
         node.shutdown()
             .add(
@@ -50,7 +52,8 @@ public final class SitesFeature implements Feature {
                     inventory,
                     node.membership(),
                     exchange::startWith,
-                    node.routing()::setAvoidedLinks));
+                    node.routing()::setAvoidedLinks,
+                    node.runtime()));
     node.loops().every(SiteMonitor.TICK, new BackgroundTask(node.blocking(), monitor::tick)::start);
     probes = new LinkProbes(node.peers(), node.links());
     node.loops()
@@ -58,7 +61,7 @@ public final class SitesFeature implements Feature {
   }
 
   private void classify(FeatureContext node) {
-    probes.tick(System.nanoTime(), node.membership().get());
+    probes.tick(node.runtime().nanos(), node.membership().get());
     node.advertisement().setMeasured(LinkProfiles.THIN_LABEL, node.links().thinLabel());
   }
 

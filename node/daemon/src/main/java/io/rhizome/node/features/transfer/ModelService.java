@@ -27,6 +27,7 @@ import io.rhizome.store.SignedManifest;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,9 +36,11 @@ public final class ModelService extends ModelServiceGrpc.ModelServiceImplBase {
   private static final Logger log = LoggerFactory.getLogger(ModelService.class);
 
   private final ModelExports models;
+  private final LongSupplier nanoClock;
 
-  public ModelService(ModelExports models) {
+  public ModelService(ModelExports models, LongSupplier nanoClock) {
     this.models = models;
+    this.nanoClock = nanoClock;
   }
 
   @Override
@@ -112,7 +115,7 @@ public final class ModelService extends ModelServiceGrpc.ModelServiceImplBase {
                 .setData(
                     UnsafeByteOperations.unsafeWrap(
                         models.range(caller, SwarmMessages.range(request))))
-                .setClockNanos(System.nanoTime())
+                .setClockNanos(nanoClock.getAsLong())
                 .setRequestsWait(models.requestsWait())
                 .build());
   }

@@ -10,6 +10,7 @@ import io.rhizome.node.features.sites.SitesFeature;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,10 +19,12 @@ public final class ModelsFeature implements Feature {
   private static final Logger log = LoggerFactory.getLogger(ModelsFeature.class);
 
   private final Models models;
+  private final LongSupplier nanoClock;
   private final Executor blocking;
 
   public ModelsFeature(FeatureContext node, SitesFeature sites) {
     models = node.models();
+    nanoClock = node.runtime()::nanos;
     blocking = node.blocking();
     models.setTransferRules(
         new PolicyTransferRules(
@@ -32,7 +35,8 @@ public final class ModelsFeature implements Feature {
 
   @Override
   public List<PeerService> peerServices() {
-    return List.of(PeerService.of(new ModelService(models.exports())).blockingOn(blocking));
+    return List.of(
+        PeerService.of(new ModelService(models.exports(), nanoClock)).blockingOn(blocking));
   }
 
   @Override

@@ -73,6 +73,6 @@ public final class TrustFeature implements Feature {
     node.loops()
         .every(
             PERIOD,
-            new BackgroundTask(node.blocking(), () -> repair.tick(System.nanoTime()))::start);
+            new BackgroundTask(node.blocking(), () -> repair.tick(node.runtime().nanos()))::start);
   }
 }

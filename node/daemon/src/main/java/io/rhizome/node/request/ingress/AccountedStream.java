@@ -67,7 +67,7 @@ final class AccountedStream implements StreamReply {
     // The size of a form's files says nothing about tokens.
     int promptBytes =
         RequestBody.isForm(message.headers()) ? 0 : PromptSize.textBytes(message.body());
-    this.meter = usesTokens ? new AnswerMeter(promptBytes, System.nanoTime()) : null;
+    this.meter = usesTokens ? new AnswerMeter(promptBytes, parts.runtime().nanos()) : null;
   }
 
   @Override
@@ -83,7 +83,7 @@ final class AccountedStream implements StreamReply {
   @Override
   public void onChunk(byte[] bytes) {
     if (meter != null) {
-      meter.add(bytes, System.nanoTime());
+      meter.add(bytes, parts.runtime().nanos());
     }
     // The receiver may find an error in the chunk, and end the trial first.
     reply.onChunk(bytes);

@@ -26,7 +26,6 @@ import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.prompts.Prompt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +42,7 @@ final class EnteringRequest {
   private final Sender sender;
   private final IngressBody body;
   private final Consumer<ServingError> onRefused;
-  private final long arrivedNanos = System.nanoTime();
+  private final long arrivedNanos;
 
   /** The timers of the event loop on which the request arrived. */
   private final Timers timers;
@@ -66,6 +65,7 @@ final class EnteringRequest {
     this.sender = sender;
     this.body = body;
     this.onRefused = onRefused;
+    arrivedNanos = parts.runtime().nanos();
     this.timers = parts.threads().loops().timers();
   }
 
@@ -109,7 +109,7 @@ final class EnteringRequest {
     name = ofServer ? new IngressBody.Name(asked.model(), 0) : asked;
     target =
         names()
-            .resolve(name.model(), name.version(), ThreadLocalRandom.current())
+            .resolve(name.model(), name.version(), parts.runtime().random())
             .orElseThrow(
                 () ->
                     new RefusedException(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.access.Caller;
@@ -55,7 +56,11 @@ public final class Ingress {
       ParserThreads threads,
       long defaultTimeoutNanos,
       long idleTimeoutNanos,
-      int maxBytes) {}
+      int maxBytes) {
+    NodeRuntime runtime() {
+      return threads.loops().runtime();
+    }
+  }
 
   public Ingress(Dependencies parts) {
     this.parts = parts;

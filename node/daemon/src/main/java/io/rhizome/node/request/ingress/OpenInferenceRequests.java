@@ -80,7 +80,7 @@ final class OpenInferenceRequests {
     CollectedAnswer answer = new CollectedAnswer(hold, MAX_METADATA_BYTES, call);
     EngineRequest message =
         new EngineRequest("GET", "/v2/models/" + request.model(), Map.of(), new byte[0]);
-    long deadlineNanos = System.nanoTime() + parts.defaultTimeoutNanos();
+    long deadlineNanos = parts.runtime().nanos() + parts.defaultTimeoutNanos();
     call.set(
         parts.serving().stream(
             new InboundStream(

@@ -117,7 +117,7 @@ final class ShadowRun implements Reply {
         new InboundRequest(
             ModelNames.renamed(inbound.message(), new Target(first.model(), other)),
             first.withVersion(other).withPriority(Priority.BATCH),
-            System.nanoTime() + parts.defaultTimeoutNanos(),
+            parts.runtime().nanos() + parts.defaultTimeoutNanos(),
             inbound.timers(),
             null);
     var unused = parts.serving().serveUncounted(second, new OtherReply(answer));

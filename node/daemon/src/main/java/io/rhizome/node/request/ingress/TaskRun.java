@@ -85,7 +85,7 @@ final class TaskRun implements Reply, StreamHandle {
           new InboundRequest(
               TensorBody.encode(request, target, parts.maxBytes(), hold),
               inbound.request(),
-              System.nanoTime() + parts.idleTimeoutNanos(),
+              parts.runtime().nanos() + parts.idleTimeoutNanos(),
               inbound.timers(),
               inbound.caller()));
     } finally {

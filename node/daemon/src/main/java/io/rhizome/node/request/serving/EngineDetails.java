@@ -9,9 +9,11 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.mesh.v1.ListEngineModelsRequest;
 import io.rhizome.mesh.v1.ListEngineModelsResponse;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.engines.AttachedEngines;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.store.Digest;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -20,8 +22,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EngineDetails {
   /** After this time a client gets what is known. A later answer serves the next client. */
-  private static final long WAIT_MILLIS = 2_000;
+  private static final Duration WAIT = Duration.ofSeconds(2);
 
   /** Clients that ask within this time share one query of a holder. */
   private static final long FRESH_NANOS = 500_000_000L;
@@ -42,18 +42,18 @@ public final class EngineDetails {
   private final AttachedEngines engines;
   private final Forwarder forwarder;
   private final Supplier<MembershipView> membership;
-  private final LongSupplier clock;
+  private final NodeRuntime runtime;
   private final Map<NodeId, Holder> holders = new ConcurrentHashMap<>();
 
   EngineDetails(
       AttachedEngines engines,
       Forwarder forwarder,
       Supplier<MembershipView> membership,
-      LongSupplier clock) {
+      NodeRuntime runtime) {
     this.engines = engines;
     this.forwarder = forwarder;
     this.membership = membership;
-    this.clock = clock;
+    this.runtime = runtime;
   }
 
   /** Answers a peer's query. */
@@ -134,7 +134,7 @@ public final class EngineDetails {
     }
 
     synchronized CompletableFuture<?> refresh(long maxAgeNanos) {
-      long now = clock.getAsLong();
+      long now = runtime.nanos();
       if (query == null || (query.ended().isDone() && now - query.sentNanos() >= maxAgeNanos)) {
         CompletableFuture<Void> ended =
             forwarder
@@ -143,11 +143,7 @@ public final class EngineDetails {
                 .thenAccept(next -> list = next.getDigest().equals(list.getDigest()) ? list : next)
                 // The models of a silent or older node are listed with what is known of them.
                 .exceptionally(failure -> null);
-        query =
-            new Query(
-                now,
-                ended,
-                ended.copy().completeOnTimeout(null, WAIT_MILLIS, TimeUnit.MILLISECONDS));
+        query = new Query(now, ended, runtime.completeOnTimeout(ended.copy(), null, WAIT));
       }
       return query.awaited();
     }

@@ -7,6 +7,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.core.engines.AttachedEngines;
@@ -137,8 +138,7 @@ public final class Serving {
    * @param routing supplies routers and route rules
    * @param admission admission control for the local executor
    * @param inFlightBytes the memory budget; requests that exceed it are rejected as overloaded
-   * @param clock nanoseconds, on the scale of the deadlines given to {@link #serve}
-   * @param random supplies the calling thread's random generator
+   * @param runtime its monotonic clock is that of the deadlines given to {@link #serve}
    */
   public Serving(
       Dependencies dependencies,
@@ -146,8 +146,7 @@ public final class Serving {
       Routing routing,
       AdmissionDriver admission,
       InFlightBytes inFlightBytes,
-      LongSupplier clock,
-      Supplier<RandomGenerator> random) {
+      NodeRuntime runtime) {
     this.self = dependencies.self();
     this.models = dependencies.models();
     this.executor = dependencies.executor();
@@ -157,8 +156,8 @@ public final class Serving {
     this.promptReader = new PromptReader(dependencies.meshKey());
     this.access = access;
     this.routing = routing;
-    this.clock = clock;
-    this.random = random;
+    this.clock = runtime::nanos;
+    this.random = runtime::random;
     this.inFlightBytes = inFlightBytes;
     this.waitingStreams = new WaitingStreams(inFlightBytes.limit());
     this.admission = admission;
@@ -177,7 +176,7 @@ public final class Serving {
     this.engineNames =
         new EngineNames(dependencies.engines(), dependencies.forwarder(), missing.absent());
     this.engineDetails =
-        new EngineDetails(dependencies.engines(), dependencies.forwarder(), membership, clock);
+        new EngineDetails(dependencies.engines(), dependencies.forwarder(), membership, runtime);
     this.domains =
         new LoadDomains(
             domain("", peers, admission::load, dependencies.onUnreachable()),
@@ -187,7 +186,7 @@ public final class Serving {
                     new Peers(routing::engineRouters),
                     nowNanos -> engines.load(model),
                     dependencies.onUnreachable()));
-    this.counters = new RequestCounters(System::currentTimeMillis, peers::ejections);
+    this.counters = new RequestCounters(runtime::wallMillis, peers::ejections);
     this.context =
         new ServingContext(
             self,

@@ -22,6 +22,7 @@ import io.rhizome.node.base.outbound.HttpTarget;
 import io.rhizome.node.base.outbound.OutboundHttp;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.queue.DiskQueue;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.request.serving.TraceContext;
 import io.rhizome.node.request.serving.Tracing;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -134,7 +135,9 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
       @Nullable String headers,
       DiskQueue queue,
       String nodeId,
-      String node) {
+      String node,
+      OutboundHttp http,
+      NodeRuntime runtime) {
     SpanCounts counts = new SpanCounts();
     MeterProvider meters = SdkMeterProvider.builder().registerMetricReader(counts).build();
     String path = endpoint.getPath().replaceFirst("/$", "");
@@ -143,10 +146,8 @@ public final class OtlpTracing implements Tracing, AutoCloseable {
     SpanSpool spool =
         new SpanSpool(
             queue,
-            request ->
-                OutboundHttp.shared()
-                    .post(collector, "application/x-protobuf", request, SEND_LIMIT),
-            System::nanoTime);
+            request -> http.post(collector, "application/x-protobuf", request, SEND_LIMIT),
+            runtime);
     spool.start();
     BatchSpanProcessor processor =
         BatchSpanProcessor.builder(spool)

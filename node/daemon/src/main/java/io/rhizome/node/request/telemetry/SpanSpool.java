@@ -15,6 +15,7 @@ import io.rhizome.node.base.queue.QueueLosses;
 import io.rhizome.node.base.queue.QueueSender;
 import io.rhizome.node.base.queue.Receipt;
 import io.rhizome.node.base.queue.SenderThread;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,9 +24,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,10 +60,10 @@ final class SpanSpool implements SpanExporter {
 
   private final DiskQueue queue;
   private final Destination collector;
-  private final LongSupplier nanos;
   private final QueueLosses losses;
   private final QueueSender sender;
   private final SenderThread thread;
+  private final NodeRuntime runtime;
   private final LongAdder exported = new LongAdder();
 
   /** Completes when the sender has nothing more to do for a node that stops. */
@@ -72,10 +71,10 @@ final class SpanSpool implements SpanExporter {
 
   private volatile boolean stopping;
 
-  SpanSpool(DiskQueue queue, Destination collector, LongSupplier nanos) {
+  SpanSpool(DiskQueue queue, Destination collector, NodeRuntime runtime) {
+    this.runtime = runtime;
     this.queue = queue;
     this.collector = collector;
-    this.nanos = nanos;
     queue.countItemsWith(SpanSpool::spansIn);
     losses = new QueueLosses("spans", queue);
     Outlet outlet = new CollectorOutlet();
@@ -86,8 +85,8 @@ final class SpanSpool implements SpanExporter {
             outlet,
             (record, reason) -> losses.onRefused(spansIn(record), reason),
             RETRIES,
-            nanos);
-    thread = new SenderThread("spans", this::sendNext, outlet);
+            runtime::nanos);
+    thread = new SenderThread("spans", this::sendNext, outlet, runtime);
   }
 
   /** Begins to send, first the spans of an earlier run. */
@@ -145,13 +144,13 @@ final class SpanSpool implements SpanExporter {
       int recordsBefore = recordsInPost;
       // Only an accepted post keeps the size.
       recordsInPost = 1;
-      long startNanos = nanos.getAsLong();
+      long startNanos = runtime.nanos();
       HttpAnswer answer = collector.post(request.toByteArray());
       if (!answer.accepted()) {
         return Receipt.of(answer);
       }
       count(records.stream().mapToLong(SpanSpool::spansIn).sum(), PartialSuccess.of(answer.body()));
-      Duration took = Duration.ofNanos(nanos.getAsLong() - startNanos);
+      Duration took = Duration.ofNanos(runtime.nanos() - startNanos);
       recordsInPost =
           took.compareTo(QUICK_POST) < 0
               ? Math.min(MAX_RECORDS_IN_POST, 2 * recordsBefore)
@@ -198,7 +197,7 @@ final class SpanSpool implements SpanExporter {
                         "%d kB of spans wait on disk for their collector: %s"
                             .formatted(queue.bytes() / 1000, reason))
                 .stream(),
-            losses.describe(nanos.getAsLong()).stream())
+            losses.describe(runtime.nanos()).stream())
         .reduce((first, second) -> first + "; " + second)
         .map(
             summary ->
@@ -220,10 +219,7 @@ final class SpanSpool implements SpanExporter {
   public CompletableResultCode shutdown() {
     stopping = true;
     if (!isDrained()) {
-      var unused =
-          drained
-              .completeOnTimeout(false, OtlpTracing.CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
-              .join();
+      var unused = runtime.completeOnTimeout(drained, false, OtlpTracing.CLOSE_LIMIT).join();
     }
     thread.close();
     return CompletableResultCode.ofSuccess();

@@ -4,6 +4,7 @@ package io.rhizome.node.base.outbound;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rhizome.node.base.runtime.TestRuntimes;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -47,7 +48,7 @@ class OutboundHttpTest {
   }
 
   private OutboundHttp client(Map<String, String> environment) {
-    return open(new OutboundHttp(environment, CLOCK));
+    return open(new OutboundHttp(environment, TestRuntimes.withWall(CLOCK)));
   }
 
   private HttpAnswer post(URI url, String ca) throws Exception {

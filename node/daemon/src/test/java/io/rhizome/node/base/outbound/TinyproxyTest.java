@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -12,7 +13,6 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
@@ -73,7 +73,7 @@ class TinyproxyTest {
   private OutboundHttp client(String login, String exempt) {
     String url = "http://" + login + "localhost:" + port;
     return new OutboundHttp(
-        Map.of("HTTP_PROXY", url, "HTTPS_PROXY", url, "NO_PROXY", exempt), InstantSource.system());
+        Map.of("HTTP_PROXY", url, "HTTPS_PROXY", url, "NO_PROXY", exempt), NodeRuntime.system());
   }
 
   private int post(OutboundHttp http, URI url) throws Exception {

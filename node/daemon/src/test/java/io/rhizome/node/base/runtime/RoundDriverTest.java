@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class RoundDriverTest {
   private final AtomicInteger roundsLeft = new AtomicInteger();
   private final BlockingQueue<Boolean> changes = new LinkedBlockingQueue<>();
-  private final RoundDriver driver = new RoundDriver("test", new FailingRounds());
+  private final RoundDriver driver = NodeRuntime.system().rounds("test", new FailingRounds());
 
   @AfterEach
   void close() {

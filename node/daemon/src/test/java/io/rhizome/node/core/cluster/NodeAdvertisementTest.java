@@ -11,6 +11,7 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.gossip.transport.NoStreamTransport;
 import io.rhizome.node.GossipMembers;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.discovery.Interfaces;
 import io.rhizome.node.core.discovery.OwnAddress;
 import java.net.InetAddress;
@@ -60,7 +61,8 @@ class NodeAdvertisementTest {
 
   @Test
   void advertisesAddressesCellAndLabels() throws Exception {
-    try (OwnAddress address = new OwnAddress(new Leased(), false, List.of())) {
+    try (OwnAddress address =
+        new OwnAddress(new Leased(), false, List.of(), NodeRuntime.system())) {
       SortedMap<String, String> labels = labels();
       assertThat(new NodeAdvertisement(config(7700), address, labels).state())
           .isEqualTo(
@@ -76,7 +78,7 @@ class NodeAdvertisementTest {
     int port = GossipMembers.freePort(NEW);
     Endpoint there = new Endpoint("127.0.0.1", GossipMembers.freePort("127.0.0.1"));
     try (GossipMembers nodes = new GossipMembers(dir, 2);
-        OwnAddress address = new OwnAddress(machine, false, List.of())) {
+        OwnAddress address = new OwnAddress(machine, false, List.of(), NodeRuntime.system())) {
       GossipLoop other =
           nodes.start(
               1, there, GossipMembers.state(there, "x"), List.of(), new NoStreamTransport());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.discovery.SystemInterfaces;
 import io.rhizome.node.core.identity.NodeCertificate;
@@ -50,10 +51,15 @@ class PortCertificatesTest {
     PolicySnapshot policy = new PolicySnapshot(1, new TreeMap<>(Map.of(key, issued)));
     Path file = config.data().resolve("identity").resolve(NodeCertificate.FILE);
     Files.createDirectories(file);
-    try (OwnAddress address = new OwnAddress(new SystemInterfaces(), false, List.of())) {
+    try (OwnAddress address =
+        new OwnAddress(new SystemInterfaces(), false, List.of(), NodeRuntime.system())) {
       PortCertificates certificates =
           new PortCertificates(
-              config, node, new NodeAdvertisement(config, address, new TreeMap<>()), DiskSeal.NONE);
+              config,
+              node,
+              new NodeAdvertisement(config, address, new TreeMap<>()),
+              DiskSeal.NONE,
+              NodeRuntime.system());
 
       certificates.refresh(policy, Instant.now());
       Files.delete(file);

@@ -4,6 +4,7 @@ package io.rhizome.node.core.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -61,7 +62,8 @@ class LanDiscoveryTest {
           listener.onAnnouncement(mesh, "other", List.of(address("10.0.0.1")), port);
           return () -> opened.add("closed " + at.getHostAddress());
         };
-    try (LanDiscovery lan = new LanDiscovery(echo, "m1", "self", List.of(), told::add)) {
+    try (LanDiscovery lan =
+        new LanDiscovery(echo, "m1", "self", List.of(), told::add, NodeRuntime.system())) {
       lan.announceAt(HERE);
       lan.announceAt(new Endpoint("10.0.0.10", 7700));
       await("10.0.0.9", "closed 10.0.0.9", "10.0.0.10");
@@ -77,7 +79,8 @@ class LanDiscoveryTest {
           opened.add(at.getHostAddress());
           throw new IOException("Operation not permitted");
         };
-    try (LanDiscovery lan = new LanDiscovery(blocked, "m1", "self", List.of(), told::add)) {
+    try (LanDiscovery lan =
+        new LanDiscovery(blocked, "m1", "self", List.of(), told::add, NodeRuntime.system())) {
       lan.announceAt(HERE);
       lan.announceAt(HERE);
       await("10.0.0.9", "10.0.0.9");

@@ -8,6 +8,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.gossip.transport.NoStreamTransport;
 import io.rhizome.node.GossipMembers;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.InetAddress;
@@ -74,7 +75,8 @@ class LanMulticastTest {
     GossipLoop loop = nodes.start(node, at, state(at, "here"), seeds, new NoStreamTransport());
     String mesh = nodes.id(0).toString();
     LanDiscovery discovery =
-        new LanDiscovery(multicast, mesh, nodes.id(node).toString(), seeds, loop::seeds);
+        new LanDiscovery(
+            multicast, mesh, nodes.id(node).toString(), seeds, loop::seeds, NodeRuntime.system());
     discoveries.add(discovery);
     discovery.announceAt(at);
     return loop;

@@ -4,6 +4,7 @@ package io.rhizome.node.core.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -48,7 +49,8 @@ class OwnAddressTest {
   void theDefaultRouteDecides() {
     machine.routed = address("192.168.1.9");
     machine.all = List.of(address("10.0.0.1"), address("192.168.1.9"));
-    assertThat(new OwnAddress(machine, false, List.of()).host()).isEqualTo("192.168.1.9");
+    assertThat(new OwnAddress(machine, false, List.of(), NodeRuntime.system()).host())
+        .isEqualTo("192.168.1.9");
   }
 
   @Test
@@ -63,10 +65,20 @@ class OwnAddressTest {
     Endpoint inVpn = new Endpoint("10.8.0.1", 7700);
 
     assertThat(
-            new OwnAddress(machine, false, List.of(inVpn, new Endpoint("a.example", 7700))).host())
+            new OwnAddress(
+                    machine,
+                    false,
+                    List.of(inVpn, new Endpoint("a.example", 7700)),
+                    NodeRuntime.system())
+                .host())
         .isEqualTo("10.8.0.7");
     assertThat(
-            new OwnAddress(machine, false, List.of(inVpn, new Endpoint("198.18.0.1", 7700))).host())
+            new OwnAddress(
+                    machine,
+                    false,
+                    List.of(inVpn, new Endpoint("198.18.0.1", 7700)),
+                    NodeRuntime.system())
+                .host())
         .isEqualTo("192.168.1.9");
   }
 
@@ -79,22 +91,26 @@ class OwnAddressTest {
             address("8.8.4.4"),
             address("fd00::1"),
             address("10.0.0.1"));
-    assertThat(new OwnAddress(machine, true, List.of()).host()).isEqualTo("10.0.0.1");
+    assertThat(new OwnAddress(machine, true, List.of(), NodeRuntime.system()).host())
+        .isEqualTo("10.0.0.1");
   }
 
   @Test
   void fallsBackToIpv6OnlyIfAllowed() {
     machine.routed6 = address("fd00::7");
-    assertThat(new OwnAddress(machine, true, List.of()).host()).isEqualTo("fd00:0:0:0:0:0:0:7");
-    assertThat(new OwnAddress(machine, false, List.of()).host()).isEqualTo("127.0.0.1");
+    assertThat(new OwnAddress(machine, true, List.of(), NodeRuntime.system()).host())
+        .isEqualTo("fd00:0:0:0:0:0:0:7");
+    assertThat(new OwnAddress(machine, false, List.of(), NodeRuntime.system()).host())
+        .isEqualTo("127.0.0.1");
     machine.routed = address("10.0.0.1");
-    assertThat(new OwnAddress(machine, true, List.of()).host()).isEqualTo("10.0.0.1");
+    assertThat(new OwnAddress(machine, true, List.of(), NodeRuntime.system()).host())
+        .isEqualTo("10.0.0.1");
   }
 
   @Test
   void reportsAnAddressChangeOnce() {
     machine.routed = address("192.168.1.9");
-    OwnAddress own = new OwnAddress(machine, false, List.of());
+    OwnAddress own = new OwnAddress(machine, false, List.of(), NodeRuntime.system());
     own.refresh(() -> changes.add(own.host()));
     machine.routed = address("192.168.1.50");
     own.refresh(() -> changes.add(own.host()));
@@ -105,7 +121,7 @@ class OwnAddressTest {
   @Test
   void anUnpluggedMachineKeepsItsAddress() {
     machine.routed = address("192.168.1.9");
-    OwnAddress own = new OwnAddress(machine, false, List.of());
+    OwnAddress own = new OwnAddress(machine, false, List.of(), NodeRuntime.system());
     machine.routed = null;
     own.refresh(() -> changes.add(own.host()));
     assertThat(own.host()).isEqualTo("192.168.1.9");

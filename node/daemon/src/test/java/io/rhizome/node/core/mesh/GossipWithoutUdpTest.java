@@ -16,6 +16,7 @@ import io.rhizome.gossip.transport.NoStreamTransport;
 import io.rhizome.gossip.transport.StreamTransport;
 import io.rhizome.node.GossipMembers;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.mesh.gossip.GossipStreams;
 import java.io.IOException;
@@ -45,7 +46,7 @@ class GossipWithoutUdpTest {
   private static final long MAX_PAUSE_NANOS = 500_000_000L;
 
   @TempDir Path dir;
-  private final EventLoops loops = new EventLoops(2);
+  private final EventLoops loops = NodeRuntime.system().eventLoops(2);
   private final List<Server> servers = new ArrayList<>();
   private final List<GossipStreams> streams = new ArrayList<>();
   private GossipMembers nodes;

@@ -15,6 +15,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
 import io.rhizome.node.core.identity.MeshTls;
@@ -40,7 +41,8 @@ class MeshConnectionsTest {
   private static final NodeId STRANGER = NodeId.of(new byte[NodeId.BYTES]);
 
   private final EnrolledMembers nobody = EnrollmentFixtures.of(new Roster(List.of(), List.of()));
-  private final MeshConnections connections = new MeshConnections(nobody, TestLinks.none());
+  private final MeshConnections connections =
+      new MeshConnections(nobody, TestLinks.none(), System::nanoTime);
   private final Listening socket = connections.watched(new Listening());
 
   private static final class Listening extends EmbeddedChannel implements ServerChannel {}
@@ -81,7 +83,7 @@ class MeshConnectionsTest {
           }
         };
     Identity self = Identity.loadOrCreate(dir.resolve("node.key"));
-    try (EventLoops loops = new EventLoops(1)) {
+    try (EventLoops loops = NodeRuntime.system().eventLoops(1)) {
       Server server =
           NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
               .channelFactory(

@@ -10,7 +10,7 @@ public final class PeerAuthentication {
   private PeerAuthentication() {}
 
   public static ServerTransportFilter transportFilter(EnrolledMembers enrolled) {
-    return new PeerIdentity(new MeshConnections(enrolled, TestLinks.none()));
+    return new PeerIdentity(new MeshConnections(enrolled, TestLinks.none(), System::nanoTime));
   }
 
   public static ServerInterceptor interceptor(EnrolledMembers enrolled) {

@@ -10,6 +10,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.download.ChunkRange;
 import io.rhizome.node.core.models.download.ModelPorts;
 import io.rhizome.node.core.models.download.PeerDirectory;
@@ -98,7 +99,8 @@ public final class Fakes {
                 Fakes::trusted,
                 new Membership()::view,
                 held -> {},
-                () -> false));
+                () -> false,
+                NodeRuntime.system()));
     SignedManifest manifest = signed(name, 1, "weights");
     BlobWriter writer = models.stage(manifest, manifest.manifest().files().get(0));
     writer.write(ByteBuffer.wrap(bytes("weights")));

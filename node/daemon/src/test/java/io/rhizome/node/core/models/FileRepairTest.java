@@ -8,6 +8,7 @@ import static io.rhizome.node.core.models.Fakes.signed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.FileVerification.State;
 import io.rhizome.node.core.models.download.ModelPorts;
 import io.rhizome.node.core.models.support.ModelException;
@@ -49,7 +50,13 @@ class FileRepairTest {
             directory,
             ModelsConfig.DEFAULT,
             new ModelPorts(
-                engine, source, Fakes::trusted, membership::view, held -> {}, () -> false));
+                engine,
+                source,
+                Fakes::trusted,
+                membership::view,
+                held -> {},
+                () -> false,
+                NodeRuntime.system()));
     membership.holder(1, digits);
     source.holder(1, digits, "weights", "labels");
   }

@@ -6,6 +6,7 @@ import static io.rhizome.node.core.models.Fakes.failure;
 import static io.rhizome.node.core.models.Fakes.signed;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.download.ModelPorts;
 import io.rhizome.node.core.models.store.LoadRules;
 import io.rhizome.node.core.models.support.ModelException;
@@ -54,7 +55,14 @@ class ModelDevicesTest {
     return Models.open(
         directory,
         ModelsConfig.DEFAULT.withDevice(standard),
-        new ModelPorts(engine, source, Fakes::trusted, membership::view, held -> {}, () -> false));
+        new ModelPorts(
+            engine,
+            source,
+            Fakes::trusted,
+            membership::view,
+            held -> {},
+            () -> false,
+            NodeRuntime.system()));
   }
 
   private void restart(DeviceChoice standard) throws Exception {

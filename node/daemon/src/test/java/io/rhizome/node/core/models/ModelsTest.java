@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.download.ChunkRange;
 import io.rhizome.node.core.models.download.ModelPorts;
 import io.rhizome.node.core.models.download.SwarmCalls;
@@ -625,7 +626,13 @@ class ModelsTest {
         directory,
         config,
         new ModelPorts(
-            engine, from, Fakes::trusted, membership::view, advertised::add, () -> false));
+            engine,
+            from,
+            Fakes::trusted,
+            membership::view,
+            advertised::add,
+            () -> false,
+            NodeRuntime.system()));
   }
 
   private void restart() throws IOException {

@@ -7,6 +7,7 @@ import static io.rhizome.node.core.models.Fakes.signed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.access.TestPolicy;
 import io.rhizome.node.core.members.Sightings;
 import io.rhizome.node.core.models.download.ModelPorts;
@@ -48,7 +49,8 @@ class NamedModelsTest {
                 Fakes::trusted,
                 members::view,
                 held -> {},
-                () -> false));
+                () -> false,
+                NodeRuntime.system()));
     for (int version = 1; version <= 3; version++) {
       store(signed("digits", version));
     }

@@ -9,9 +9,11 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.rhizome.mesh.v1.AlertNotice;
+import io.rhizome.node.base.outbound.OutboundHttp;
 import io.rhizome.node.base.outbound.Webhook;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.problem.Severity;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.secret.NodeSecrets;
 import io.rhizome.node.features.alerts.rules.AlertReceiver;
 import io.rhizome.node.keys.DiskSeal;
@@ -20,10 +22,12 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,12 +39,18 @@ class ReceiverClientTest {
        "Invalid JSON payload received. Unknown name \\"version\\" at 'message': Cannot find field."}}
       """;
 
+  @AutoClose private final OutboundHttp http = new OutboundHttp(Map.of(), NodeRuntime.system());
   private final List<JsonNode> messages = new CopyOnWriteArrayList<>();
   private final HttpServer server;
   private final ReceiverClient client;
 
   ReceiverClientTest(@TempDir Path directory) throws IOException {
-    client = new ReceiverClient(new NodeSecrets(directory, Map.of(), DiskSeal.NONE), "node-1");
+    client =
+        new ReceiverClient(
+            new NodeSecrets(directory, Map.of(), DiskSeal.NONE),
+            "node-1",
+            http,
+            InstantSource.system());
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/", this::answer);
     server.start();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.access.TestPolicy;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobId;
@@ -65,7 +66,8 @@ class EligibleSitesTest {
 
   private static Optional<String> objection(String zone, RouteRules rules) {
     ModelNames names = ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE);
-    return new EligibleSites(() -> new Alone(zone, rules), names, "south", "", () -> false)
+    return new EligibleSites(
+            () -> new Alone(zone, rules), names, "south", "", () -> false, NodeRuntime.system())
         .objection(SPEC);
   }
 
@@ -138,7 +140,12 @@ class EligibleSitesTest {
             new JobPlacement(objective, Optional.empty(), false));
     ModelNames names = ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE);
     return new EligibleSites(
-            () -> new Placed(places, List.of(cut)), names, "south", "", () -> false)
+            () -> new Placed(places, List.of(cut)),
+            names,
+            "south",
+            "",
+            () -> false,
+            NodeRuntime.system())
         .avoided(spec, Request.entering("digits", 0, 9));
   }
 
@@ -162,7 +169,13 @@ class EligibleSitesTest {
     SortedMap<NodeId, Place> places = new TreeMap<>();
     ModelNames names = ModelNames.watching(new TestPolicy(0).store(), model -> Holders.NONE);
     EligibleSites sites =
-        new EligibleSites(() -> new Placed(places, List.of()), names, "south", "", () -> false);
+        new EligibleSites(
+            () -> new Placed(places, List.of()),
+            names,
+            "south",
+            "",
+            () -> false,
+            NodeRuntime.system());
     Job job = new Job(SPEC, 1, 0);
     places.put(node(1), place("north", 0, 0).withLink(LinkState.CAP_SPENT));
     assertThat(sites.apply(job)).extracting("site").containsExactly("north");

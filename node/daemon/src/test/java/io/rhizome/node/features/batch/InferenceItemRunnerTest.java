@@ -13,6 +13,7 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.access.TestPolicy;
@@ -60,6 +61,7 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -80,7 +82,7 @@ class InferenceItemRunnerTest {
   private final RecordingRouting routing = new RecordingRouting();
   private final List<NodeId> avoided = new ArrayList<>();
   private final TestPolicy policy = new TestPolicy(0);
-  @AutoClose private final EventLoops loops = new EventLoops(1);
+  @AutoClose private final EventLoops loops = NodeRuntime.system().eventLoops(1);
   private final Access access = Access.watching(policy.store(), "", () -> 0, () -> 0);
   private final Serving serving = serving(routing);
   private final InferenceItemRunner items =
@@ -132,8 +134,7 @@ class InferenceItemRunnerTest {
         routing,
         new AdmissionDriver(new AdmissionConfig(8, 8, 64), System::nanoTime),
         new InFlightBytes(1_000_000, System::nanoTime),
-        System::nanoTime,
-        () -> new Random(1));
+        new NodeRuntime(System::nanoTime, InstantSource.system(), () -> new Random(1)));
   }
 
   private static MembershipView alone() {

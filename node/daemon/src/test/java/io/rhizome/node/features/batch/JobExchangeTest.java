@@ -17,6 +17,7 @@ import io.rhizome.mesh.v1.JobExchangeGrpc;
 import io.rhizome.node.GossipMembers;
 import io.rhizome.node.base.runtime.BlockingCalls;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.MeshChannels;
@@ -61,7 +62,7 @@ class JobExchangeTest {
   private static final Job JOB = job("north");
 
   @TempDir Path dir;
-  private final EventLoops loops = new EventLoops(1);
+  private final EventLoops loops = NodeRuntime.system().eventLoops(1);
   private final ExecutorService blocking = Executors.newFixedThreadPool(2);
 
   /** The jobs of the two southern nodes, in the order in which they are asked. */
@@ -111,7 +112,7 @@ class JobExchangeTest {
             .callExecutor(BlockingCalls.of(JobExchangeGrpc.getServiceDescriptor(), blocking))
             .addService(
                 ServerInterceptors.intercept(
-                    new JobExchangeService(known, () -> members),
+                    new JobExchangeService(known, () -> members, System::nanoTime),
                     new CallingPeer(),
                     PeerAuthentication.interceptor(nodes.enrolled())))
             .build()
@@ -144,7 +145,8 @@ class JobExchangeTest {
   }
 
   private OtherSites from(MeshChannels channels) {
-    return new GrpcOtherSites(channels, () -> members, job -> List.of(), spec -> RelayRule.ANY);
+    return new GrpcOtherSites(
+        channels, () -> members, job -> List.of(), spec -> RelayRule.ANY, System::nanoTime);
   }
 
   private void handOver(OtherSites sites, Job job) throws IOException {

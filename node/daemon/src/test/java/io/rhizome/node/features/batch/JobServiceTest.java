@@ -17,6 +17,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
 import io.rhizome.node.base.runtime.BlockingCalls;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.access.ApiKey;
@@ -107,7 +108,8 @@ class JobServiceTest {
                 jobs,
                 access,
                 ModelNames.watching(policy.store(), model -> Holders.NONE),
-                name -> name),
+                name -> name,
+                NodeRuntime.system()),
             () -> manual,
             task -> {
               if (busy) {

@@ -16,6 +16,7 @@ import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Relaying;
 import io.rhizome.node.GossipMembers;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.MeshChannels;
@@ -51,7 +52,7 @@ class SiteJobServiceTest {
   private static final Digest DIGEST = Digest.sha256(ANSWER);
 
   @TempDir Path dir;
-  private final EventLoops loops = new EventLoops(1);
+  private final EventLoops loops = NodeRuntime.system().eventLoops(1);
   private final ExecutorService blocking = Executors.newFixedThreadPool(1);
   private final ExecutorService siteThreads = Executors.newFixedThreadPool(1);
   private final CountDownLatch end = new CountDownLatch(1);
@@ -81,7 +82,8 @@ class SiteJobServiceTest {
             .callExecutor(SiteJobService.blockingOn(siteThreads))
             .addService(
                 ServerInterceptors.intercept(
-                    new SiteJobService(journal, () -> part, () -> 7, node -> true),
+                    new SiteJobService(
+                        journal, () -> part, () -> 7, node -> true, System::nanoTime),
                     new CallingPeer(),
                     PeerAuthentication.interceptor(nodes.enrolled())))
             .build()
@@ -89,7 +91,9 @@ class SiteJobServiceTest {
     members = membership(new Endpoint("127.0.0.1", server.getPort()));
     MeshTls tls = new MeshTls(nodes.identity(0), nodes.enrolled());
     channels = new MeshChannels(loops, tls, () -> members, 1 << 20, new LinkTraffic("", any -> ""));
-    peers = new GrpcSitePeers(channels, () -> members, "north", relay -> "wrong zone");
+    peers =
+        new GrpcSitePeers(
+            channels, () -> members, "north", relay -> "wrong zone", System::nanoTime);
     other = nodes.id(1).toString();
   }
 

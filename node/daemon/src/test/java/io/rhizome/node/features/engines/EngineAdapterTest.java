@@ -13,6 +13,7 @@ import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineFailure;
@@ -44,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
  * of llama.cpp build 9222.
  */
 class EngineAdapterTest {
-  private static final EventLoops LOOPS = new EventLoops(1);
+  private static final EventLoops LOOPS = NodeRuntime.system().eventLoops(1);
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String HELLO = "{'model':'m','messages':[{'role':'user','content':'Hi'}]%s}";
   private static final String WHOLE =

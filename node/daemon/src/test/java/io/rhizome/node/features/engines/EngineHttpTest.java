@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.EventLoop;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.StreamHandle;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class EngineHttpTest {
-  private static final EventLoops LOOPS = new EventLoops(2);
+  private static final EventLoops LOOPS = NodeRuntime.system().eventLoops(2);
   private static final EngineHttp HTTP = new EngineHttp(LOOPS, Runnable::run);
 
   private final RecordedReply reply = new RecordedReply();

@@ -15,6 +15,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.EngineRequest;
@@ -39,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class EngineRegistryTest {
-  private static final EventLoops LOOPS = new EventLoops(1);
+  private static final EventLoops LOOPS = NodeRuntime.system().eventLoops(1);
   private static final NodeId LOWER = id(1);
   private static final NodeId SELF = id(2);
   private static final String LIST =

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -32,7 +33,7 @@ final class ZmqPortTest {
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       number = free.getLocalPort();
     }
-    port = new ZmqPort("127.0.0.1", number, this::echo);
+    port = new ZmqPort("127.0.0.1", number, this::echo, NodeRuntime.system());
     port.start();
   }
 
@@ -77,7 +78,7 @@ final class ZmqPortTest {
 
   @Test
   void namesTheSettingIfThePortIsTaken() {
-    assertThatThrownBy(() -> new ZmqPort("127.0.0.1", number, this::echo))
+    assertThatThrownBy(() -> new ZmqPort("127.0.0.1", number, this::echo, NodeRuntime.system()))
         .hasMessageContaining("frigate.port");
   }
 

@@ -7,6 +7,7 @@ import io.grpc.Status;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.LiveNode;
 import io.rhizome.mesh.v1.LiveReport;
+import io.rhizome.node.base.runtime.TestRuntimes;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
 import io.rhizome.v1.NodeActivity;
@@ -30,7 +31,7 @@ class LiveReportsTest implements LiveReports.Source {
           "here",
           () -> new ReportOwners(nodes, (site, other) -> other.equals("ship")),
           this,
-          () -> nanos);
+          TestRuntimes.withNanos(() -> nanos));
 
   @Override
   public CompletableFuture<LiveReport> ofNode(ReportingNode node) {

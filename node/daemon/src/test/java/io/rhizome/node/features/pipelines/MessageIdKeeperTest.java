@@ -4,6 +4,7 @@ package io.rhizome.node.features.pipelines;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.mesh.v1.MessageSerials;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,7 @@ class MessageIdKeeperTest {
       throws IOException {
     MessageSerials notes = MessageSerials.newBuilder().setReusesNumbers(true).build();
     Path file = Files.write(dir.resolve("door"), notes.toByteArray());
-    MessageIdKeeper keeper = new MessageIdKeeper(file, Runnable::run, 0);
+    MessageIdKeeper keeper = new MessageIdKeeper(file, Runnable::run, 0, NodeRuntime.system());
     assertThat(keeper.onRound(1)).isEmpty();
     assertThat(file).exists();
 
@@ -29,6 +30,7 @@ class MessageIdKeeperTest {
   void aDamagedFileDoesNotStopThePipeline(@TempDir Path dir) throws IOException {
     Path file = Files.write(dir.resolve("door"), new byte[] {-1, -1});
 
-    assertThat(new MessageIdKeeper(file, Runnable::run, 0).onRound(1)).isEmpty();
+    assertThat(new MessageIdKeeper(file, Runnable::run, 0, NodeRuntime.system()).onRound(1))
+        .isEmpty();
   }
 }

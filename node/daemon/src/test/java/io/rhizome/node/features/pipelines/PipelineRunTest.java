@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.google.protobuf.ByteString;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.features.pipelines.sources.SourceInput;
 import io.rhizome.node.features.pipelines.steps.StepResult;
@@ -36,7 +37,7 @@ class PipelineRunTest {
 
   private final BlockingQueue<CompletableFuture<StepResult>> calls = new LinkedBlockingQueue<>();
   private final List<String> acknowledged = new CopyOnWriteArrayList<>();
-  private final RecentResults recent = new RecentResults();
+  private final RecentResults recent = new RecentResults(NodeRuntime.system());
   private final PipelineStats stats = new PipelineStats(0);
 
   private PipelineRun start(String source) throws IOException {
@@ -53,7 +54,8 @@ class PipelineRunTest {
           return call;
         },
         publisher,
-        stats);
+        stats,
+        NodeRuntime.system());
   }
 
   private SourceInput input(String id) {

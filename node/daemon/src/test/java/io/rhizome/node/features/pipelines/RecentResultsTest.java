@@ -3,11 +3,12 @@ package io.rhizome.node.features.pipelines;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class RecentResultsTest {
-  private final RecentResults recent = new RecentResults();
+  private final RecentResults recent = new RecentResults(NodeRuntime.system());
 
   @Test
   void aCursorGetsEachResultOnceAndCountsTheForgottenOnes() {
@@ -25,7 +26,7 @@ class RecentResultsTest {
 
   @Test
   void theCursorOfAnotherOwnerGetsAllResults() {
-    RecentResults other = new RecentResults();
+    RecentResults other = new RecentResults(NodeRuntime.system());
     other.add("old");
     recent.add("new");
 

@@ -8,9 +8,11 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.google.protobuf.ByteString;
 import io.rhizome.node.base.queue.DiskQueue;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.secret.NodeSecrets;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.features.pipelines.sinks.SinkQueues;
+import io.rhizome.node.features.pipelines.sinks.TestOutlets;
 import io.rhizome.node.features.pipelines.sources.SourceInput;
 import io.rhizome.node.features.pipelines.steps.StepResult;
 import io.rhizome.node.keys.DiskSeal;
@@ -44,13 +46,14 @@ class ResultPublisherTest {
             ModelInferResponse.getDefaultInstance());
 
     try (SinkQueues sinks =
-        new SinkQueues(spec, dir, new NodeSecrets(dir, Map.of(), DiskSeal.NONE))) {
+        new SinkQueues(
+            spec, dir, TestOutlets.with(new NodeSecrets(dir, Map.of(), DiskSeal.NONE)))) {
       new ResultPublisher(
               "p",
               "node",
               Objects.requireNonNull(spec.source()),
               sinks.openAll(),
-              new RecentResults())
+              new RecentResults(NodeRuntime.system()))
           .publish(new SourceInput("first", "t", ByteString.EMPTY, 0, 0, () -> {}), huge, false);
     }
 

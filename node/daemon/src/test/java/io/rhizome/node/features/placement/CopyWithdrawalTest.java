@@ -70,7 +70,8 @@ class CopyWithdrawalTest {
             new MissedWithdrawals(dir.resolve("missed"), mesh::members),
             mesh::membership,
             new PlacementPeers(
-                new PeerCalls(node -> ClientInterceptors.intercept(channel, new NoDeadline()))),
+                new PeerCalls(node -> ClientInterceptors.intercept(channel, new NoDeadline())),
+                System::nanoTime),
             Runnable::run);
 
     mesh.peerStatus = Member.Status.DEAD;

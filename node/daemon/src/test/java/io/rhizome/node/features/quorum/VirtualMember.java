@@ -9,6 +9,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.coordinate.Coordinate;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.policy.EpochStatement;
@@ -143,7 +144,8 @@ final class VirtualMember {
         epochs,
         membership,
         new AllAdmitted(),
-        links);
+        links,
+        NodeRuntime.system());
   }
 
   static NodeId node(int first) {

@@ -4,6 +4,7 @@ package io.rhizome.node.features.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.features.rollout.AnswerComparison.By;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.scheduler.rollout.Agreement;
@@ -90,7 +91,8 @@ final class AnswerComparisonTest {
   @Test
   void aMeterRunsOneRequestAtATimeAndABoundedNumberInARound() {
     RolloutPlan plan = new RolloutPlan(1, 2, List.of(), 20, 1, new CanaryAnalysis(1, 10, 0, 1));
-    ComparisonMeter meter = new ComparisonMeter(plan, new AnswerComparison(By.AUTO, 100, 0.98));
+    ComparisonMeter meter =
+        new ComparisonMeter(plan, new AnswerComparison(By.AUTO, 100, 0.98), NodeRuntime.system());
     byte[] old = answer("y INT64 1 1").toBuilder().setModelVersion("1").build().toByteArray();
     byte[] next = answer("y INT64 1 2").toBuilder().setModelVersion("2").build().toByteArray();
     for (int i = 0; i < ComparisonMeter.MAX_PER_ROUND; i++) {

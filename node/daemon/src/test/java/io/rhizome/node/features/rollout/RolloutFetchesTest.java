@@ -13,6 +13,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.GetRolloutFetchRequest;
 import io.rhizome.mesh.v1.RolloutFetch;
 import io.rhizome.mesh.v1.RolloutPeerServiceGrpc.RolloutPeerServiceImplBase;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.models.loading.RunningLoad;
 import io.rhizome.node.core.models.support.LoadProgress;
@@ -93,7 +94,8 @@ class RolloutFetchesTest {
         (model, asked) ->
             Optional.of(new RunningLoad("digits", progress, BYTES_PER_SECOND))
                 .filter(load -> load.model().equals(model) && asked == version),
-        new PeerCalls(channels::get));
+        new PeerCalls(channels::get),
+        NodeRuntime.system());
   }
 
   private static BindableService service(RolloutFetches fetches) {

@@ -12,6 +12,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.mesh.v1.ListEngineModelsRequest;
 import io.rhizome.mesh.v1.ListEngineModelsResponse;
+import io.rhizome.node.base.runtime.TestRuntimes;
 import io.rhizome.node.core.engines.AttachedEngines;
 import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.EngineResidency;
@@ -40,7 +41,8 @@ class EngineDetailsTest {
   private final Forwarder wire =
       stub(Forwarder.class, arguments -> query((ListEngineModelsRequest) arguments[1]));
   private final EngineDetails entry =
-      new EngineDetails(AttachedEngines.NONE, wire, () -> members, nowNanos::get);
+      new EngineDetails(
+          AttachedEngines.NONE, wire, () -> members, TestRuntimes.withNanos(nowNanos::get));
 
   /** An implementation of the one method that {@link EngineDetails} calls. */
   private static <T, R> T stub(Class<T> type, Function<Object[], R> answer) {
@@ -55,7 +57,9 @@ class EngineDetailsTest {
     if (!reachable) {
       return CompletableFuture.failedFuture(new IOException("no route"));
     }
-    sent.add(new EngineDetails(engines, wire, () -> members, nowNanos::get).answer(request));
+    sent.add(
+        new EngineDetails(engines, wire, () -> members, TestRuntimes.withNanos(nowNanos::get))
+            .answer(request));
     return CompletableFuture.completedFuture(sent.get(sent.size() - 1));
   }
 

@@ -83,6 +83,11 @@ final class ModelNamesTest {
             "digits",
             new VersionSteering() {
               @Override
+              public long nowNanos() {
+                return 0;
+              }
+
+              @Override
               public VersionSplit split() {
                 return new VersionSplit(1, 2, percent, percent > 0);
               }

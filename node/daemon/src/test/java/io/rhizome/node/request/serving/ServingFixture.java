@@ -13,6 +13,7 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.core.members.Sightings;
@@ -49,6 +50,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -156,8 +158,7 @@ final class ServingFixture {
             routing,
             new AdmissionDriver(new AdmissionConfig(8, 8, 64), timers::now),
             new InFlightBytes(maxInFlightBytes, timers::now),
-            timers::now,
-            () -> new Random(1));
+            new NodeRuntime(timers::now, InstantSource.system(), () -> new Random(1)));
     view = serving.view();
   }
 

@@ -14,7 +14,9 @@ import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.outbound.HttpAnswer;
+import io.rhizome.node.base.outbound.OutboundHttp;
 import io.rhizome.node.base.queue.DiskQueue;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.request.serving.TraceContext;
 import io.rhizome.node.request.serving.Tracing.Span;
 import io.rhizome.node.request.serving.reply.ErrorCode;
@@ -27,12 +29,14 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,6 +47,7 @@ class OtlpTracingTest {
   private static final Request FORWARDED =
       REQUEST.forwardedBy(NodeId.ofPublicKey(new byte[] {1}), null);
 
+  @AutoClose private final OutboundHttp http = new OutboundHttp(Map.of(), NodeRuntime.system());
   private final InMemorySpanExporter spans = InMemorySpanExporter.create();
   private final CountDownLatch collectorMayAnswer = new CountDownLatch(1);
   private final Path directory;
@@ -70,7 +75,7 @@ class OtlpTracingTest {
     return new OtlpTracing(
         SimpleSpanProcessor.create(spans),
         new SpanCounts(),
-        new SpanSpool(queue(), request -> HttpAnswer.of(200), System::nanoTime),
+        new SpanSpool(queue(), request -> HttpAnswer.of(200), NodeRuntime.system()),
         "id",
         name);
   }
@@ -170,7 +175,9 @@ class OtlpTracingTest {
                 "Authorization=Basic%20a+b=,",
                 queue(),
                 "id",
-                "entry");
+                "entry",
+                http,
+                NodeRuntime.system());
         try (tracing) {
           tracing.arrived(REQUEST, null).end();
           Awaitility.await()
@@ -194,7 +201,14 @@ class OtlpTracingTest {
       assertThatThrownBy(
               () ->
                   OtlpTracing.to(
-                      URI.create("http://127.0.0.1:9"), "", headers, queue(), "id", "entry"))
+                      URI.create("http://127.0.0.1:9"),
+                      "",
+                      headers,
+                      queue(),
+                      "id",
+                      "entry",
+                      http,
+                      NodeRuntime.system()))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageStartingWith("OTEL_EXPORTER_OTLP_HEADERS: ")
           .hasNoCause()
@@ -207,7 +221,9 @@ class OtlpTracingTest {
   void keepsSpansWithoutBlockingIfTheCollectorHangs() throws IOException {
     int sent = 5_000;
     try (Collector collector = new Collector(new ConcurrentLinkedQueue<>(), collectorMayAnswer);
-        OtlpTracing tracing = OtlpTracing.to(collector.url(), "", null, queue(), "id", "entry")) {
+        OtlpTracing tracing =
+            OtlpTracing.to(
+                collector.url(), "", null, queue(), "id", "entry", http, NodeRuntime.system())) {
       for (int i = 0; i < sent; i++) {
         tracing.arrived(REQUEST, null).end();
       }

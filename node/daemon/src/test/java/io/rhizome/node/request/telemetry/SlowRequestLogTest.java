@@ -3,6 +3,7 @@ package io.rhizome.node.request.telemetry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.node.request.serving.TraceContext;
@@ -21,7 +22,8 @@ class SlowRequestLogTest {
   private final List<String> lines = new ArrayList<>();
   private long nowNanos;
   private final SlowRequestLog log =
-      new SlowRequestLog(Duration.ofMillis(500), new TraceIds(), () -> nowNanos, lines::add);
+      new SlowRequestLog(
+          Duration.ofMillis(500), new TraceIds(NodeRuntime.system()), () -> nowNanos, lines::add);
 
   @Test
   void logsTheLocalQueueAndRunTimes() {

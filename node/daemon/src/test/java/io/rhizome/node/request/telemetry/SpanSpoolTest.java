@@ -11,6 +11,7 @@ import io.opentelemetry.sdk.trace.data.StatusData;
 import io.rhizome.node.base.outbound.HttpAnswer;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.queue.DiskQueue;
+import io.rhizome.node.base.runtime.TestRuntimes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,7 @@ class SpanSpoolTest {
         new SpanSpool(
             DiskQueue.open(directory.resolve("spans"), maxBytes, DiskQueue.WhenFull.DROP_OLDEST),
             this::collect,
-            nanos::get);
+            TestRuntimes.withNanos(nanos::get));
     spool.start();
     return spool;
   }

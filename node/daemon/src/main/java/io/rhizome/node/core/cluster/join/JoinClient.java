@@ -18,6 +18,7 @@ import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.mesh.v1.JoinStatement;
 import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.TokenKey;
@@ -55,6 +56,7 @@ public final class JoinClient {
   private final Identity self;
   private final MeshTls tls;
   private final JoinToken token;
+  private final NodeRuntime runtime;
 
   /** The answer of the seed that admitted the node. */
   public record Joined(Endpoint seed, JoinResponse response) {}
@@ -68,8 +70,9 @@ public final class JoinClient {
     }
   }
 
-  public JoinClient(Identity self, JoinToken token) {
+  public JoinClient(Identity self, JoinToken token, NodeRuntime runtime) {
     this.self = self;
+    this.runtime = runtime;
     this.tls = new MeshTls(self, Enrollments.NONE);
     this.token = token;
   }
@@ -142,7 +145,7 @@ public final class JoinClient {
             .sslContext(tls.client(NodeId.of(seed.getNode().toByteArray())))
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
             .disableRetry();
-    EventLoops loops = new EventLoops(1);
+    EventLoops loops = runtime.eventLoops(1);
     ConnectionTimeouts.installUnmeasured(builder, loops, roundTrip);
     ManagedChannel channel = builder.build();
     try {

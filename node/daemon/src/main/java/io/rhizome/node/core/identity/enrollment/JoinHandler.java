@@ -7,6 +7,7 @@ import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinRequest;
 import io.rhizome.mesh.v1.JoinStatement;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.Nonces;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
@@ -19,15 +20,13 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.ResourceKey;
 import java.security.PublicKey;
-import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
 
 /**
  * Admits a joining node by proposing its statement under its token. The voters decide whether the
@@ -36,18 +35,19 @@ import java.util.function.LongSupplier;
 public final class JoinHandler {
   private static final int MAX_AT_ONCE = 32;
   private static final int ATTEMPTS = 40;
-  private static final long PAUSE_MILLIS = 50;
+  private static final Duration PAUSE = Duration.ofMillis(50);
 
   private final NodeId self;
   private final PolicyStore store;
   private final Nonces nonces;
-  private final SecureRandom random = new SecureRandom();
+  private final NodeRuntime runtime;
   private final AtomicInteger joining = new AtomicInteger();
 
-  public JoinHandler(NodeId self, PolicyStore store, LongSupplier nanoClock) {
+  public JoinHandler(NodeId self, PolicyStore store, NodeRuntime runtime) {
     this.self = self;
     this.store = store;
-    this.nonces = new Nonces(nanoClock);
+    this.runtime = runtime;
+    this.nonces = new Nonces(runtime::nanos);
   }
 
   /** Issues the nonce for a join statement. */
@@ -136,7 +136,7 @@ public final class JoinHandler {
               return conflict && left > 1
                   ? CompletableFuture.supplyAsync(
                           () -> attempt(joiner, statement, request, left - 1),
-                          CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS))
+                          runtime.delayed(PAUSE))
                       .thenCompose(again -> again)
                   : CompletableFuture.failedFuture(cause);
             });
@@ -153,7 +153,7 @@ public final class JoinHandler {
     Roster.Entry entry =
         new Roster.Entry(statement.getName(), id, joiner, new TreeMap<>(statement.getLabelsMap()));
     return new Proposal(
-        ProposalId.random(random),
+        ProposalId.random(runtime.entropy()),
         statement.getMesh(),
         policy.version(),
         List.of(

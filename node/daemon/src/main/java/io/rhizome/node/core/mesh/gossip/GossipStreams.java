@@ -71,7 +71,7 @@ public final class GossipStreams implements StreamTransport, BindableService, Au
   public GossipStreams(
       NodeId self, EventLoops loops, MeshTls tls, EnrolledMembers enrolled, LinkProfiles links)
       throws SSLException {
-    this(self, loops, tls, enrolled, links, System::nanoTime);
+    this(self, loops, tls, enrolled, links, loops.runtime()::nanos);
   }
 
   GossipStreams(

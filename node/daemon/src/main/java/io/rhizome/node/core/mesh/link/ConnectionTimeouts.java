@@ -61,7 +61,7 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
             link,
             watch,
             (task, nanos) -> loops.current().schedule(task, nanos, TimeUnit.NANOSECONDS),
-            System::nanoTime);
+            loops.runtime()::nanos);
     builder
         .intercept(calls)
         .channelFactory(

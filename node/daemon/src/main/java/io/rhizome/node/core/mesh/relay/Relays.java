@@ -63,7 +63,7 @@ public final class Relays implements AutoCloseable {
   private final MeshChannels channels;
   private final GossipStreams streams;
   private final Circuits circuits;
-  private final DialBackCheck check = new DialBackCheck(System.nanoTime());
+  private final DialBackCheck check;
   private RelayAdvice advice = RelayAdvice.NONE;
   private List<NodeId> logged = List.of();
 
@@ -79,6 +79,7 @@ public final class Relays implements AutoCloseable {
     this.membership = membership;
     this.channels = channels;
     this.streams = streams;
+    check = new DialBackCheck(loops.runtime().nanos());
     this.circuits = new Circuits(self, loops, channels.links(), enrolled::isNode, this::invite);
   }
 
@@ -148,7 +149,7 @@ public final class Relays implements AutoCloseable {
     if (own == null) {
       return;
     }
-    NodeId peer = check.onTick(System.nanoTime(), view);
+    NodeId peer = check.onTick(loops.runtime().nanos(), view);
     if (peer != null) {
       askToDialBack(peer, own.state().mesh());
     }
@@ -201,9 +202,9 @@ public final class Relays implements AutoCloseable {
                 (response, error) -> {
                   synchronized (this) {
                     if (error == null) {
-                      check.onAnswer(System.nanoTime(), response.getReached());
+                      check.onAnswer(loops.runtime().nanos(), response.getReached());
                     } else {
-                      check.onNoAnswer(System.nanoTime());
+                      check.onNoAnswer(loops.runtime().nanos());
                     }
                   }
                 });

@@ -2,6 +2,7 @@
 package io.rhizome.node.core.models.download;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.core.models.support.ModelException.Code;
 import io.rhizome.store.Chunk;
@@ -20,6 +21,7 @@ import io.rhizome.store.swarm.LocatedChunks;
 import io.rhizome.store.swarm.Offer;
 import io.rhizome.store.swarm.SwarmPeer;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;
@@ -55,7 +57,7 @@ public final class FileFetch {
   private static final Logger LOG = LoggerFactory.getLogger(FileFetch.class);
   private static final long PEERS_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long REPORT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final long LAST_TELL_SECONDS = 30;
+  private static final Duration LAST_TELL_LIMIT = Duration.ofSeconds(30);
 
   /** Holdings that peers send are dropped above this many queued events. Peers repeat them. */
   private static final int MAX_EVENTS = 1_024;
@@ -78,6 +80,7 @@ public final class FileFetch {
 
   private final SortedSet<NodeId> senders = new TreeSet<>();
   private final ReusedChunks reused;
+  private final NodeRuntime runtime;
   private volatile Holdings holdings;
   private long reportedAt;
   private @Nullable DownloadStep end;
@@ -111,12 +114,14 @@ public final class FileFetch {
       PartialFile partial,
       ChunkIndex index,
       Download download,
-      Surroundings around) {
+      Surroundings around,
+      NodeRuntime runtime) {
     this.file = file;
     this.partial = partial;
     this.index = index;
     this.download = download;
     this.around = around;
+    this.runtime = runtime;
     this.checkpoints = new FileCheckpoints(partial, around.settling());
     this.holdings = download.holdings();
     this.reused = new ReusedChunks(holdings.have(), around.getsReused());
@@ -157,10 +162,10 @@ public final class FileFetch {
    */
   SortedSet<NodeId> run() throws ModelException, IOException {
     try {
-      long peersAt = System.nanoTime();
+      long peersAt = runtime.nanos();
       reportedAt = peersAt;
       while (end == null) {
-        long now = System.nanoTime();
+        long now = runtime.nanos();
         download.requestsWait(around.requestsWait().getAsBoolean());
         if (now - peersAt >= 0) {
           List<SwarmPeer> contacts = around.contacts().get();
@@ -174,7 +179,7 @@ public final class FileFetch {
         } else {
           long wait = Math.min(download.nextDeadlineNanos() - now, peersAt - now);
           Event event = events.poll(wait, TimeUnit.NANOSECONDS);
-          now = System.nanoTime();
+          now = runtime.nanos();
           noteMovingAsks(now);
           execute(event == null ? List.of() : event.apply(now));
         }
@@ -196,7 +201,7 @@ public final class FileFetch {
   /** Cancels a call. After a success, it gets time to tell its peer that all chunks are here. */
   private void abandon(CompletableFuture<?> call) {
     if (end instanceof DownloadStep.Complete) {
-      var unused = call.orTimeout(LAST_TELL_SECONDS, TimeUnit.SECONDS);
+      var unused = runtime.orTimeout(call, LAST_TELL_LIMIT);
     } else {
       call.cancel(true);
     }
@@ -238,7 +243,7 @@ public final class FileFetch {
   private List<DownloadStep> verify(int chunk) throws IOException {
     Boolean known = verdicts.remove(chunk);
     boolean matches = known != null ? known : partial.verify(index.chunks().get(chunk));
-    List<DownloadStep> steps = download.onVerified(System.nanoTime(), chunk, matches);
+    List<DownloadStep> steps = download.onVerified(runtime.nanos(), chunk, matches);
     // Peers may ask for the chunk as soon as they are told of it.
     holdings = download.holdings();
     report();
@@ -249,7 +254,7 @@ public final class FileFetch {
   }
 
   private void report() {
-    reportedAt = System.nanoTime();
+    reportedAt = runtime.nanos();
     around.progress().report(download.bytesHere(), download.peersAsked());
   }
 
@@ -313,10 +318,10 @@ public final class FileFetch {
             ? new ChunkRange(file.digest(), chunk, ask.chunk(), ask.offset(), ask.length())
             : new ChunkRange(stored.file(), stored.copyOf(chunk), -1, ask.offset(), ask.length());
     // The time of the last bytes tells of the path. The answer may then wait for a thread.
-    AtomicLong bytesAt = new AtomicLong(System.nanoTime());
+    AtomicLong bytesAt = new AtomicLong(runtime.nanos());
     Runnable onBytes =
         () -> {
-          bytesAt.set(System.nanoTime());
+          bytesAt.set(runtime.nanos());
           moving.put(ask.number(), ask);
         };
     follow(
@@ -354,9 +359,7 @@ public final class FileFetch {
     senders.add(ask.peer());
     around.progress().received(ask.length());
     return download.onRange(
-        System.nanoTime(),
-        ask,
-        new Arrival(arrivedAt, fetched.peerNanos(), fetched.requestsWait()));
+        runtime.nanos(), ask, new Arrival(arrivedAt, fetched.peerNanos(), fetched.requestsWait()));
   }
 
   private List<DownloadStep> fail(long nowNanos, Call call, Throwable failure) {

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +41,7 @@ final class HolderRequests<T> {
   private final SortedSet<NodeId> answered = new TreeSet<>();
   private final SortedSet<NodeId> forbidding = new TreeSet<>();
   private final Map<NodeId, String> reasons = new LinkedHashMap<>();
+  private final LongSupplier nanoClock;
 
   /** The answer of a peer. */
   record Answer<T>(NodeId peer, T value) {}
@@ -54,16 +56,18 @@ final class HolderRequests<T> {
       String what,
       Supplier<List<NodeId>> holders,
       BiFunction<NodeId, Runnable, CompletableFuture<T>> call,
-      Duration stall) {
+      Duration stall,
+      LongSupplier nanoClock) {
     this.what = what;
     this.holders = holders;
     this.call = call;
     this.stall = stall;
+    this.nanoClock = nanoClock;
   }
 
   /** Returns the answer of the next peer; empty if none is left. Throws only if interrupted. */
   Optional<Answer<T>> next() throws ModelException {
-    long began = System.nanoTime();
+    long began = nanoClock.getAsLong();
     while (true) {
       for (Iterator<NodeId> peers = unanswered().iterator(); peers.hasNext(); ) {
         NodeId peer = peers.next();
@@ -72,7 +76,7 @@ final class HolderRequests<T> {
           return Optional.of(new Answer<>(peer, value.get()));
         }
       }
-      if (unanswered().isEmpty() || System.nanoTime() - began >= stall.toNanos()) {
+      if (unanswered().isEmpty() || nanoClock.getAsLong() - began >= stall.toNanos()) {
         return Optional.empty();
       }
       BoundedWait.sleep(PAUSE, "asking for " + what);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.models.download;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.loading.LoadTracker;
 import io.rhizome.node.core.models.loading.StoreRoom;
 import io.rhizome.node.core.models.store.Inventory;
@@ -81,7 +82,8 @@ public final class ModelDownloads implements AutoCloseable {
       ModelFetcher fetcher,
       RunningFetches running,
       LoadTracker tracker,
-      ModelOperationQueue operations) {
+      ModelOperationQueue operations,
+      NodeRuntime runtime) {
     this.inventory = inventory;
     this.room = room;
     this.fetcher = fetcher;
@@ -89,7 +91,8 @@ public final class ModelDownloads implements AutoCloseable {
     this.tracker = tracker;
     this.operations = operations;
     this.threads =
-        new ModelOperationQueue("rhizome-downloads", THREADS, config.maxQueuedOperations());
+        new ModelOperationQueue(
+            "rhizome-downloads", THREADS, config.maxQueuedOperations(), runtime);
   }
 
   /** Fetches a model unless it is stored and intact, and then runs the last step. */

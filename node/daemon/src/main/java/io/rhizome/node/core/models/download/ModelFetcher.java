@@ -34,7 +34,6 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
-import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -68,8 +67,7 @@ public final class ModelFetcher implements AutoCloseable {
   private final TransferCounters transfers;
 
   /** Has at most one task for each running download. */
-  private final ExecutorService settling =
-      Executors.newCachedThreadPool(work -> new Thread(work, "rhizome-settling"));
+  private final ExecutorService settling;
 
   public ModelFetcher(
       ModelsConfig config,
@@ -83,7 +81,8 @@ public final class ModelFetcher implements AutoCloseable {
     this.ports = ports;
     this.peers = peers;
     this.running = running;
-    this.cap = new RateCap(config.maxBytesPerSecond(), System.nanoTime());
+    settling = Executors.newCachedThreadPool(ports.runtime().threads("rhizome-settling"));
+    this.cap = new RateCap(config.maxBytesPerSecond(), ports.runtime().nanos());
     this.transfers = transfers;
   }
 
@@ -108,9 +107,9 @@ public final class ModelFetcher implements AutoCloseable {
 
   /** Waits briefly for gossip to advertise a model that was just pushed to another node. */
   public NavigableSet<ModelVersion> awaitAdvertised(String name, long counter) {
-    long start = System.nanoTime();
+    long start = ports.runtime().nanos();
     NavigableSet<ModelVersion> versions = advertised(name, counter);
-    while (versions.isEmpty() && System.nanoTime() - start < config.gossipDelay().toNanos()) {
+    while (versions.isEmpty() && ports.runtime().nanos() - start < config.gossipDelay().toNanos()) {
       LockSupport.parkNanos(GOSSIP_POLL_NANOS);
       if (Thread.currentThread().isInterrupted()) {
         return versions;
@@ -131,7 +130,8 @@ public final class ModelFetcher implements AutoCloseable {
             () -> peers.holders(wanted.manifest()),
             (holder, onBytes) ->
                 ports.source().about(name).manifest(holder, wanted.manifest(), onBytes),
-            config.stallTimeout());
+            config.stallTimeout(),
+            ports.runtime()::nanos);
     for (var got = requests.next(); got.isPresent(); got = requests.next()) {
       if (got.get().value().id().equals(wanted.manifest())) {
         return requireWanted(got.get().value(), name, wanted);
@@ -219,7 +219,7 @@ public final class ModelFetcher implements AutoCloseable {
       FetchProgress progress,
       SortedSet<NodeId> earlier)
       throws ModelException, IOException {
-    long started = System.nanoTime();
+    long started = ports.runtime().nanos();
     long before = progress.fetched();
     PartialFile partial = store.resume(file);
     try (partial) {
@@ -231,7 +231,7 @@ public final class ModelFetcher implements AutoCloseable {
           manifest,
           progress.fetched() - before,
           file.bytes(),
-          TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - started),
+          TimeUnit.NANOSECONDS.toMillis(ports.runtime().nanos() - started),
           senders.isEmpty()
               ? "no peer"
               : senders.stream().map(NodeId::shortName).collect(Collectors.joining(", ")));
@@ -284,7 +284,8 @@ public final class ModelFetcher implements AutoCloseable {
               "the chunks of '" + file.name() + "'",
               this::indexGivers,
               (peer, onBytes) -> source.index(peer, file, onBytes),
-              config.stallTimeout());
+              config.stallTimeout(),
+              ports.runtime()::nanos);
       for (var index = indexes.next(); index.isPresent(); index = indexes.next()) {
         if (!tried.contains(index.get().value())) {
           Optional<SortedSet<NodeId>> senders = attempt(index.get().value(), index.get().peer());
@@ -318,8 +319,8 @@ public final class ModelFetcher implements AutoCloseable {
               here,
               config.download(),
               cap,
-              new SplittableRandom(),
-              System.nanoTime());
+              ports.runtime().newRandom(),
+              ports.runtime().nanos());
       progress.report(download.bytesHere(), 0);
       FileFetch fetch =
           new FileFetch(
@@ -335,7 +336,8 @@ public final class ModelFetcher implements AutoCloseable {
                   peer -> peers.mayGetAll(peer, store.manifests()),
                   ports.requestsWait(),
                   progress,
-                  settling));
+                  settling),
+              ports.runtime());
       running.share(file.digest(), fetch);
       try {
         SortedSet<NodeId> senders = fetch.run();

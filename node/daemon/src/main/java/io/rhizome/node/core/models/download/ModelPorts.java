@@ -3,6 +3,7 @@ package io.rhizome.node.core.models.download;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.store.Signers;
 import java.util.List;
@@ -26,4 +27,5 @@ public record ModelPorts(
     Signers signers,
     Supplier<MembershipView> membership,
     Consumer<List<Residency>> advertise,
-    BooleanSupplier requestsWait) {}
+    BooleanSupplier requestsWait,
+    NodeRuntime runtime) {}

@@ -8,12 +8,18 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Publishes the progress of the running fetches and loads to other threads. */
 public final class LoadTracker {
   private final Deque<Step> steps = new ConcurrentLinkedDeque<>();
+  private final LongSupplier nanoClock;
+
+  public LoadTracker(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+  }
 
   /** A fetch or load, which receives progress until it is closed. */
   public final class Step implements Consumer<LoadProgress>, AutoCloseable {
@@ -31,7 +37,7 @@ public final class LoadTracker {
     public void accept(LoadProgress progress) {
       synchronized (this) {
         latest = progress;
-        pace.record(System.nanoTime(), progress.bytesFetched());
+        pace.record(nanoClock.getAsLong(), progress.bytesFetched());
       }
       listener.accept(progress);
     }
@@ -39,7 +45,7 @@ public final class LoadTracker {
     private synchronized Stream<RunningLoad> reported() {
       return latest == null
           ? Stream.empty()
-          : Stream.of(new RunningLoad(model, latest, pace.bytesPerSecond(System.nanoTime())));
+          : Stream.of(new RunningLoad(model, latest, pace.bytesPerSecond(nanoClock.getAsLong())));
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.rhizome.node.executor.devices.DeviceChoice.Placement;
 import io.rhizome.store.SignedManifest;
 import java.io.IOException;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,10 +23,12 @@ public final class ModelLoader {
 
   private final VerifyingLoader engine;
   private final ModelMemory memory;
+  private final LongSupplier nanoClock;
 
-  public ModelLoader(VerifyingLoader engine, ModelMemory memory) {
+  public ModelLoader(VerifyingLoader engine, ModelMemory memory, LongSupplier nanoClock) {
     this.engine = engine;
     this.memory = memory;
+    this.nanoClock = nanoClock;
   }
 
   /** Returns whether the model can be loaded without evicting another. */
@@ -58,8 +61,8 @@ public final class ModelLoader {
   private void load(SignedManifest model, Device device, Consumer<LoadProgress> progress)
       throws ModelException, IOException {
     memory.makeRoomFor(model, device);
-    long startNanos = System.nanoTime();
+    long startNanos = nanoClock.getAsLong();
     engine.load(model, device, progress);
-    memory.onLoaded(model, System.nanoTime() - startNanos);
+    memory.onLoaded(model, nanoClock.getAsLong() - startNanos);
   }
 }

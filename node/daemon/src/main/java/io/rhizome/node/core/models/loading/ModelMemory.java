@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,11 +36,14 @@ public final class ModelMemory {
   private final VerifyingLoader engine;
   private final Inventory inventory;
   private final Map<Digest, Long> loadNanos = new TreeMap<>();
+  private final LongSupplier nanoClock;
 
-  public ModelMemory(Executor executor, VerifyingLoader engine, Inventory inventory) {
+  public ModelMemory(
+      Executor executor, VerifyingLoader engine, Inventory inventory, LongSupplier nanoClock) {
     this.executor = executor;
     this.engine = engine;
     this.inventory = inventory;
+    this.nanoClock = nanoClock;
   }
 
   /** Records the duration of a load. */
@@ -58,14 +62,14 @@ public final class ModelMemory {
    * in time: the executor rejects models that certainly do not fit.
    */
   void makeRoomFor(SignedManifest model, Device device) throws ModelException, IOException {
-    long giveUpNanos = System.nanoTime() + IDLE_WAIT.toNanos();
+    long giveUpNanos = nanoClock.getAsLong() + IDLE_WAIT.toNanos();
     while (!hasRoomFor(model, device)) {
       Optional<List<Digest>> victims = plan(model, device, true);
       if (victims.isPresent()) {
         for (Digest id : victims.get()) {
           evict(inventory.get(id).orElseThrow());
         }
-      } else if (plan(model, device, false).isEmpty() || System.nanoTime() - giveUpNanos > 0) {
+      } else if (plan(model, device, false).isEmpty() || nanoClock.getAsLong() - giveUpNanos > 0) {
         return;
       } else {
         BoundedWait.sleep(POLL_INTERVAL, "loading " + model);
@@ -79,7 +83,7 @@ public final class ModelMemory {
   }
 
   private Optional<List<Digest>> plan(SignedManifest model, Device device, boolean idleOnly) {
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     List<CacheEviction.Idle<Digest>> candidates =
         inventory.loaded().stream()
             .filter(loaded -> inventory.rules(loaded).evictable())

@@ -27,6 +27,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -53,6 +54,7 @@ public final class StoreRoom {
   private final Inventory inventory;
   private final VerifyingLoader engine;
   private final ModelOperationQueue operations;
+  private final LongSupplier nanoClock;
   private volatile Function<Boolean, List<Digest>> expendable = byHand -> List.of();
   private volatile Consumer<Manifest> onDeleted = manifest -> {};
   private volatile @Nullable Refusal refusal;
@@ -70,11 +72,13 @@ public final class StoreRoom {
       ModelsConfig config,
       Inventory inventory,
       VerifyingLoader engine,
-      ModelOperationQueue operations) {
+      ModelOperationQueue operations,
+      LongSupplier nanoClock) {
     this.config = config;
     this.inventory = inventory;
     this.engine = engine;
     this.operations = operations;
+    this.nanoClock = nanoClock;
   }
 
   /**
@@ -120,7 +124,7 @@ public final class StoreRoom {
   /** The reason why the store refused a model recently, unless it has taken one since. */
   private Optional<String> recentRefusal() {
     return Optional.ofNullable(refusal)
-        .filter(last -> System.nanoTime() - last.nanos() < REFUSAL_LIFE.toNanos())
+        .filter(last -> nanoClock.getAsLong() - last.nanos() < REFUSAL_LIFE.toNanos())
         .map(Refusal::message);
   }
 
@@ -220,7 +224,7 @@ public final class StoreRoom {
       }
     }
     refusal =
-        left.map(error -> new Refusal(String.valueOf(error.getMessage()), System.nanoTime()))
+        left.map(error -> new Refusal(String.valueOf(error.getMessage()), nanoClock.getAsLong()))
             .orElse(null);
     if (left.isPresent()) {
       throw withRemedy(left.get());
@@ -284,7 +288,7 @@ public final class StoreRoom {
   }
 
   private List<SignedManifest> candidates(boolean byHand) {
-    long now = System.nanoTime();
+    long now = nanoClock.getAsLong();
     return expendable.apply(byHand).stream()
         .flatMap(id -> inventory.get(id).stream())
         .filter(old -> byHand || !inventory.use(old.id()).wasUsedWithin(USE_LIFE.toNanos(), now))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.models.support;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.support.ModelException.Code;
 import java.io.IOException;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -19,7 +20,7 @@ public final class ModelOperationQueue implements AutoCloseable {
   private final String name;
 
   /** With one thread, operations run in the order of their submission. */
-  public ModelOperationQueue(String name, int count, int maxQueued) {
+  public ModelOperationQueue(String name, int count, int maxQueued, NodeRuntime runtime) {
     this.name = name;
     threads =
         new ThreadPoolExecutor(
@@ -28,7 +29,7 @@ public final class ModelOperationQueue implements AutoCloseable {
             IDLE_SECONDS,
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(maxQueued),
-            work -> new Thread(work, name));
+            runtime.threads(name));
     threads.allowCoreThreadTimeOut(count > 1);
   }
 

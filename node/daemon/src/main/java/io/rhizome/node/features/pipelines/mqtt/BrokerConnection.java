@@ -3,14 +3,10 @@ package io.rhizome.node.features.pipelines.mqtt;
 
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.rhizome.node.base.outbound.Authorities;
-import io.rhizome.node.base.secret.NodeSecrets;
 import io.rhizome.node.core.resources.PipelineSpec.Broker;
 import io.rhizome.node.features.pipelines.mqtt.PublishWindow.Outgoing;
 import java.io.IOException;
@@ -31,22 +27,17 @@ public final class BrokerConnection implements AutoCloseable {
   private static final int PORT = 1883;
   private static final int TLS_PORT = 8883;
 
-  /** One thread serves all connections. It starts with the first. */
-  private static final EventLoopGroup LOOP =
-      new MultiThreadIoEventLoopGroup(
-          1, new DefaultThreadFactory("rhizome-mqtt", true), NioIoHandler.newFactory());
-
+  private final EventLoopGroup loop;
   private final Broker broker;
   private final String clientId;
   private final String password;
   private @Nullable SessionDriver driver;
 
-  /** Prepares a connection, and reads its password. */
-  public BrokerConnection(Broker broker, String clientId, NodeSecrets secrets) throws IOException {
+  BrokerConnection(Broker broker, String clientId, String password, EventLoopGroup loop) {
     this.broker = broker;
     this.clientId = clientId;
-    String secret = broker.login().passwordSecret();
-    password = secret.isEmpty() ? "" : secrets.read(secret);
+    this.password = password;
+    this.loop = loop;
   }
 
   /** Connects without a session, to publish. */
@@ -77,7 +68,7 @@ public final class BrokerConnection implements AutoCloseable {
     Packets packets = new Packets(broker.version5());
     SessionDriver opening = new SessionDriver(channel, packets, reading);
     channel.pipeline().addLast(opening);
-    Future<?> registered = LOOP.register(channel);
+    Future<?> registered = loop.register(channel);
     driver = opening;
     await(registered);
     await(channel.connect(address));

@@ -3,24 +3,26 @@ package io.rhizome.node.features.pipelines.sinks;
 
 import io.rhizome.node.base.queue.Outlet;
 import io.rhizome.node.base.queue.Receipt;
-import io.rhizome.node.base.secret.NodeSecrets;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.features.pipelines.mqtt.BrokerConnection;
+import io.rhizome.node.features.pipelines.mqtt.Brokers;
 import java.io.IOException;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /** Publishes results at QoS 1. */
 final class MqttOutlet implements Outlet {
   private final PipelineSpec.Topic topic;
-  private final NodeSecrets secrets;
+  private final Brokers brokers;
+  private final NodeRuntime runtime;
   private @Nullable BrokerConnection connection;
 
-  MqttOutlet(PipelineSpec.Topic topic, NodeSecrets secrets) {
+  MqttOutlet(PipelineSpec.Topic topic, Brokers brokers, NodeRuntime runtime) {
     this.topic = topic;
-    this.secrets = secrets;
+    this.brokers = brokers;
+    this.runtime = runtime;
   }
 
   /** Brokers commonly allow 20 messages in flight. */
@@ -39,9 +41,8 @@ final class MqttOutlet implements Outlet {
     boolean isNew = false;
     if (open == null || open.isLost()) {
       close();
-      String clientId =
-          "rhizome" + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
-      open = new BrokerConnection(topic.broker(), clientId, secrets);
+      String clientId = "rhizome" + HexFormat.of().toHexDigits(runtime.random().nextLong());
+      open = brokers.prepare(topic.broker(), clientId);
       connection = open;
       open.connect();
       isNew = true;

@@ -8,6 +8,7 @@ import io.rhizome.node.base.queue.Outlet;
 import io.rhizome.node.base.queue.QueueLosses;
 import io.rhizome.node.base.queue.QueueSender;
 import io.rhizome.node.base.queue.SenderThread;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.v1.PipelineSinkInfo;
 import java.io.IOException;
@@ -52,20 +53,14 @@ public final class SinkQueue implements AutoCloseable {
   private final QueueSender senderOfRefused;
   private final SenderThread thread;
 
-  SinkQueue(String pipeline, PipelineSpec.Sink spec, Path directory, Outlet outlet)
-      throws IOException {
-    this(pipeline, spec, directory, outlet, System::nanoTime);
-    thread.start();
-  }
-
-  /** Opens a queue whose caller runs {@link #sendNext}. */
+  /** Opens a queue, which delivers nothing before {@link #start}. */
   SinkQueue(
-      String pipeline, PipelineSpec.Sink spec, Path directory, Outlet outlet, LongSupplier nanos)
+      String pipeline, PipelineSpec.Sink spec, Path directory, Outlet outlet, NodeRuntime runtime)
       throws IOException {
     this.pipeline = pipeline;
     this.spec = spec;
     this.directory = directory;
-    this.nanos = nanos;
+    this.nanos = runtime::nanos;
     queue = DiskQueue.open(directory, spec.queueBytes(), DiskQueue.WhenFull.REFUSE);
     // The second half of the bound lets a result move to the end of a full queue.
     refused =
@@ -81,7 +76,12 @@ public final class SinkQueue implements AutoCloseable {
             (result, reason) -> refused.append(List.of(result)),
             RETRIES_OF_REFUSED,
             nanos);
-    thread = new SenderThread("sink-" + pipeline, this::sendNext, outlet);
+    thread = new SenderThread("sink-" + pipeline, this::sendNext, outlet, runtime);
+  }
+
+  /** Starts the thread that delivers the results. */
+  void start() {
+    thread.start();
   }
 
   /** Counts the results in the directory of a queue that is not open. Blocks. */

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.sinks;
 
-import io.rhizome.node.base.queue.Outlet;
 import io.rhizome.node.base.runtime.PrivateDirectory;
-import io.rhizome.node.base.secret.NodeSecrets;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.store.Digest;
 import io.rhizome.store.FileTrees;
@@ -31,13 +29,13 @@ public final class SinkQueues implements AutoCloseable {
 
   private final PipelineSpec spec;
   private final Path directory;
-  private final NodeSecrets secrets;
+  private final Outlets outlets;
   private final List<SinkQueue> open = new CopyOnWriteArrayList<>();
 
-  public SinkQueues(PipelineSpec spec, Path directory, NodeSecrets secrets) {
+  public SinkQueues(PipelineSpec spec, Path directory, Outlets outlets) {
     this.spec = spec;
     this.directory = directory;
-    this.secrets = secrets;
+    this.outlets = outlets;
   }
 
   /** Opens the queues if this node has had results of the pipeline before. */
@@ -104,11 +102,10 @@ public final class SinkQueues implements AutoCloseable {
       Path own = directory.resolve(sink.name());
       adoptRenamed(sink, own);
       noteDestination(own, sink);
-      Outlet outlet =
-          sink.destination() instanceof PipelineSpec.Topic topic
-              ? new MqttOutlet(topic, secrets)
-              : new WebhookOutlet(((PipelineSpec.Hook) sink.destination()).webhook(), secrets);
-      open.add(new SinkQueue(spec.name(), sink, own, outlet));
+      SinkQueue queue =
+          new SinkQueue(spec.name(), sink, own, outlets.create(sink), outlets.runtime());
+      queue.start();
+      open.add(queue);
     }
     return list();
   }

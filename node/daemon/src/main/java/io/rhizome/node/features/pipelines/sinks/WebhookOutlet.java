@@ -19,8 +19,10 @@ final class WebhookOutlet implements Outlet {
 
   private final Webhook hook;
   private final NodeSecrets secrets;
+  private final OutboundHttp http;
 
-  WebhookOutlet(Webhook hook, NodeSecrets secrets) {
+  WebhookOutlet(Webhook hook, NodeSecrets secrets, OutboundHttp http) {
+    this.http = http;
     this.hook = hook;
     this.secrets = secrets;
   }
@@ -36,6 +38,6 @@ final class WebhookOutlet implements Outlet {
     HttpTarget target =
         hook.target(secrets)
             .withHeader("Idempotency-Key", JSON.readTree(result).path("id").asText());
-    return Receipt.of(OutboundHttp.shared().post(target, "application/json", result, POST_LIMIT));
+    return Receipt.of(http.post(target, "application/json", result, POST_LIMIT));
   }
 }

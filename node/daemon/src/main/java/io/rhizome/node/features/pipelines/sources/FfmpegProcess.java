@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.sources;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -23,8 +24,11 @@ final class FfmpegProcess implements AutoCloseable {
   private final JpegStream images;
   private final Thread errorReader;
   private final Deque<String> lastErrors = new ConcurrentLinkedDeque<>();
+  private final NodeRuntime runtime;
 
-  FfmpegProcess(FfmpegCommand command, Path videos, int maxFrameBytes) throws IOException {
+  FfmpegProcess(FfmpegCommand command, Path videos, int maxFrameBytes, NodeRuntime runtime)
+      throws IOException {
+    this.runtime = runtime;
     ProcessBuilder builder = new ProcessBuilder(command.arguments(videos));
     // FFREPORT would write the camera's address to a file.
     builder
@@ -37,8 +41,8 @@ final class FfmpegProcess implements AutoCloseable {
       throw new IOException("ffmpeg is not on this node's PATH; install release 5.1 or newer", e);
     }
     images = new JpegStream(process.getInputStream(), maxFrameBytes);
-    errorReader = new Thread(() -> feedAndReadErrors(command), "rhizome-ffmpeg-errors");
-    errorReader.setDaemon(true);
+    errorReader =
+        runtime.threads("rhizome-ffmpeg-errors").newThread(() -> feedAndReadErrors(command));
     errorReader.start();
   }
 
@@ -66,8 +70,7 @@ final class FfmpegProcess implements AutoCloseable {
    * waits half a minute for a frozen camera, and then reports success.
    */
   JpegStream.@Nullable Frame next(Duration limit) throws IOException, InterruptedException {
-    CompletableFuture<Boolean> arrived =
-        new CompletableFuture<Boolean>().orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS);
+    CompletableFuture<Boolean> arrived = runtime.orTimeout(new CompletableFuture<>(), limit);
     var unused =
         arrived.exceptionally(
             // Unlike the process itself, its handle leaves the output open for the reader.

@@ -2,11 +2,12 @@
 package io.rhizome.node.features.pipelines.sources;
 
 import com.google.protobuf.ByteString;
-import io.rhizome.node.base.secret.NodeSecrets;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.resources.PipelineSpec.Subscription;
 import io.rhizome.node.features.pipelines.mqtt.BrokerConnection;
 import io.rhizome.node.features.pipelines.mqtt.BrokerMessage;
 import io.rhizome.node.features.pipelines.mqtt.BrokerMessage.Head;
+import io.rhizome.node.features.pipelines.mqtt.Brokers;
 import io.rhizome.node.features.pipelines.mqtt.MessageIds;
 import io.rhizome.node.features.pipelines.mqtt.Subscriber;
 import java.io.IOException;
@@ -24,19 +25,26 @@ public final class MqttSource implements InputSource {
   private static final long POLL_MILLIS = 250;
 
   private final Subscription spec;
-  private final NodeSecrets secrets;
+  private final Brokers brokers;
   private final MessageIds ids;
   private final InputMemory.Share memory;
   private final String clientId;
+  private final NodeRuntime runtime;
 
   private record Arrival(BrokerMessage message, long timeMillis, long nanos) {}
 
   /** Creates the source of a pipeline, whose {@code identity} is unique among all meshes. */
   public MqttSource(
-      String identity, Subscription spec, NodeSecrets secrets, MessageIds ids, InputMemory memory) {
+      String identity,
+      Subscription spec,
+      Brokers brokers,
+      MessageIds ids,
+      InputMemory memory,
+      NodeRuntime runtime) {
     this.spec = spec;
-    this.secrets = secrets;
+    this.brokers = brokers;
     this.ids = ids;
+    this.runtime = runtime;
     this.memory = memory.newShare();
     // A new topic needs a new session. Every broker accepts 23 letters and digits.
     clientId =
@@ -47,7 +55,7 @@ public final class MqttSource implements InputSource {
   @Override
   public void read(Receiver receiver) throws IOException, InterruptedException {
     try (Inbox inbox = new Inbox(receiver);
-        BrokerConnection connection = new BrokerConnection(spec.broker(), clientId, secrets)) {
+        BrokerConnection connection = brokers.prepare(spec.broker(), clientId)) {
       connection.subscribe(spec.topic(), inbox, ids);
       receiver.onFlowing();
       while (true) {
@@ -125,7 +133,7 @@ public final class MqttSource implements InputSource {
 
     @Override
     public void onMessage(BrokerMessage message) {
-      waiting.add(new Arrival(message, System.currentTimeMillis(), System.nanoTime()));
+      waiting.add(new Arrival(message, runtime.wallMillis(), runtime.nanos()));
     }
 
     /** Passes the oldest message to the pipeline, if one comes soon. Blocks. */

@@ -2,13 +2,13 @@
 package io.rhizome.node.features.pipelines.sources;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.secret.NodeSecrets;
 import io.rhizome.node.core.resources.PipelineSpec.Video;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the frames of a camera or a file as JPEG images. */
@@ -26,6 +26,7 @@ public final class VideoSource implements InputSource {
   private final Path videos;
   private final NodeSecrets secrets;
   private final InputMemory.Share memory;
+  private final NodeRuntime runtime;
   private volatile @Nullable FfmpegProcess running;
 
   /** The frames that earlier reads of a file have delivered. */
@@ -37,11 +38,17 @@ public final class VideoSource implements InputSource {
    * @param videos the only directory whose files a pipeline may read
    */
   public VideoSource(
-      String identity, Video video, Path videos, NodeSecrets secrets, InputMemory memory) {
+      String identity,
+      Video video,
+      Path videos,
+      NodeSecrets secrets,
+      InputMemory memory,
+      NodeRuntime runtime) {
     this.identity = identity;
     this.video = video;
     this.videos = videos;
     this.secrets = secrets;
+    this.runtime = runtime;
     this.memory = memory.newShare();
   }
 
@@ -50,7 +57,8 @@ public final class VideoSource implements InputSource {
     String secret = video.login().passwordSecret();
     FfmpegCommand command = new FfmpegCommand(video, secret.isEmpty() ? "" : secrets.read(secret));
     String stream = describeStream();
-    try (FfmpegProcess process = new FfmpegProcess(command, videos, memory.maxInputBytes())) {
+    try (FfmpegProcess process =
+        new FfmpegProcess(command, videos, memory.maxInputBytes(), runtime)) {
       running = process;
       for (long index = 0; !Thread.interrupted(); index++) {
         JpegStream.Frame frame = process.next(limitOfFrame(index));
@@ -84,7 +92,7 @@ public final class VideoSource implements InputSource {
       throw new IOException("this node has no file " + file);
     }
     return video.isLive()
-        ? UUID.randomUUID().toString()
+        ? runtime.newId().toString()
         : identity + " " + video.file() + " " + Files.size(file) + " " + video.fps();
   }
 
@@ -100,7 +108,7 @@ public final class VideoSource implements InputSource {
 
   private SourceInput input(String stream, long index, JpegStream.Frame frame) {
     long timeMillis =
-        video.isLive() ? System.currentTimeMillis() : Math.round(index * 1_000 / video.fps());
+        video.isLive() ? runtime.wallMillis() : Math.round(index * 1_000 / video.fps());
     String id = SourceInput.idOf(stream + " " + index, ByteString.EMPTY);
     int heldBytes = frame.content().size();
     String oversize =
@@ -113,7 +121,7 @@ public final class VideoSource implements InputSource {
         "",
         frame.content(),
         timeMillis,
-        System.nanoTime(),
+        runtime.nanos(),
         () -> memory.release(heldBytes),
         oversize);
   }

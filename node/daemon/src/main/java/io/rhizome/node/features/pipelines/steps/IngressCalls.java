@@ -4,6 +4,7 @@ package io.rhizome.node.features.pipelines.steps;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.steps.ImageException;
@@ -50,7 +51,11 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
    * @param maxBytes the size limit of a request
    */
   public record Dependencies(
-      Ingress ingress, InFlightBytes memory, Executor blocking, int maxBytes) {}
+      Ingress ingress,
+      InFlightBytes memory,
+      Executor blocking,
+      int maxBytes,
+      NodeRuntime runtime) {}
 
   /** Creates the calls of an input whose steps must end by the deadline. */
   public IngressCalls(Dependencies parts, Sender sender, long deadlineNanos) {
@@ -62,7 +67,7 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
   @Override
   public CompletableFuture<ModelInferResponse> infer(
       String model, StepInput input, @Nullable Duration limit) {
-    long leftNanos = deadlineNanos - System.nanoTime();
+    long leftNanos = deadlineNanos - parts.runtime().nanos();
     // An escalation leaves time to answer without it.
     long timeoutNanos =
         limit == null ? leftNanos : Math.min(TimeUnit.NANOSECONDS.convert(limit), leftNanos / 2);
@@ -82,10 +87,11 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
     current = call;
     // The lookup of a model's metadata does not know the deadline.
     var unused =
-        reply
-            .response
-            .copy()
-            .orTimeout(timeoutNanos + Math.min(GRACE_NANOS, timeoutNanos / 2), TimeUnit.NANOSECONDS)
+        parts
+            .runtime()
+            .orTimeout(
+                reply.response.copy(),
+                Duration.ofNanos(timeoutNanos + Math.min(GRACE_NANOS, timeoutNanos / 2)))
             .whenComplete(
                 (response, failure) -> {
                   if (failure instanceof TimeoutException) {

@@ -197,7 +197,8 @@ public final class ApiServer implements AutoCloseable {
   /** Waits for running calls until a {@link System#nanoTime()} deadline. */
   public void awaitEnd(long endNanos) throws InterruptedException {
     for (Server server : servers) {
-      server.awaitTermination(Math.max(0, endNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
+      server.awaitTermination(
+          Math.max(0, endNanos - loops.runtime().nanos()), TimeUnit.NANOSECONDS);
     }
   }
 

@@ -16,6 +16,7 @@ import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.access.PortAuthenticator;
 import io.rhizome.node.request.serving.reply.ServingError;
 import java.util.Objects;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Authorizes HTTP requests before their bodies are read. */
@@ -30,11 +31,11 @@ public final class RestGuard {
       AttributeKey.valueOf(RestGuard.class, "CREDENTIALS");
 
   private final PortAuthenticator authenticator;
-  private final InFlightBytes unknownCallers =
-      InFlightBytes.forUnknownCallers(BodyReader.MAX_UNKNOWN_BYTES, System::nanoTime);
+  private final InFlightBytes unknownCallers;
 
-  RestGuard(PortAuthenticator authenticator) {
+  RestGuard(PortAuthenticator authenticator, LongSupplier nanoClock) {
     this.authenticator = authenticator;
+    unknownCallers = InFlightBytes.forUnknownCallers(BodyReader.MAX_UNKNOWN_BYTES, nanoClock);
   }
 
   /**

@@ -46,6 +46,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,6 +63,7 @@ public final class RestServer implements AutoCloseable {
 
   private final Server server;
   private final AtomicBoolean draining;
+  private final LongSupplier nanoClock;
   private CompletableFuture<?> stopped = CompletableFuture.completedFuture(null);
 
   /**
@@ -82,9 +84,10 @@ public final class RestServer implements AutoCloseable {
     }
   }
 
-  private RestServer(Server server, AtomicBoolean draining) {
+  private RestServer(Server server, AtomicBoolean draining, LongSupplier nanoClock) {
     this.server = server;
     this.draining = draining;
+    this.nanoClock = nanoClock;
   }
 
   /**
@@ -115,7 +118,7 @@ public final class RestServer implements AutoCloseable {
     SizeLimit limit = new SizeLimit(settings.maxBytes(), "request.maxBytes");
     RestErrors errors = new RestErrors(limit);
     ServerBuilder builder = base(address, settings, loops).errorHandler(errors);
-    RestGuard guard = new RestGuard(authenticator);
+    RestGuard guard = new RestGuard(authenticator, loops.runtime()::nanos);
     InferEndpoint.Dependencies parts =
         new InferEndpoint.Dependencies(
             ingress,
@@ -190,7 +193,7 @@ public final class RestServer implements AutoCloseable {
     } catch (CompletionException e) {
       throw new IOException("Failed to bind to address " + address, e.getCause());
     }
-    return new RestServer(server, draining);
+    return new RestServer(server, draining, loops.runtime()::nanos);
   }
 
   private static ServerBuilder base(
@@ -266,7 +269,7 @@ public final class RestServer implements AutoCloseable {
   /** Waits for running requests until a {@link System#nanoTime()} deadline. */
   public void awaitEnd(long atNanos) throws InterruptedException {
     try {
-      stopped.get(Math.max(0, atNanos - System.nanoTime()), TimeUnit.NANOSECONDS);
+      stopped.get(Math.max(0, atNanos - nanoClock.getAsLong()), TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
       log.warn("requests over REST were cut off");
     } catch (ExecutionException e) {

@@ -127,7 +127,7 @@ public final class ForwardService {
   }
 
   private Runnable serve(byte[] message, Metadata headers, ServerCall<byte[], InputStream> call) {
-    long arrived = System.nanoTime();
+    long arrived = loops.runtime().nanos();
     HopMetadata hop;
     try {
       hop = check(headers, PeerIdentity.of(call));
@@ -159,7 +159,7 @@ public final class ForwardService {
       Prompt prompt,
       Metadata headers,
       ServerCall<StreamRequest, StreamResponse> call) {
-    long arrived = System.nanoTime();
+    long arrived = loops.runtime().nanos();
     HopMetadata hop;
     try {
       hop = check(headers, PeerIdentity.of(call));

@@ -11,12 +11,13 @@ public final class TrialRequest {
   public static final TrialRequest NONE = new TrialRequest(null, 0);
 
   private final long version;
-  private final long begunNanos = System.nanoTime();
+  private final long begunNanos;
   private @Nullable VersionSteering rollout;
 
   TrialRequest(@Nullable VersionSteering rollout, long version) {
     this.rollout = rollout;
     this.version = version;
+    this.begunNanos = rollout == null ? 0 : rollout.nowNanos();
   }
 
   /** The comparer of this request's answer, until {@link #end}; null if there is none. */
@@ -30,7 +31,7 @@ public final class TrialRequest {
    */
   public void end(boolean answered) {
     if (rollout != null) {
-      rollout.record(version, answered, System.nanoTime() - begunNanos);
+      rollout.record(version, answered, rollout.nowNanos() - begunNanos);
       rollout = null;
     }
   }

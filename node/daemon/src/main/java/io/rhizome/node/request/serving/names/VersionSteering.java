@@ -18,4 +18,7 @@ public interface VersionSteering {
   default @Nullable AnswerComparer comparer() {
     return null;
   }
+
+  /** Reads the monotonic clock by which the requests of a trial are timed. */
+  long nowNanos();
 }

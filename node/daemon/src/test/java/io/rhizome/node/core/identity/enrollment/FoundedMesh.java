@@ -6,6 +6,7 @@ import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinRequest;
 import io.rhizome.mesh.v1.JoinStatement;
+import io.rhizome.node.base.runtime.TestRuntimes;
 import io.rhizome.node.core.identity.MeshKey;
 import io.rhizome.node.core.identity.Proposals;
 import io.rhizome.node.keys.Identity;
@@ -59,7 +60,7 @@ final class FoundedMesh {
     MeshRules rules =
         new MeshRules(founding.mesh(), founding, FoundedMesh::declared, wallMillis::get);
     store = new InMemoryPolicyStore(first.nodeId(), rules, wallMillis::get);
-    joinHandler = new JoinHandler(first.nodeId(), store, nanos::get);
+    joinHandler = new JoinHandler(first.nodeId(), store, TestRuntimes.withNanos(nanos::get));
   }
 
   private static void declared(Change change) {}

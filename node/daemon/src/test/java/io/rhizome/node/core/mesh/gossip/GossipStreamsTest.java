@@ -11,6 +11,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.StreamTransport;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
 import io.rhizome.node.core.identity.MeshTls;
@@ -41,7 +42,7 @@ class GossipStreamsTest {
   private static final Endpoint NOWHERE = new Endpoint("127.0.0.1", 1);
 
   @TempDir Path dir;
-  private final EventLoops loops = new EventLoops(2);
+  private final EventLoops loops = NodeRuntime.system().eventLoops(2);
   private final List<Server> servers = new ArrayList<>();
   private final AtomicLong ahead = new AtomicLong();
   private Side one;

@@ -14,6 +14,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.Test;
 class ConnectionLimitTest {
   private static final Duration SOON = Duration.ofMinutes(1);
 
-  private final EventLoops loops = new EventLoops(1);
+  private final EventLoops loops = NodeRuntime.system().eventLoops(1);
   private final CompletableFuture<Channel> accepted = new CompletableFuture<>();
   private final List<Server> servers = new ArrayList<>();
 

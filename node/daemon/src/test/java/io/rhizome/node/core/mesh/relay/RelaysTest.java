@@ -22,6 +22,7 @@ import io.rhizome.mesh.v1.OpenCircuitRequest;
 import io.rhizome.mesh.v1.RelayServiceGrpc;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
 import io.rhizome.node.core.identity.MeshTls;
@@ -79,7 +80,7 @@ class RelaysTest {
   private static final int MAX_BYTES = 8 << 20;
 
   @TempDir Path dir;
-  private final EventLoops loops = new EventLoops(2);
+  private final EventLoops loops = NodeRuntime.system().eventLoops(2);
   private final Map<NodeId, Member> members = new ConcurrentHashMap<>();
   private final Map<NodeId, String> sites = new ConcurrentHashMap<>();
   private final Set<NodeId> revoked = ConcurrentHashMap.newKeySet();

@@ -38,7 +38,8 @@ class HolderRequestsTest {
             "the index",
             () -> List.of(first, last),
             (peer, onBytes) -> trickle(onBytes),
-            Duration.ofSeconds(30));
+            Duration.ofSeconds(30),
+            System::nanoTime);
 
     assertThat(requests.next()).contains(new HolderRequests.Answer<>(last, "index"));
     assertThat(requests.reasons())

@@ -9,6 +9,7 @@ import static io.rhizome.node.core.models.Fakes.signed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.Fakes;
 import io.rhizome.node.core.models.ModelExports;
 import io.rhizome.node.core.models.Models;
@@ -313,6 +314,13 @@ class ModelFetcherTest {
     return Models.open(
         directory,
         config,
-        new ModelPorts(engine, from, Fakes::trusted, membership::view, held -> {}, () -> false));
+        new ModelPorts(
+            engine,
+            from,
+            Fakes::trusted,
+            membership::view,
+            held -> {},
+            () -> false,
+            NodeRuntime.system()));
   }
 }

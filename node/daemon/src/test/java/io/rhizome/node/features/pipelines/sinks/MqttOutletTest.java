@@ -4,8 +4,10 @@ package io.rhizome.node.features.pipelines.sinks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.base.queue.Receipt;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.secret.NodeSecrets;
 import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.features.pipelines.mqtt.Brokers;
 import io.rhizome.node.keys.DiskSeal;
 import java.io.IOException;
 import java.io.InputStream;
@@ -65,9 +67,10 @@ class MqttOutletTest {
       byte[] large = new byte[200];
       byte[] small = new byte[10];
 
-      try (MqttOutlet outlet =
-          new MqttOutlet(
-              new PipelineSpec.Topic(broker, "t"), new NodeSecrets(dir, Map.of(), DiskSeal.NONE))) {
+      try (Brokers brokers =
+              new Brokers(new NodeSecrets(dir, Map.of(), DiskSeal.NONE), NodeRuntime.system());
+          MqttOutlet outlet =
+              new MqttOutlet(new PipelineSpec.Topic(broker, "t"), brokers, NodeRuntime.system())) {
         assertThat(outlet.deliver(List.of(small))).isEqualTo(Receipt.ACCEPTED);
         Receipt tooLarge = outlet.deliver(List.of(large));
         assertThat(tooLarge.outcome()).isEqualTo(Receipt.Outcome.REFUSED);

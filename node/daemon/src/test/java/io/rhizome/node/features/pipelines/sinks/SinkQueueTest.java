@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.rhizome.node.base.outbound.Webhook;
 import io.rhizome.node.base.queue.Outlet;
 import io.rhizome.node.base.queue.Receipt;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.TestRuntimes;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.store.FileTrees;
 import java.io.IOException;
@@ -50,13 +52,15 @@ class SinkQueueTest {
   @Test
   void resultsOutlastARestartAndAFullQueueDropsOnlyThoseThatMayNotWait(@TempDir Path dir)
       throws Exception {
-    try (SinkQueue queue = new SinkQueue("p", SMALL, dir, new Receiver())) {
+    try (SinkQueue queue = new SinkQueue("p", SMALL, dir, new Receiver(), NodeRuntime.system())) {
+      queue.start();
       assertThat(queue.append(new byte[60], false)).isTrue();
       assertThat(queue.append(new byte[61], false)).isFalse();
       assertThat(queue.info().getDropped()).isEqualTo(1);
     }
 
-    try (SinkQueue queue = new SinkQueue("p", SMALL, dir, new Receiver())) {
+    try (SinkQueue queue = new SinkQueue("p", SMALL, dir, new Receiver(), NodeRuntime.system())) {
+      queue.start();
       away = false;
       assertThat(queue.append(new byte[62], true)).isTrue();
       await().atMost(1, TimeUnit.MINUTES).until(() -> delivered.equals(List.of(60, 62)));
@@ -66,7 +70,8 @@ class SinkQueueTest {
 
   /** Opens a queue in virtual time, and has its receiver refuse the first of two results. */
   private SinkQueue withARefusedResult(Path dir) throws Exception {
-    SinkQueue queue = new SinkQueue("p", SMALL, dir, new Receiver(), () -> nowNanos);
+    SinkQueue queue =
+        new SinkQueue("p", SMALL, dir, new Receiver(), TestRuntimes.withNanos(() -> nowNanos));
     away = false;
     maxBytes = 10;
     queue.appendAll(List.of(new byte[20], new byte[1]));

@@ -38,7 +38,7 @@ class SinkQueuesTest {
 
   private SinkQueues queues(PipelineSpec spec) {
     NodeSecrets secrets = new NodeSecrets(data, Map.of(), DiskSeal.NONE);
-    return new SinkQueues(spec, data.resolve("pipelines/door"), secrets);
+    return new SinkQueues(spec, data.resolve("pipelines/door"), TestOutlets.with(secrets));
   }
 
   /** Follows a new document, and returns the size of each sink's queue. */

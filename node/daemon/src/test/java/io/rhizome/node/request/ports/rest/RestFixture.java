@@ -12,6 +12,7 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.access.PortAuthenticator;
@@ -86,6 +87,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -146,7 +148,7 @@ final class RestFixture implements AutoCloseable {
   /** The resolver of names, which rollouts steer. */
   final ModelNames names = ModelNames.watching(policy.store(), model -> Holders.NONE);
 
-  private final EventLoops loops = new EventLoops(2);
+  private final EventLoops loops = NodeRuntime.system().eventLoops(2);
   private final ExecutorService blocking = Executors.newFixedThreadPool(2);
   private final AdminChannels channels = new AdminChannels(SELF, (peer, lane) -> null);
   private final HttpClient http;
@@ -184,8 +186,7 @@ final class RestFixture implements AutoCloseable {
             new PlainRouting(),
             new AdmissionDriver(new AdmissionConfig(8, 8, 64), System::nanoTime),
             memory,
-            System::nanoTime,
-            () -> new Random(1));
+            new NodeRuntime(System::nanoTime, InstantSource.system(), () -> new Random(1)));
     serving.missing().watch(policy.store());
     ServedModels served =
         new ServedModels(
@@ -212,7 +213,8 @@ final class RestFixture implements AutoCloseable {
             access,
             served.names(),
             new LanguageModels(served, access, serving.engineNames(), serving.engineDetails())
-                ::meshName);
+                ::meshName,
+            NodeRuntime.system());
     OperatorProofs proofs = new OperatorProofs(SELF, Enrollments.NONE, System::nanoTime);
     try {
       server =

@@ -90,6 +90,11 @@ final class ShadowRunTest implements VersionSteering, AnswerComparer {
   }
 
   @Override
+  public long nowNanos() {
+    return System.nanoTime();
+  }
+
+  @Override
   public void record(long version, boolean answered, long nanos) {
     calls.add("recorded " + answered);
   }

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines.mqtt;
+
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.secret.NodeSecrets;
+import io.rhizome.node.core.resources.PipelineSpec.Broker;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates a node's connections to brokers. One thread serves them all, and starts with the first.
+ * Thread-safe.
+ */
+public final class Brokers implements AutoCloseable {
+  private static final long CLOSE_SECONDS = 2;
+
+  private final NodeSecrets secrets;
+  private final NodeRuntime runtime;
+  private @Nullable EventLoopGroup loop;
+
+  public Brokers(NodeSecrets secrets, NodeRuntime runtime) {
+    this.secrets = secrets;
+    this.runtime = runtime;
+  }
+
+  /** Prepares a connection, and reads its password. */
+  public BrokerConnection prepare(Broker broker, String clientId) throws IOException {
+    String secret = broker.login().passwordSecret();
+    String password = secret.isEmpty() ? "" : secrets.read(secret);
+    return new BrokerConnection(broker, clientId, password, loop());
+  }
+
+  private synchronized EventLoopGroup loop() {
+    if (loop == null) {
+      loop =
+          new MultiThreadIoEventLoopGroup(
+              1, runtime.threads("rhizome-mqtt"), NioIoHandler.newFactory());
+    }
+    return loop;
+  }
+
+  @Override
+  public synchronized void close() {
+    if (loop != null) {
+      var unused = loop.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS);
+    }
+  }
+}
