@@ -59,7 +59,7 @@ tls:
   hosts: []
 
 storage:
-  # Changing the size takes further steps; see docs/guides/kubernetes.md.
+  # Changing the size takes further steps; see docs/reference/chart.md.
   size: 20Gi
   # The default is the cluster's default class.
   className: ""

@@ -26,9 +26,9 @@ final class DocumentedPolicyIT {
   private static final Pattern CODE = Pattern.compile("(?ms)^ *```\\w*\\n(.*?)^ *```");
   private static final Pattern HERE_DOCUMENT = Pattern.compile("(?ms)<<'END'\\n(.*?)^ *END$");
 
-  /** A document on one line, in quotes or inside a simulator's scenario. */
+  /** A document on one line, in quotes, in a simulator's scenario or in the chart's values. */
   private static final Pattern QUOTED =
-      Pattern.compile("(?m)(?:['`]|^ +)(\\{kind: [A-Z].*?})(?:['`]|$)");
+      Pattern.compile("(?m)(?:['`]|^ +(?:- )?)(\\{kind: [A-Z].*?})(?:['`]|$)");
 
   /** The kinds of policy begin with a capital, unlike those of the simulator's scenarios. */
   private static final Pattern KIND = Pattern.compile("\\bkind: [A-Z]");

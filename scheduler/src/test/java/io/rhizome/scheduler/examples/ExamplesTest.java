@@ -31,20 +31,28 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ExamplesTest {
   private static final Path ROUTING_PAGE = Path.of("../docs/reference/routing.md");
-  private static final Path RESEARCH_PAGE = Path.of("../docs/guides/experiment.md");
+  private static final Path PLUGINS_PAGE = Path.of("../docs/reference/plugins.md");
   private static final Path SOURCES = Path.of("src/test/java/io/rhizome/scheduler/examples");
   private static final Request REQUEST = Request.entering(MODEL, 0, 100);
 
   private final Random random = new Random(1);
 
+  private static String code(String example) throws IOException {
+    String source = Files.readString(SOURCES.resolve(example + ".java"));
+    return source.substring(source.indexOf("package "));
+  }
+
   @ParameterizedTest
   @CsvSource({"LocalFirst, 50", "QRouting, 80"})
-  void theDocumentationShowsEachShortExampleVerbatim(String name, int most) throws IOException {
-    String source = Files.readString(SOURCES.resolve(name + ".java"));
-    String shown = source.substring(source.indexOf("package "));
+  void eachExampleIsShort(String name, int most) throws IOException {
+    assertThat(code(name).lines()).hasSizeLessThanOrEqualTo(most);
+  }
 
-    assertThat(shown.lines()).hasSizeLessThanOrEqualTo(most);
-    assertThat(Files.readString(RESEARCH_PAGE)).contains("```java\n" + shown + "```\n");
+  @Test
+  void theDocumentationShowsOneExampleVerbatimAndLinksToTheOther() throws IOException {
+    assertThat(Files.readString(PLUGINS_PAGE))
+        .contains("```java\n" + code("LocalFirst") + "```\n")
+        .contains(SOURCES + "/QRouting.java)");
   }
 
   @Test

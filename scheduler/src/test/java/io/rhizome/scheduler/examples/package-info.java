@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The routers that {@code docs/guides/experiment.md} shows, found by {@link java.util.ServiceLoader}. */
+/**
+ * The routers that {@code docs/reference/plugins.md} shows, found by {@link
+ * java.util.ServiceLoader}.
+ */
 @NullMarked
 package io.rhizome.scheduler.examples;
 

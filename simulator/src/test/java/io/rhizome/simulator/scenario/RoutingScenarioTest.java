@@ -104,8 +104,8 @@ class RoutingScenarioTest {
 
   @Test
   void theDocumentedScenarioIsValid() throws Exception {
-    String page = Files.readString(Path.of("..", "docs", "guides", "experiment.md"));
-    int start = page.indexOf("```yaml\n") + "```yaml\n".length();
+    String page = Files.readString(Path.of("..", "docs", "reference", "simulator.md"));
+    int start = page.indexOf("```yaml\nkind: routing") + "```yaml\n".length();
     RoutingScenario scenario = read(page.substring(start, page.indexOf("```", start)));
 
     assertThat(scenario.name()).isEqualTo("mine");
