@@ -10,6 +10,9 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
+import io.rhizome.it.wan.WanBed;
+import io.rhizome.it.wan.WanHost;
+import io.rhizome.it.wan.WanLink;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -22,21 +25,39 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.TrustManagerFactory;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the steps from {@code rhizome mesh init --hosts} to a colleague's first inference. Each
- * command is run as an earlier one printed it. The host is a separate loopback address.
+ * Runs the commands that a newcomer is given, as they are written: those of the README and of the
+ * first guide, and those that earlier commands print.
  */
 final class FirstStepsIT {
+  /** The commands of the two pages that this test cannot run, and why. It runs all others. */
+  private static final Map<String, String> NOT_RUN =
+      Map.of(
+          "deploy/demo", "It takes a minute and may start Maven. .ci/run runs it after the tests.",
+          "mvn -B -ntp verify", "It is the build that runs this test.",
+          "mvn -B -ntp -Pproduct package",
+              "It downloads, and would replace the jars that the other tests are running.");
+
+  /** The commands that a reader repeats until the mesh has caught up, and the awaited output. */
+  private static final Map<String, Pattern> REPEATED =
+      Map.of(
+          "rhizome node ls", Pattern.compile("(?s)( alive .*){3}"),
+          "rhizome model ls --node 127.0.0.1:8021", Pattern.compile("digits .*node-1"),
+          "rhizome placement status", Pattern.compile("digits +1 +\\S+ +2 +2 "));
+
   private static final String HOST = "127.0.0.9";
   private static final String OTHER_HOST = "127.0.0.8";
   private static final Duration LIMIT = Duration.ofMinutes(5);
@@ -68,6 +89,47 @@ final class FirstStepsIT {
             .toList());
   }
 
+  private List<String> documentedCommands() throws IOException {
+    List<String> commands = new ArrayList<>();
+    for (String page : List.of("README.md", "docs/guides/getting-started.md")) {
+      commands.addAll(PageCommands.read(checkout.root().resolve(page)));
+    }
+    return commands;
+  }
+
+  @Test
+  void thePagesHaveEveryCommandThatThisTestNames() throws IOException {
+    assertThat(documentedCommands()).containsAll(NOT_RUN.keySet()).containsAll(REPEATED.keySet());
+    assertThat(checkout.root().resolve(".ci/run")).content().contains("\n  deploy/demo ");
+  }
+
+  /** The pages name fixed ports, so the commands get a host of their own, without an uplink. */
+  @Test
+  void theCommandsOfTheReadmeAndTheFirstGuideWorkAsWritten() throws Exception {
+    WanBed.missing().ifPresent(Assumptions::abort);
+    Files.createSymbolicLink(parent.resolve("deploy"), checkout.root().resolve("deploy"));
+    StringBuilder printed = new StringBuilder();
+    try (WanBed bed = WanBed.open()) {
+      WanHost host = bed.addSite("desk", WanLink.UNSHAPED).addHost();
+      host.site().cut();
+      Terminal terminal = new Terminal(host, parent);
+      for (String command : documentedCommands()) {
+        Pattern awaited = REPEATED.get(command);
+        if (awaited != null) {
+          terminal.repeatUntil(command, awaited);
+        } else if (!NOT_RUN.containsKey(command)) {
+          printed.append(terminal.type(command));
+        }
+      }
+      terminal.type("wait");
+    }
+
+    assertThat(printed)
+        .containsSubsequence("7 (0.865)", "\"model_name\":\"digits\"", "7 (0.865)")
+        .containsPattern("(?s)served by node-1.*served by node-[23]");
+  }
+
+  /** The host is a separate loopback address. */
   @Test
   void aColleagueGetsAnAnswerAfterFiveCommandsThatWerePrinted() throws Exception {
     Path mesh = parent.resolve("mesh");

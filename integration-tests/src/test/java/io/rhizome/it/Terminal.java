@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.it.wan.WanHost;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
+
+/**
+ * A user's shell on a host of the test bed, which keeps its variables and jobs between commands.
+ * Closing the bed kills the shell and its jobs.
+ */
+final class Terminal {
+  private static final Duration LIMIT = Duration.ofMinutes(5);
+  private static final Pattern EXIT_STATUS = Pattern.compile("\\[exit (\\d+)]");
+  private static final Pattern READY = Pattern.compile("ready: node ");
+
+  private final Path screen;
+  private final Process shell;
+  private int startedNodes;
+
+  /** Starts the shell in its home directory, with no variables but those that find programs. */
+  Terminal(WanHost host, Path home) throws IOException {
+    List<String> words = new ArrayList<>(List.of("env", "-i", "--chdir=" + home, "HOME=" + home));
+    words.add("PATH=" + System.getenv("PATH"));
+    words.add("JAVA_HOME=" + System.getProperty("java.home"));
+    NodeProcess.QUICK_JIT.forEach((name, value) -> words.add(name + "=" + value));
+    words.addAll(List.of("bash", "--norc", "-o", "pipefail"));
+    screen = Files.createFile(home.resolve("screen.log"));
+    shell = host.start(screen, words);
+  }
+
+  /**
+   * Runs a command, requires it to succeed, and returns what was printed meanwhile. A command that
+   * ends with {@code &} starts a node. Any other waits until those nodes have printed "ready:".
+   */
+  String type(String command) throws IOException {
+    if (command.endsWith("&")) {
+      startedNodes++;
+    } else {
+      awaitMatches(0, READY, startedNodes);
+    }
+    int start = screen().length();
+    shell.getOutputStream().write((command + "\necho \"[exit $?]\"\n").getBytes(UTF_8));
+    shell.getOutputStream().flush();
+    awaitMatches(start, EXIT_STATUS, 1);
+    String printed = screen().substring(start);
+    Matcher status = EXIT_STATUS.matcher(printed);
+    assertThat(status.find() ? status.group(1) : "")
+        .as("the exit status of: %s%n%s", command, screen())
+        .isEqualTo("0");
+    return printed;
+  }
+
+  /** Runs a command again and again, until its output has the pattern. */
+  void repeatUntil(String command, Pattern pattern) {
+    Awaitility.await(command)
+        .pollInSameThread()
+        .atMost(LIMIT)
+        .untilAsserted(() -> assertThat(type(command)).containsPattern(pattern));
+  }
+
+  private void awaitMatches(int start, Pattern pattern, int count) {
+    Awaitility.await()
+        .pollDelay(Duration.ZERO)
+        .atMost(LIMIT)
+        .untilAsserted(
+            () ->
+                assertThat(pattern.matcher(screen().substring(start)).results().count())
+                    .as("matches of '%s' in:%n%s", pattern, screen())
+                    .isGreaterThanOrEqualTo(count));
+  }
+
+  /** Returns all output. A process may be half-way through a character, so decoding is lenient. */
+  private String screen() throws IOException {
+    return new String(Files.readAllBytes(screen), UTF_8);
+  }
+}
