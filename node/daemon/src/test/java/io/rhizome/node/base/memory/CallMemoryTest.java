@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.base.memory;
 
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -16,6 +16,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.ChannelOption;
+import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RawUnary;
@@ -108,7 +109,7 @@ class CallMemoryTest {
   }
 
   private static Status get(CompletableFuture<Status> end) throws Exception {
-    return end.get(10, TimeUnit.SECONDS);
+    return end.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Test

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.base.outbound;
 
+import static io.rhizome.node.Patience.LIMIT;
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -12,10 +14,8 @@ import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -25,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The client behind a real proxy that wants a password and allows CONNECT to one port only. */
 class TinyproxyTest {
   private static final Path PROGRAM = Path.of("/usr/bin/tinyproxy");
-  private static final Duration LIMIT = Duration.ofMinutes(1);
 
   private ScriptedServer plain;
   private ScriptedServer secure;
@@ -54,7 +53,7 @@ class TinyproxyTest {
             .redirectErrorStream(true)
             .redirectOutput(dir.resolve("log").toFile())
             .start();
-    Awaitility.await().atMost(LIMIT).until(() -> log().contains("Accepting connections"));
+    await().until(() -> log().contains("Accepting connections"));
   }
 
   @AfterEach

@@ -4,6 +4,7 @@ package io.rhizome.node.base.runtime;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.Patience;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -33,15 +34,18 @@ class RoundDriverTest {
 
       assertThat(driver.wake()).isTrue();
 
-      assertThat(changes.poll(30, SECONDS)).isTrue();
-      assertThat(changes.poll(30, SECONDS)).isFalse();
+      assertThat(changes.poll(Patience.LIMIT_SECONDS, SECONDS)).isTrue();
+      assertThat(changes.poll(Patience.LIMIT_SECONDS, SECONDS)).isFalse();
       assertThat(roundsLeft).hasValue(0);
     }
   }
 
   @Test
   void answersCallsOnItsThread() throws Exception {
-    assertThat(driver.submit(() -> Thread.currentThread().getName()).get(30, SECONDS))
+    assertThat(
+            driver
+                .submit(() -> Thread.currentThread().getName())
+                .get(Patience.LIMIT_SECONDS, SECONDS))
         .isEqualTo("rhizome-test");
   }
 

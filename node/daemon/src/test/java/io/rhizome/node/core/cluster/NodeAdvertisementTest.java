@@ -10,6 +10,7 @@ import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.gossip.transport.NoStreamTransport;
 import io.rhizome.node.GossipMembers;
+import io.rhizome.node.Patience;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.discovery.Interfaces;
@@ -18,12 +19,10 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -101,7 +100,7 @@ class NodeAdvertisementTest {
       assertThat(moved.state().mesh()).isEqualTo(new Endpoint(NEW, port));
       assertThat(moved.state().api()).isEqualTo(new Endpoint(NEW, 8001));
       assertThat(moved.incarnation() >>> 32).as("the life that it began with").isEqualTo(1);
-      assertThat(moved.status().usable()).isTrue();
+      await(() -> other.view().member(nodes.id(0)).orElseThrow().status().usable());
     }
   }
 
@@ -128,9 +127,6 @@ class NodeAdvertisementTest {
   }
 
   private static void await(Callable<Boolean> condition) {
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
-        .pollInterval(Duration.ofMillis(20))
-        .until(condition);
+    Patience.await().until(condition);
   }
 }

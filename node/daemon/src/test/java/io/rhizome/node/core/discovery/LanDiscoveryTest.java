@@ -4,14 +4,13 @@ package io.rhizome.node.core.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 class LanDiscoveryTest {
@@ -89,10 +88,7 @@ class LanDiscoveryTest {
   }
 
   private void await(String... events) {
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(15))
-        .pollInterval(Duration.ofMillis(10))
-        .untilAsserted(() -> assertThat(opened).containsExactly(events));
+    Patience.await().untilAsserted(() -> assertThat(opened).containsExactly(events));
   }
 
   private void heard(String mesh, String node, String address) {

@@ -20,6 +20,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.Patience;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import java.io.IOException;
@@ -191,7 +192,7 @@ class MeshTlsTest {
   private static void call(ManagedChannel channel) {
     var unused =
         HealthGrpc.newBlockingStub(channel)
-            .withDeadlineAfter(10, TimeUnit.SECONDS)
+            .withDeadlineAfter(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)
             .check(HealthCheckRequest.getDefaultInstance());
   }
 

@@ -14,6 +14,7 @@ import io.netty.channel.ServerChannel;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.EnrolledMembers;
@@ -100,7 +101,7 @@ class MeshConnectionsTest {
       try (Socket silent = new Socket()) {
         silent.connect(server.getListenSockets().get(0));
 
-        assertThat(handlers.get(1, TimeUnit.MINUTES).values())
+        assertThat(handlers.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS).values())
             .hasAtLeastOneElementOfType(ProgressLimit.class)
             .anyMatch(
                 handler ->

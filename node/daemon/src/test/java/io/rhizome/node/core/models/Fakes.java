@@ -10,6 +10,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.download.ChunkRange;
 import io.rhizome.node.core.models.download.ModelPorts;
@@ -128,7 +129,7 @@ public final class Fakes {
 
   public static <T> T done(CompletableFuture<T> future)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return future.get(30, TimeUnit.SECONDS);
+    return future.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
   }
 
   public static ModelException failure(CompletableFuture<?> future) {

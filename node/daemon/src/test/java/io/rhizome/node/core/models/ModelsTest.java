@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.models;
 
+import static io.rhizome.node.Patience.LIMIT;
+import static io.rhizome.node.Patience.await;
 import static io.rhizome.node.core.models.Fakes.bytes;
 import static io.rhizome.node.core.models.Fakes.done;
 import static io.rhizome.node.core.models.Fakes.failure;
@@ -42,7 +44,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -191,6 +192,8 @@ class ModelsTest {
 
   @Test
   void waitsForGossipToAdvertiseANewModel() throws Exception {
+    models.close();
+    models = open(new ModelsConfig(8, 100, 8, LIMIT, LIMIT, LIMIT, 0, DeviceChoice.AUTO), source);
     source.holder(1, digits, "weights", "labels");
     membership.afterViews(2, () -> membership.holder(1, digits));
 
@@ -574,7 +577,7 @@ class ModelsTest {
                     .exports()
                     .range(Fakes.node(0), ChunkRange.whole(weights, new Chunk(0, 7, weights))));
 
-    Awaitility.await().until(() -> Files.exists(blob) && Files.readString(blob).equals("weights"));
+    await().until(() -> Files.exists(blob) && Files.readString(blob).equals("weights"));
     assertThat(source.asked).contains("index of file0 from 1").doesNotHaveDuplicates();
   }
 
@@ -597,7 +600,7 @@ class ModelsTest {
     source.holder(1, digits, "weights", "labels").silent((peer, chunk) -> true);
     List<CompletableFuture<ReadyModel>> loads =
         Stream.generate(() -> models.load("digits", 0, step -> {})).limit(20).toList();
-    Awaitility.await().until(() -> source.asked.contains("index of file0 from 1"));
+    await().until(() -> source.asked.contains("index of file0 from 1"));
 
     models.close();
 

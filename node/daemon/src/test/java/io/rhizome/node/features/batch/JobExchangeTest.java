@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.batch;
 
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -47,7 +48,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Stream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -248,7 +248,7 @@ class JobExchangeTest {
               for (int i = 0; i < JOB.items(); i++) {
                 taker.accept(new byte[] {1});
               }
-              Awaitility.await().until(() -> jobs.arrived(PART) == JOB.items());
+              await().until(() -> jobs.arrived(PART) == JOB.items());
               jobs.fail(JobException.Code.UNAVAILABLE);
             });
     assertThat(others.arrived(PART)).isZero();

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.batch;
 
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
@@ -16,6 +16,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
+import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.BlockingCalls;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.Timers;
@@ -143,7 +144,7 @@ class JobServiceTest {
       headers.put(Metadata.Key.of("x-api-key", Metadata.ASCII_STRING_MARSHALLER), key);
     }
     return JobServiceGrpc.newBlockingV2Stub(channel)
-        .withDeadlineAfter(20, TimeUnit.SECONDS)
+        .withDeadlineAfter(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)
         .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
@@ -469,7 +470,7 @@ class JobServiceTest {
 
   /** Runs the open watch's next poll synchronously. */
   private void passTime() throws Exception {
-    Runnable task = timers.poll(10, TimeUnit.SECONDS);
+    Runnable task = timers.poll(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     if (task == null) {
       throw new AssertionError("nobody waits");
     }

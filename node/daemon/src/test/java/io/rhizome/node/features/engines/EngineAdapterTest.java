@@ -12,6 +12,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
@@ -208,7 +209,7 @@ class EngineAdapterTest {
     Answer answer = new Answer();
     EngineRequest request = new EngineRequest(method, path, Map.of(), json(body).getBytes(UTF_8));
     answer.call.set(engines.call("m", request, requester, answer));
-    answer.ended.get(60, TimeUnit.SECONDS);
+    answer.ended.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     return answer;
   }
 
@@ -378,7 +379,7 @@ class EngineAdapterTest {
             requester,
             answer));
 
-    answer.ended.get(60, TimeUnit.SECONDS);
+    answer.ended.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     assertThat(answer.line(0).findValuesAsText("embedding"))
         .containsExactly("AACAPw==", "AAAAAA==");
     assertThat(answer.line(0).at("/usage/prompt_tokens").asInt()).isEqualTo(6);

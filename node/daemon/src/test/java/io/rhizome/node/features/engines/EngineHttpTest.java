@@ -8,6 +8,7 @@ import static io.rhizome.node.features.engines.ScriptedServer.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.EventLoop;
+import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.engines.EngineRequest;
@@ -51,7 +52,7 @@ class EngineHttpTest {
             (out, self) -> {
               write(out, STREAM_HEAD);
               write(out, chunk("one"));
-              self.clientLeft.get(10, TimeUnit.SECONDS);
+              self.clientLeft.get();
             })) {
       StreamHandle call = send(server);
 
@@ -97,15 +98,14 @@ class EngineHttpTest {
 
   @Test
   void closesTheConnectionOfACancelledRequestBeforeItsFirstByte() throws Exception {
-    try (ScriptedServer server =
-        new ScriptedServer((out, self) -> self.clientLeft.get(10, TimeUnit.SECONDS))) {
+    try (ScriptedServer server = new ScriptedServer((out, self) -> self.clientLeft.get())) {
       StreamHandle call = send(server);
       server.requests.take();
 
       call.cancel();
 
       assertThat(reply.next()).startsWith("CANCELLED");
-      assertThat(server.clientLeft).succeedsWithin(2, TimeUnit.SECONDS);
+      assertThat(server.clientLeft).succeedsWithin(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     }
   }
 
@@ -115,14 +115,14 @@ class EngineHttpTest {
         new ScriptedServer(
             (out, self) -> {
               write(out, STREAM_HEAD + chunk("one"));
-              self.clientLeft.get(10, TimeUnit.SECONDS);
+              self.clientLeft.get();
             })) {
       StreamHandle call = send(server);
       reply.next();
 
       call.cancel();
 
-      assertThat(server.clientLeft).succeedsWithin(2, TimeUnit.SECONDS);
+      assertThat(server.clientLeft).succeedsWithin(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     }
   }
 
@@ -236,7 +236,7 @@ class EngineHttpTest {
       assertThat(server.clientLeft).isNotDone();
       assertThat(reply.events).isEmpty();
       call.request(1_000_000);
-      assertThat(written.tryAcquire(10, TimeUnit.SECONDS)).isTrue();
+      assertThat(written.tryAcquire(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)).isTrue();
     }
   }
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines;
 
+import static io.rhizome.node.Patience.await;
 import static io.rhizome.node.features.engines.ScriptedServer.answer;
 import static io.rhizome.node.features.engines.ScriptedServer.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Endpoint;

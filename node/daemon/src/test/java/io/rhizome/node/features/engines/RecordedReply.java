@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines;
 
+import io.rhizome.node.Patience;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
 import java.nio.charset.StandardCharsets;
@@ -41,7 +42,7 @@ final class RecordedReply implements EngineListener {
 
   /** Waits for the next event. */
   String next() throws InterruptedException {
-    String event = events.poll(10, TimeUnit.SECONDS);
+    String event = events.poll(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     return event == null ? "nothing came" : event;
   }
 }

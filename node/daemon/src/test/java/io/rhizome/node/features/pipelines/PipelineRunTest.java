@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines;
 
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.google.protobuf.ByteString;
+import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.features.pipelines.sources.SourceInput;
@@ -63,7 +64,7 @@ class PipelineRunTest {
   }
 
   private CompletableFuture<StepResult> nextCall() throws InterruptedException {
-    return Objects.requireNonNull(calls.poll(1, TimeUnit.MINUTES));
+    return Objects.requireNonNull(calls.poll(Patience.LIMIT_SECONDS, TimeUnit.SECONDS));
   }
 
   @Test
@@ -79,7 +80,7 @@ class PipelineRunTest {
       assertThat(acknowledged).isEmpty();
       again.complete(RESULT);
 
-      await().atMost(1, TimeUnit.MINUTES).until(() -> acknowledged.equals(List.of("slow", "bad")));
+      await().until(() -> acknowledged.equals(List.of("slow", "bad")));
       assertThat(recent.after("").getResults(1)).contains("\"error\":\"no JSON\"");
     }
   }
@@ -101,7 +102,7 @@ class PipelineRunTest {
         nextCall().complete(RESULT);
       }
 
-      await().atMost(1, TimeUnit.MINUTES).until(() -> acknowledged.contains("endless"));
+      await().until(() -> acknowledged.contains("endless"));
       assertThat(recent.after("").getResultsList()).hasSize(2);
       assertThat(recent.after("").getResults(1)).contains("\"error\":\"too late\"");
     }
@@ -118,9 +119,7 @@ class PipelineRunTest {
       first.complete(RESULT);
       nextCall().complete(RESULT);
 
-      await()
-          .atMost(1, TimeUnit.MINUTES)
-          .until(() -> acknowledged.equals(List.of("2", "3", "1", "4")));
+      await().until(() -> acknowledged.equals(List.of("2", "3", "1", "4")));
       assertThat(stats.info().getInputsMap())
           .containsEntry("dropped", 2L)
           .containsEntry("kept", 2L);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.placement;
 
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.CallOptions;
@@ -29,11 +30,9 @@ import io.rhizome.scheduler.placement.NodeResources;
 import io.rhizome.scheduler.placement.Replica;
 import io.rhizome.scheduler.placement.VersionKey;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -113,7 +112,7 @@ class CopyWithdrawalTest {
             .addVersions(1)
             .setDeleteFiles(deleteFiles)
             .build();
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> told.contains(expected));
+    await().until(() -> told.contains(expected));
   }
 
   private static Replica copy(Replica.State state, boolean pinned) {

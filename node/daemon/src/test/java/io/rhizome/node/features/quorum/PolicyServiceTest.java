@@ -11,6 +11,7 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.Patience;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.InMemoryPolicyStore;
@@ -144,7 +145,8 @@ class PolicyServiceTest {
   }
 
   private PolicyServiceGrpc.PolicyServiceBlockingStub service() {
-    return PolicyServiceGrpc.newBlockingStub(channel).withDeadlineAfter(10, TimeUnit.SECONDS);
+    return PolicyServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
   }
 
   private Proposal proposal(long id, Change change) {

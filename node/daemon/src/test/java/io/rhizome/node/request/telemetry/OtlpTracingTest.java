@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.telemetry;
 
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,14 +28,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -180,9 +179,7 @@ class OtlpTracingTest {
                 NodeRuntime.system());
         try (tracing) {
           tracing.arrived(REQUEST, null).end();
-          Awaitility.await()
-              .atMost(Duration.ofSeconds(20))
-              .until(() -> tracing.exported() == 1 && tracing.failed() == 0);
+          await().until(() -> tracing.exported() == 1 && tracing.failed() == 0);
         }
         assertThat(tracing.dropped()).isZero();
       }
@@ -232,9 +229,7 @@ class OtlpTracingTest {
       assertThat(tracing.dropped()).isLessThanOrEqualTo(sent - 2_048);
 
       collectorMayAnswer.countDown();
-      Awaitility.await()
-          .atMost(Duration.ofSeconds(60))
-          .until(() -> tracing.exported() + tracing.dropped() == sent);
+      await().until(() -> tracing.exported() + tracing.dropped() == sent);
     }
   }
 

@@ -4,6 +4,7 @@ package io.rhizome.node.request.telemetry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.node.Patience;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -13,7 +14,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(120)
+@Timeout(Patience.LIMIT_SECONDS)
 class StatsdExportTest {
   private static String scrape(int requests) {
     return """
@@ -51,7 +52,7 @@ class StatsdExportTest {
                 "datadog",
                 "n1",
                 Duration.ofMillis(100))) {
-      server.setSoTimeout(60_000);
+      server.setSoTimeout((int) Patience.LIMIT.toMillis());
       export.mirror(scrape(0));
       assertThat(next(server, "rhizome_problem"))
           .isEqualTo("rhizome_problem:1|g|#statistic:value,instance:n1,subject:m_2_x");
@@ -72,7 +73,7 @@ class StatsdExportTest {
                 "datadog",
                 "n1",
                 Duration.ofMillis(100))) {
-      server.setSoTimeout(60_000);
+      server.setSoTimeout((int) Patience.LIMIT.toMillis());
       export.mirror(scrape(0));
       assertThat(next(server, "rhizome_problem")).isNotEmpty();
       export.mirror(scrape(1));

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh.gossip;
 
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
@@ -44,7 +44,10 @@ class GossipStreamsTest {
   @TempDir Path dir;
   private final EventLoops loops = NodeRuntime.system().eventLoops(2);
   private final List<Server> servers = new ArrayList<>();
-  private final AtomicLong ahead = new AtomicLong();
+
+  /** Each reading adds a nanosecond, which orders the streams by their last use. */
+  private final AtomicLong nowNanos = new AtomicLong();
+
   private Side one;
   private Side two;
   private Side three;
@@ -83,12 +86,7 @@ class GossipStreamsTest {
     MeshTls tls = new MeshTls(identity, enrolled);
     GossipStreams streams =
         new GossipStreams(
-            identity.nodeId(),
-            loops,
-            tls,
-            enrolled,
-            TestLinks.none(),
-            () -> System.nanoTime() + ahead.get());
+            identity.nodeId(), loops, tls, enrolled, TestLinks.none(), nowNanos::incrementAndGet);
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .channelFactory(loops::newServerChannel)
@@ -196,16 +194,16 @@ class GossipStreamsTest {
   void aStreamThatCarriesNothingForAMinuteIsClosed() {
     one.send(two, two.at(), 1);
     await().until(() -> two.received().size() == 1);
-    ahead.set(TimeUnit.SECONDS.toNanos(StreamTransport.IDLE_SECONDS / 2));
+    nowNanos.addAndGet(TimeUnit.SECONDS.toNanos(StreamTransport.IDLE_SECONDS / 2));
     one.streams().closeIdle();
     assertThat(one.streams().open()).isEqualTo(1);
     one.send(two, NOWHERE, 2);
     await().until(() -> two.received().size() == 2);
-    ahead.addAndGet(TimeUnit.SECONDS.toNanos(StreamTransport.IDLE_SECONDS / 2 + 5));
+    nowNanos.addAndGet(TimeUnit.SECONDS.toNanos(StreamTransport.IDLE_SECONDS / 2 + 5));
     one.streams().closeIdle();
     assertThat(one.streams().open()).as("used within the minute").isEqualTo(1);
 
-    ahead.addAndGet(TimeUnit.SECONDS.toNanos(StreamTransport.IDLE_SECONDS));
+    nowNanos.addAndGet(TimeUnit.SECONDS.toNanos(StreamTransport.IDLE_SECONDS));
     one.streams().closeIdle();
     assertThat(one.streams().open()).isZero();
     await().until(() -> two.streams().open() == 0);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh.inbound;
 
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -13,6 +13,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
+import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import java.io.IOException;
@@ -30,7 +31,6 @@ import org.junit.jupiter.api.Test;
 
 /** A real gRPC server on loopback. */
 class ConnectionLimitTest {
-  private static final Duration SOON = Duration.ofMinutes(1);
 
   private final EventLoops loops = NodeRuntime.system().eventLoops(1);
   private final CompletableFuture<Channel> accepted = new CompletableFuture<>();
@@ -74,20 +74,21 @@ class ConnectionLimitTest {
     try (Socket silent = new Socket()) {
       silent.connect(listen(Duration.ofSeconds(1)));
 
-      Channel connection = accepted.get(1, TimeUnit.MINUTES);
+      Channel connection = accepted.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
 
-      assertThat(connection.closeFuture().await(SOON.toMillis())).isTrue();
+      assertThat(connection.closeFuture().await(Patience.LIMIT.toMillis())).isTrue();
     }
   }
 
   @Test
   void liftsTheLimitAfterTheHandshake() throws Exception {
-    ManagedChannel client = NettyChannelBuilder.forAddress(listen(SOON)).usePlaintext().build();
+    ManagedChannel client =
+        NettyChannelBuilder.forAddress(listen(Patience.LIMIT)).usePlaintext().build();
     try {
-      await().atMost(SOON).until(() -> client.getState(true) == ConnectivityState.READY);
-      Channel connection = accepted.get(1, TimeUnit.MINUTES);
+      await().until(() -> client.getState(true) == ConnectivityState.READY);
+      Channel connection = accepted.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
 
-      await().atMost(SOON).until(() -> connection.pipeline().get(ProgressLimit.class) == null);
+      await().until(() -> connection.pipeline().get(ProgressLimit.class) == null);
 
       assertThat(connection.isOpen()).isTrue();
     } finally {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.models.download;
 
+import static io.rhizome.node.Patience.await;
 import static io.rhizome.node.core.models.Fakes.bytes;
 import static io.rhizome.node.core.models.Fakes.done;
 import static io.rhizome.node.core.models.Fakes.failure;
@@ -37,7 +38,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -274,7 +274,7 @@ class ModelFetcherTest {
     source.file(1, file, "keylic");
     var unused = loadUntilByte(3, signed("open", 1, "public"));
     ModelExports exports = models.exports();
-    Awaitility.await()
+    await()
         .until(
             () -> exports.exchange(node(3), file, Holdings.NONE, false).holdings().have().get(0));
 
@@ -305,8 +305,7 @@ class ModelFetcherTest {
     source.holder(1, model, contents);
     source.silent((peer, chunk) -> peer.equals(node(1)) && chunk.offset() >= end);
     CompletableFuture<ReadyModel> load = models.load(model.manifest().name(), 1, progress::add);
-    Awaitility.await()
-        .until(() -> List.copyOf(progress).stream().anyMatch(step -> step.bytesDone() == end));
+    await().until(() -> List.copyOf(progress).stream().anyMatch(step -> step.bytesDone() == end));
     return load;
   }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.sinks;
 
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.rhizome.node.base.outbound.Webhook;
 import io.rhizome.node.base.queue.Outlet;
@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -63,7 +62,7 @@ class SinkQueueTest {
       queue.start();
       away = false;
       assertThat(queue.append(new byte[62], true)).isTrue();
-      await().atMost(1, TimeUnit.MINUTES).until(() -> delivered.equals(List.of(60, 62)));
+      await().until(() -> delivered.equals(List.of(60, 62)));
       assertThat(queue.append(new byte[200], true)).as("a result that can never fit").isFalse();
     }
   }

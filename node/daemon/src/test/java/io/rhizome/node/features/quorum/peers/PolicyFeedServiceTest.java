@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.quorum.peers;
 
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -157,6 +157,7 @@ class PolicyFeedServiceTest {
     }
     write(20);
     await().until(() -> followers.stream().allMatch(f -> f.snapshot().version() == 20));
+    await().until(() -> seen.stream().allMatch(versions -> versions.contains(20L)));
     assertThat(seen)
         .allSatisfy(
             versions ->

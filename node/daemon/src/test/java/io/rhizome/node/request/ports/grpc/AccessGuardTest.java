@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.grpc;
 
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -14,6 +14,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.rhizome.node.Patience;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.access.ApiKey;
 import io.rhizome.node.core.access.Caller;
@@ -77,8 +78,7 @@ class AccessGuardTest {
     Identity identity = Identity.loadOrCreate(dir.resolve("node.key"));
     Roster roster =
         new Roster(List.of(Roster.Entry.of("node-1", identity, new TreeMap<>())), List.of());
-    Access access =
-        Access.watching(policy.store(), "eu", System::nanoTime, System::currentTimeMillis);
+    Access access = Access.watching(policy.store(), "eu", () -> 0, System::currentTimeMillis);
     OperatorProofs proofs =
         new OperatorProofs(identity.nodeId(), EnrollmentFixtures.of(roster), System::nanoTime);
     server =
@@ -242,7 +242,7 @@ class AccessGuardTest {
             },
             "before");
 
-    assertThatThrownBy(() -> ended.get(10, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> ended.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS))
         .hasMessageContaining("UNAUTHENTICATED: this API key is not valid");
     await().untilAsserted(() -> assertThat(streamEvents).containsExactly("before", "cancelled"));
   }

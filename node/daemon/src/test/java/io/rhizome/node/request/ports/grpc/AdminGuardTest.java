@@ -12,6 +12,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.rhizome.node.Patience;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
 import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.features.admin.AdminService;
@@ -182,7 +183,7 @@ class AdminGuardTest {
     }
     stream.onCompleted();
 
-    assertThat(answer.get(10, TimeUnit.SECONDS).getVersion()).isEqualTo(20);
+    assertThat(answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS).getVersion()).isEqualTo(20);
   }
 
   @Test
@@ -193,13 +194,14 @@ class AdminGuardTest {
         .pushModel(complete(answer))
         .onNext(PushModelRequest.getDefaultInstance());
 
-    assertThatThrownBy(() -> answer.get(10, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS))
         .hasMessageContaining("UNAUTHENTICATED");
     assertThat(handled).hasValue(0);
   }
 
   private AdminServiceGrpc.AdminServiceBlockingStub admin() {
-    return AdminServiceGrpc.newBlockingStub(channel).withDeadlineAfter(10, TimeUnit.SECONDS);
+    return AdminServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
   }
 
   private ChallengeResponse challenge() {

@@ -25,6 +25,7 @@ import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.node.Patience;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
 import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.core.mesh.Lane;
@@ -69,7 +70,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Commands for a target whose advertised public address leads to the entry node. */
-@Timeout(120)
+@Timeout(Patience.LIMIT_SECONDS)
 class CommandRelayTest {
   private static final UnloadModelRequest UNLOAD =
       UnloadModelRequest.newBuilder().setName("digits").build();

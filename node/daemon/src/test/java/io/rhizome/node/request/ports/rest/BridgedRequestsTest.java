@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.Patience;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.RequestHead;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Requests of the Open Inference Protocol for the models of engines. */
-@Timeout(60)
+@Timeout(Patience.LIMIT_SECONDS)
 class BridgedRequestsTest {
   private static final String PROMPT =
       "{'name':'text_input','datatype':'BYTES','shape':[1],'data':['Hi']}";

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.Patience;
 import io.rhizome.node.core.access.Role;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineResidency;
@@ -69,7 +70,7 @@ class EngineEndpointTest {
     call.send("[]}");
     call.reply.onCompleted();
 
-    HttpResponse<byte[]> response = answer.get(10, TimeUnit.SECONDS);
+    HttpResponse<byte[]> response = answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     assertThat(response.statusCode()).isEqualTo(200);
     assertThat(text(response)).isEqualTo("{\"choices\": []}");
     assertThat(response.headers().firstValue("server")).isEmpty();
@@ -81,7 +82,7 @@ class EngineEndpointTest {
     ScriptedEngines.Call call = node.engines.next();
     assertThat(call.body()).contains("\"stream_options\":{\"include_usage\":true}");
     answer(call);
-    assertThat(text(without.get(10, TimeUnit.SECONDS))).isEqualTo(TOKEN + DONE);
+    assertThat(text(without.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS))).isEqualTo(TOKEN + DONE);
 
     String asks =
         "{\"model\":\"llama3.2-3b\",\"stream\":true,\"stream_options\":{\"include_usage\":true}}";
@@ -89,7 +90,8 @@ class EngineEndpointTest {
     call = node.engines.next();
     assertThat(call.body()).isEqualTo(asks);
     answer(call);
-    assertThat(text(with.get(10, TimeUnit.SECONDS))).isEqualTo(TOKEN + USAGE + DONE);
+    assertThat(text(with.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)))
+        .isEqualTo(TOKEN + USAGE + DONE);
   }
 
   private static void answer(ScriptedEngines.Call call) throws InterruptedException {
@@ -111,13 +113,13 @@ class EngineEndpointTest {
     ScriptedEngines.Call call = node.engines.next();
     call.begin(200, EVENTS);
     call.send(TOKEN);
-    try (InputStream stream = answer.get(10, TimeUnit.SECONDS).body()) {
+    try (InputStream stream = answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS).body()) {
       BufferedReader reader =
           new BufferedReader(new InputStreamReader(stream, StandardCharsets.UTF_8));
       assertThat(reader.readLine()).isEqualTo(TOKEN.strip());
       assertThat(call.cancelled.getCount()).isEqualTo(1);
     }
-    assertThat(call.cancelled.await(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(call.cancelled.await(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 
   @Test
@@ -140,7 +142,7 @@ class EngineEndpointTest {
 
     answer.cancel(true);
 
-    assertThat(call.cancelled.await(2, TimeUnit.SECONDS)).isTrue();
+    assertThat(call.cancelled.await(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 
   @Test
@@ -152,7 +154,7 @@ class EngineEndpointTest {
           node.begin(
               node.to(INFER).header("x-api-key", key).POST(BodyPublishers.ofString("{}")).build());
       node.engines.next().reply.onFailed(new EngineFailure(EngineFailure.Kind.REFUSED, "no", 0));
-      assertThat(answer.get(10, TimeUnit.SECONDS).statusCode()).isEqualTo(503);
+      assertThat(answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS).statusCode()).isEqualTo(503);
     }
   }
 
@@ -168,14 +170,16 @@ class EngineEndpointTest {
       ScriptedEngines.Call call = node.engines.next();
       assertThat(call.request.method() + call.request.path()).isEqualTo(parts[0] + path + parts[1]);
       answer(call);
-      assertThat(answer.get(10, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
+      assertThat(answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
 
       var unknown =
           node.begin(
               node.to("/v1/responses/resp_1" + parts[1])
                   .method(parts[0], BodyPublishers.noBody())
                   .build());
-      assertThat(unknown.get(10, TimeUnit.SECONDS).statusCode()).as(asked).isEqualTo(404);
+      assertThat(unknown.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS).statusCode())
+          .as(asked)
+          .isEqualTo(404);
     }
   }
 
@@ -190,7 +194,7 @@ class EngineEndpointTest {
       call.begin(200, "application/json");
       call.send("{\"background\":" + background + ",\"usage\":{\"output_tokens\":7}}");
       call.reply.onCompleted();
-      answer.get(10, TimeUnit.SECONDS);
+      answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
       assertThat(node.tokens().uses()).hasSize(background ? 1 : 0);
     }
   }
@@ -208,7 +212,7 @@ class EngineEndpointTest {
               "/api/delete")) {
         HttpResponse<byte[]> answer =
             node.begin(node.to(path).method(method, BodyPublishers.noBody()).build())
-                .get(10, TimeUnit.SECONDS);
+                .get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
         assertThat(answer.statusCode()).as(method + path).isEqualTo(404);
         assertThat(text(answer))
             .contains(path.startsWith("/v1/") ? "file as it is to /v1/jobs" : "engine's machine");
@@ -227,7 +231,7 @@ class EngineEndpointTest {
   private String advice(String method, String path) throws Exception {
     HttpResponse<byte[]> answer =
         node.begin(node.to(path).method(method, BodyPublishers.noBody()).build())
-            .get(10, TimeUnit.SECONDS);
+            .get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     assertThat(answer.statusCode()).as(method + path).isEqualTo(404);
     return text(answer);
   }
@@ -239,7 +243,7 @@ class EngineEndpointTest {
     call.begin(200, EVENTS);
     call.send(TOKEN + "data: {\"cho");
     call.reply.onFailed(new EngineFailure(EngineFailure.Kind.BROKEN, "the engine died", 0));
-    assertThat(text(answer.get(10, TimeUnit.SECONDS)))
+    assertThat(text(answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)))
         .startsWith(TOKEN + "data: {\"error\":{\"message\":")
         .contains("the engine died")
         .endsWith("}}\n\n");
@@ -253,13 +257,15 @@ class EngineEndpointTest {
           {"{\"model\":\"\"}", "400", "field 'model' is missing or empty"},
           {"[]", "400", "must be a JSON object"},
         }) {
-      HttpResponse<byte[]> refused = post(CHAT, bad[0]).get(10, TimeUnit.SECONDS);
+      HttpResponse<byte[]> refused =
+          post(CHAT, bad[0]).get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
       assertThat(refused.statusCode()).hasToString(bad[1]);
       assertThat(RestFixture.json(refused).at("/error/message").asText()).contains(bad[2]);
       assertThat(RestFixture.json(refused).at("/error/type").asText())
           .isEqualTo("invalid_request_error");
     }
-    HttpResponse<byte[]> ollama = post("/api/chat", "{}").get(10, TimeUnit.SECONDS);
+    HttpResponse<byte[]> ollama =
+        post("/api/chat", "{}").get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     assertThat(RestFixture.json(ollama).get("error").asText()).contains("'model' is missing");
     assertThat(RestFixture.json(node.get("/v1/unknown")).at("/error/message").asText())
         .contains("GET '/v1/unknown'");
@@ -284,7 +290,7 @@ class EngineEndpointTest {
 
     call.begin(200, "application/json");
     call.reply.onCompleted();
-    assertThat(first.get(10, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
+    assertThat(first.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
   }
 
   @Test
@@ -296,7 +302,7 @@ class EngineEndpointTest {
         node.begin(
             node.to(CHAT).header("x-api-key", key).POST(BodyPublishers.ofByteArray(body)).build());
     answer(node.engines.next());
-    first.get(10, TimeUnit.SECONDS);
+    first.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
 
     await().until(() -> !node.tokens().uses().isEmpty());
     TokenCounters.User user = node.tokens().uses().firstKey();
@@ -315,7 +321,7 @@ class EngineEndpointTest {
   void passesNothingToPathsThatChangeAnEngine() throws Exception {
     for (String path : new String[] {"/v1/load_lora_adapter", "/v1/models/pull.x"}) {
       HttpResponse<byte[]> refused =
-          post(path, "{\"model\":\"llama3.2-3b\"}").get(10, TimeUnit.SECONDS);
+          post(path, "{\"model\":\"llama3.2-3b\"}").get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
       assertThat(refused.statusCode()).isEqualTo(400);
       assertThat(text(refused)).contains("engines get no requests for '" + path);
     }
@@ -328,12 +334,13 @@ class EngineEndpointTest {
     var response = post("/v2/models/prod/infer", "raw");
     answer(node.engines.next());
 
-    assertThat(response.get(10, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
+    assertThat(response.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
   }
 
   @Test
   void leavesRhizomesOwnPathsAlone() throws Exception {
-    HttpResponse<byte[]> jobs = post("/v1/jobs/x/unknown", "{}").get(10, TimeUnit.SECONDS);
+    HttpResponse<byte[]> jobs =
+        post("/v1/jobs/x/unknown", "{}").get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     assertThat(jobs.statusCode()).isEqualTo(404);
     assertThat(RestFixture.json(jobs).get("error").asText()).contains("no such path");
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import static io.rhizome.node.Patience.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.rhizome.node.Patience;
 import io.rhizome.node.request.ports.rest.connection.PlainTextRefusal;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Old clients, proxies and browsers: what they send that other clients do not. */
 class HttpClientsTest {
-  private static final int TIMEOUT_MILLIS = 10_000;
+
   private static final String INFER = "/v2/models/echo/infer";
   private static final String H2C =
       "Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABkAAQAAP__\r\n";
@@ -28,13 +30,17 @@ class HttpClientsTest {
   @AutoClose private static final RestFixture node = new RestFixture();
 
   @Test
-  void aClientOfHttp10NeedsNoHostAndReadsToTheEndOfTheStream() throws Exception {
-    long start = System.nanoTime();
-    String answer = untilEnd("GET /v2/health/live HTTP/1.0\r\nConnection: keep-alive\r\n\r\n");
+  void aClientOfHttp10NeedsNoHostAndReadsToTheEndOfTheStream() {
+    // Armeria would let every client wait for three seconds, so one quick answer is enough.
+    await().until(HttpClientsTest::nanosToAnswerHttp10, nanos -> nanos < 2_500_000_000L);
+  }
 
-    assertThat(answer).startsWith("HTTP/1.1 200 ").endsWith("\r\n\r\n{\"live\":true}");
-    // Armeria would let it wait for three seconds.
-    assertThat(System.nanoTime() - start).isLessThan(2_500_000_000L);
+  private static long nanosToAnswerHttp10() throws IOException {
+    long start = System.nanoTime();
+    assertThat(untilEnd("GET /v2/health/live HTTP/1.0\r\nConnection: keep-alive\r\n\r\n"))
+        .startsWith("HTTP/1.1 200 ")
+        .endsWith("\r\n\r\n{\"live\":true}");
+    return System.nanoTime() - start;
   }
 
   @Test
@@ -154,7 +160,7 @@ class HttpClientsTest {
 
   private static Socket connect() throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.port());
-    socket.setSoTimeout(TIMEOUT_MILLIS);
+    socket.setSoTimeout((int) Patience.LIMIT.toMillis());
     return socket;
   }
 

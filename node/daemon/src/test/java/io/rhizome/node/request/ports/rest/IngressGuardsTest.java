@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import static io.rhizome.node.Patience.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.Patience;
 import io.rhizome.node.core.access.Role;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The order of the ingress's guards, and its accounts, as a client of the HTTP port sees them. */
-@Timeout(60)
+@Timeout(Patience.LIMIT_SECONDS)
 class IngressGuardsTest {
   private static final String EMBEDDINGS = "/v1/embeddings";
 

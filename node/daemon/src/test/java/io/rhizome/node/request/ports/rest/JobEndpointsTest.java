@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.node.Patience;
 import io.rhizome.node.core.access.ApiKey;
 import io.rhizome.node.core.access.Role;
 import io.rhizome.node.jobs.JobException;
@@ -359,7 +360,7 @@ class JobEndpointsTest {
                           throw new IllegalStateException("the client breaks");
                         })))
             .build();
-    assertThat(node.begin(broken)).failsWithin(Duration.ofSeconds(10));
+    assertThat(node.begin(broken)).failsWithin(Patience.LIMIT);
 
     String body = ITEM + ITEM + ITEM;
     // The id stays reserved until the node detects the disconnect.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import static io.rhizome.node.Patience.LIMIT;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.gossip.Bytes;
@@ -113,7 +115,9 @@ final class RestFixture implements AutoCloseable {
 
   private static final NodeId SELF = NodeId.ofPublicKey(new byte[] {0});
   private static final ObjectMapper JSON = new ObjectMapper();
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+
+  /** Outlasts every wait of a test, so that a timeout cannot pass for a cancellation. */
+  private static final Duration NODE_TIMEOUT = LIMIT.multipliedBy(3);
 
   /** The body of {@code /metrics}. */
   static final String METRICS = "# TYPE made_up counter\nmade_up 1\n";
@@ -136,11 +140,12 @@ final class RestFixture implements AutoCloseable {
   /** Jobs of its site. */
   final FakeJobs jobs = new FakeJobs();
 
+  /** Its clock stands still, so that no rate limit refills while a test runs. */
   private final Access access =
-      Access.watching(policy.store(), "eu", System::nanoTime, System::currentTimeMillis);
+      Access.watching(policy.store(), "eu", () -> 0, System::currentTimeMillis);
 
   /** The memory that requests take. */
-  final InFlightBytes memory = new InFlightBytes(MAX_IN_FLIGHT_BYTES, System::nanoTime);
+  final InFlightBytes memory = new InFlightBytes(MAX_IN_FLIGHT_BYTES, () -> 0);
 
   /** The way in for gRPC and jobs. */
   final Ingress ingress;
@@ -166,6 +171,11 @@ final class RestFixture implements AutoCloseable {
 
   /** The port, and a client that speaks this version of HTTP to it. */
   RestFixture(HttpClient.Version version) {
+    this(version, NODE_TIMEOUT);
+  }
+
+  /** The same, with a port that ends each request a few seconds after this timeout. */
+  RestFixture(HttpClient.Version version, Duration portTimeout) {
     http = HttpClient.newBuilder().version(version).build();
     NoPeers none = new NoPeers(engines, absent);
     serving =
@@ -204,8 +214,8 @@ final class RestFixture implements AutoCloseable {
                 serving,
                 served,
                 new ParserThreads(loops, blocking),
-                Duration.ofSeconds(5).toNanos(),
-                LIMIT.toNanos(),
+                NODE_TIMEOUT.toNanos(),
+                NODE_TIMEOUT.toNanos(),
                 MAX_BYTES));
     TenantJobs tenantJobs =
         new TenantJobs(
@@ -220,8 +230,7 @@ final class RestFixture implements AutoCloseable {
       server =
           RestServer.start(
               new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-              new RestServer.Settings(
-                  Duration.ofSeconds(5), MAX_BYTES, List.of("https://app.example"), null),
+              new RestServer.Settings(portTimeout, MAX_BYTES, List.of("https://app.example"), null),
               new PortAuthenticator(access, false),
               ingress,
               serving,

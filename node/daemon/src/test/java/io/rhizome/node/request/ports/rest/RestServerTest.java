@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import static io.rhizome.node.Patience.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.Patience;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.store.Datatype;
-import io.rhizome.v1.ListPipelinesResponse;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -27,7 +28,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -43,7 +43,6 @@ class RestServerTest {
   @BeforeEach
   void answerWell() {
     node.executor.answerWell();
-    node.pipelines = CompletableFuture.completedFuture(ListPipelinesResponse.getDefaultInstance());
   }
 
   @Test
@@ -77,13 +76,14 @@ class RestServerTest {
   @Test
   @Tag("slow")
   void blamesTheMeshAndNotTheClientIfNoAnswerComes() throws Exception {
-    node.pipelines = new CompletableFuture<>();
+    try (RestFixture hasty = new RestFixture(HttpClient.Version.HTTP_1_1, Duration.ofSeconds(1))) {
+      hasty.pipelines = new CompletableFuture<>();
 
-    HttpResponse<byte[]> answer =
-        node.send(node.to("/admin/v1/pipelines").timeout(Duration.ofMinutes(2)).build());
+      HttpResponse<byte[]> answer = hasty.get("/admin/v1/pipelines");
 
-    assertThat(answer.statusCode()).isEqualTo(503);
-    assertThat(RestFixture.json(answer).toString()).contains("the mesh did not answer in time");
+      assertThat(answer.statusCode()).isEqualTo(503);
+      assertThat(RestFixture.json(answer).toString()).contains("the mesh did not answer in time");
+    }
   }
 
   @Test
@@ -406,7 +406,7 @@ class RestServerTest {
     try (RestFixture leaving = new RestFixture()) {
       leaving.executor.hangs = true;
       CompletableFuture<HttpResponse<byte[]>> answer = leaving.begin(INFER, GOOD);
-      Runnable finish = leaving.executor.waiting.poll(10, TimeUnit.SECONDS);
+      Runnable finish = leaving.executor.waiting.poll(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
       CompletableFuture<Void> drained =
           CompletableFuture.runAsync(
               () -> {
@@ -416,15 +416,16 @@ class RestServerTest {
                   throw new IllegalStateException(e);
                 }
               });
-      Awaitility.await("later requests to be sent elsewhere")
+      await()
+          .alias("later requests to be sent elsewhere")
           .untilAsserted(() -> assertError(leaving.get("/v2"), 503, "draining"));
       assertThat(drained).isNotDone();
 
       assertThat(finish).isNotNull();
       finish.run();
 
-      assertThat(answer.get(10, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
-      drained.get(10, TimeUnit.SECONDS);
+      assertThat(answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS).statusCode()).isEqualTo(200);
+      drained.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
     }
   }
 
@@ -436,13 +437,13 @@ class RestServerTest {
       for (int i = 0; i < 3; i++) {
         slow.add(beginBody(half));
       }
-      Awaitility.await().until(() -> node.memory.held() >= 3L * half);
+      await().until(() -> node.memory.held() >= 3L * half);
     } finally {
       for (Socket socket : slow) {
         socket.close();
       }
     }
-    Awaitility.await().until(() -> node.memory.held() == 0);
+    await().until(() -> node.memory.held() == 0);
   }
 
   private static byte[] large() {

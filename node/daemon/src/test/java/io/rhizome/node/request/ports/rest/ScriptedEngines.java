@@ -2,6 +2,7 @@
 package io.rhizome.node.request.ports.rest;
 
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.Patience;
 import io.rhizome.node.core.engines.AttachedEngines;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
@@ -54,7 +55,7 @@ final class ScriptedEngines implements AttachedEngines {
 
     /** Sends a chunk as soon as the client wants one. */
     void send(String text) throws InterruptedException {
-      if (!wanted.tryAcquire(10, TimeUnit.SECONDS)) {
+      if (!wanted.tryAcquire(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)) {
         throw new AssertionError("the client wants no more");
       }
       reply.onChunk(text.getBytes(StandardCharsets.UTF_8));
@@ -73,7 +74,8 @@ final class ScriptedEngines implements AttachedEngines {
 
   /** The next request that reaches the engine. */
   Call next() throws InterruptedException {
-    return Objects.requireNonNull(calls.poll(10, TimeUnit.SECONDS), "a request at the engine");
+    return Objects.requireNonNull(
+        calls.poll(Patience.LIMIT_SECONDS, TimeUnit.SECONDS), "a request at the engine");
   }
 
   @Override

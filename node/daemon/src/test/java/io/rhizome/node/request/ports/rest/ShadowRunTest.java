@@ -3,6 +3,7 @@ package io.rhizome.node.request.ports.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.Patience;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.request.serving.names.AnswerComparer;
 import io.rhizome.node.request.serving.names.VersionSteering;
@@ -36,7 +37,7 @@ final class ShadowRunTest implements VersionSteering, AnswerComparer {
   }
 
   private void awaitRelease() throws InterruptedException {
-    assertThat(released.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
+    assertThat(released.tryAcquire(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 
   @Test
@@ -48,7 +49,8 @@ final class ShadowRunTest implements VersionSteering, AnswerComparer {
                 .asInt())
         .isEqualTo(7);
 
-    Objects.requireNonNull(node.executor.waiting.poll(30, TimeUnit.SECONDS)).run();
+    Objects.requireNonNull(node.executor.waiting.poll(Patience.LIMIT_SECONDS, TimeUnit.SECONDS))
+        .run();
     awaitRelease();
     assertThat(calls).containsExactly("recorded true", "compared");
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import static io.rhizome.node.Patience.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,7 +12,6 @@ import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.util.Collections;
 import java.util.List;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -80,13 +80,13 @@ class VisionEndpointTest {
     for (String answer : List.of("0.5", tooLong)) {
       assertRefused(post("/v1/vision/custom/eye", "image", answer), 400, "object-detection");
     }
-    Awaitility.await().until(() -> node.memory.held() == 0);
+    await().until(() -> node.memory.held() == 0);
   }
 
   @Test
   void rejectsANonFormBodyAndReleasesItsMemory() throws Exception {
     assertRefused(node.post("/v1/vision/custom/eye", new byte[1_000]), 400, "form");
-    Awaitility.await().until(() -> node.memory.held() == 0);
+    await().until(() -> node.memory.held() == 0);
   }
 
   @Test
@@ -110,7 +110,7 @@ class VisionEndpointTest {
     } finally {
       node.policy.delete("Mesh", "mesh");
     }
-    Awaitility.await().until(() -> node.memory.held() == 0);
+    await().until(() -> node.memory.held() == 0);
   }
 
   private static void assertRefused(HttpResponse<byte[]> answer, int status, String word)
