@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm;
+
+import io.rhizome.storm.activities.Members;
+import io.rhizome.storm.faults.LinkFaults;
+import io.rhizome.storm.faults.ProcessFaults;
+import io.rhizome.storm.faults.Weather;
+import io.rhizome.storm.stage.Activity;
+import io.rhizome.storm.stage.Fault;
+import io.rhizome.storm.stage.Stage;
+import io.rhizome.storm.world.Mesh;
+import io.rhizome.storm.world.Scenario;
+import io.rhizome.storm.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * One storm: six nodes at three sites, all activities at once under seeded faults, and then a calm
+ * in which the mesh must recover with no operator.
+ */
+public final class Storm implements Scenario {
+  private static final List<String> SITES = List.of("a", "a", "b", "b", "c", "c");
+  private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(6);
+  private static final Duration CHECK_PAUSE = Duration.ofSeconds(10);
+
+  /** The activities by name. They are set up in this order. */
+  private static Map<String, Function<Stage, Activity>> activities() {
+    Map<String, Function<Stage, Activity>> all = new LinkedHashMap<>();
+    all.put("members", Members::new);
+    return all;
+  }
+
+  private static Map<String, Fault> faults(Collection<Activity> activities) {
+    Map<String, Fault> all = new TreeMap<>(ProcessFaults.all());
+    all.putAll(new LinkFaults().all());
+    activities.forEach(activity -> all.putAll(activity.faults()));
+    return all;
+  }
+
+  @Override
+  public void play(World world) throws Exception {
+    Stage stage = new Stage(world, new Mesh(world, SITES));
+    Map<String, Function<Stage, Activity>> chosen = activities();
+    world.choice("activities", chosen.keySet()).ifPresent(chosen.keySet()::retainAll);
+    Map<String, Activity> activities = new LinkedHashMap<>();
+    chosen.forEach((name, create) -> activities.put(name, create.apply(stage)));
+    stage.mesh().start();
+    for (Activity activity : activities.values()) {
+      activity.setUp();
+    }
+    List<CompletableFuture<Void>> running = new ArrayList<>();
+    running.add(world.spawn("weather", new Weather(stage, faults(activities.values()))::run));
+    activities.forEach((name, activity) -> running.add(world.spawn(name, activity::run)));
+    world.pass(Duration.ofMinutes(Long.parseLong(world.option("minutes").orElseThrow())));
+    world.journal().note("CALM");
+    stage.calm();
+    running.forEach(CompletableFuture::join);
+    awaitRecovery(world, activities);
+  }
+
+  /** Waits for one round in which all promises hold together. */
+  private static void awaitRecovery(World world, Map<String, Activity> activities)
+      throws Exception {
+    Duration end = world.now().plus(RECOVERY_LIMIT);
+    while (true) {
+      boolean last = world.now().compareTo(end) >= 0;
+      boolean recovered = true;
+      for (Map.Entry<String, Activity> activity : activities.entrySet()) {
+        List<String> unmet = activity.getValue().unmet();
+        recovered &= unmet.isEmpty();
+        if (last) {
+          unmet.forEach(
+              evidence ->
+                  world.violation("the mesh recovers (" + activity.getKey() + ")", evidence));
+        }
+      }
+      if (recovered || last) {
+        return;
+      }
+      world.pass(CHECK_PAUSE);
+    }
+  }
+}

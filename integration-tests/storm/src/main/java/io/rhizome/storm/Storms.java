@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** The command {@code deploy/storm}. */
+@Command(
+    name = "deploy/storm",
+    description =
+        "Run whole nodes in virtual time under seeded faults. Exit status: 0 if every promise held, else 1.",
+    mixinStandardHelpOptions = true,
+    showDefaultValues = true)
+public final class Storms implements Callable<Integer> {
+  @Option(names = "--seed", description = "The first seed.")
+  long first = 1;
+
+  @Option(names = "--seeds", description = "The number of seeds.")
+  int seeds = 1;
+
+  @Option(names = "--minutes", description = "The virtual minutes of faults.")
+  int minutes = 10;
+
+  @Option(
+      names = "--parallel",
+      description = "The number of storms at a time. Each takes a core and 2 GB.")
+  int parallel = Math.min(4, Runtime.getRuntime().availableProcessors());
+
+  @Option(
+      names = "--activities",
+      paramLabel = "NAME,...",
+      description = "Run only these activities.")
+  @Nullable String activities;
+
+  @Option(
+      names = "--faults",
+      paramLabel = "NAME,...",
+      description = "Strike only with these faults, or none.")
+  @Nullable String faults;
+
+  @Option(
+      names = "--keep",
+      description = "Keep the journal and the disks of storms that pass, too.")
+  boolean keep;
+
+  @Option(
+      names = "--trace",
+      description = "Write each turn of a thread to turns.log, to compare two runs.")
+  boolean trace;
+
+  @Option(
+      names = "--measure",
+      description = "Also run the first seed again, and count the lines of the daemon that ran.")
+  boolean measure;
+
+  private final SortedMap<String, Integer> reached = new TreeMap<>();
+  private int violations;
+  private long virtualSeconds;
+  private long realNanos;
+
+  public static void main(String[] args) {
+    System.exit(new CommandLine(new Storms()).execute(args));
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException, ExecutionException {
+    if (seeds < 1 || minutes < 1 || parallel < 1) {
+      System.err.println("--seeds, --minutes and --parallel must be at least 1");
+      return CommandLine.ExitCode.USAGE;
+    }
+    DaemonCoverage coverage = measure ? new DaemonCoverage() : null;
+    ExecutorService runners = Executors.newFixedThreadPool(parallel);
+    try {
+      Future<String> again = measure ? runners.submit(() -> play(first, coverage).history()) : null;
+      List<Future<String>> histories =
+          LongStream.range(first, first + seeds)
+              .mapToObj(seed -> runners.submit(() -> playAndReport(seed, coverage)))
+              .toList();
+      for (Future<String> history : histories) {
+        history.get();
+      }
+      reached.forEach((state, count) -> System.out.printf(Locale.ROOT, "%8d  %s%n", count, state));
+      boolean repeatable =
+          again == null || (!again.get().isEmpty() && again.get().equals(histories.get(0).get()));
+      String measured =
+          coverage == null
+              ? ""
+              : String.format(
+                  Locale.ROOT, " repeatable=%s daemon_share=%.3f", repeatable, coverage.share());
+      System.out.printf(
+          Locale.ROOT,
+          "storm seeds=%d violations=%d%s speedup=%.1f%n",
+          seeds,
+          violations,
+          measured,
+          virtualSeconds * 1e9 / realNanos);
+      return violations == 0 && repeatable ? 0 : 1;
+    } finally {
+      runners.shutdownNow();
+    }
+  }
+
+  private WorldJvm.Result play(long seed, @Nullable DaemonCoverage coverage)
+      throws IOException, InterruptedException {
+    List<String> options = new ArrayList<>();
+    options().forEach((name, value) -> options.add(name + "=" + value));
+    if (trace) {
+      options.add("trace=true");
+    }
+    WorldJvm.Result result =
+        WorldJvm.play(Storm.class, seed, coverage == null ? null : coverage.file(), options);
+    if (result.passed() && !keep && !trace) {
+      result.delete();
+    }
+    return result;
+  }
+
+  private String playAndReport(long seed, @Nullable DaemonCoverage coverage)
+      throws IOException, InterruptedException {
+    long start = System.nanoTime();
+    WorldJvm.Result result = play(seed, coverage);
+    report(seed, result, System.nanoTime() - start);
+    return result.history();
+  }
+
+  private synchronized void report(long seed, WorldJvm.Result result, long nanos) {
+    virtualSeconds += result.virtualSeconds();
+    realNanos += nanos;
+    result.reached().forEach((state, count) -> reached.merge(state, count, Integer::sum));
+    System.out.printf(
+        Locale.ROOT,
+        "seed %d %s: %d virtual s in %.0f s, history %s%n",
+        seed,
+        result.passed() ? "held" : "FAILED",
+        result.virtualSeconds(),
+        nanos / 1e9,
+        result.history());
+    if (!result.passed()) {
+      violations++;
+      StringBuilder replay = new StringBuilder("deploy/storm --seed " + seed);
+      options()
+          .forEach((name, value) -> replay.append(" --").append(name).append(' ').append(value));
+      System.out.println(result.failures() + "\nreplay: " + replay);
+    }
+    if (Files.exists(result.directory())) {
+      System.out.println("journal: " + result.directory().resolve("journal.log"));
+    }
+  }
+
+  private Map<String, String> options() {
+    Map<String, String> options = new TreeMap<>(Map.of("minutes", Integer.toString(minutes)));
+    Optional.ofNullable(activities).ifPresent(names -> options.put("activities", names));
+    Optional.ofNullable(faults).ifPresent(names -> options.put("faults", names));
+    return options;
+  }
+}

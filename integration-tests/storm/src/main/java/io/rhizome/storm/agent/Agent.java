@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.agent;
+
+import io.rhizome.storm.disk.DiskHooks;
+import io.rhizome.storm.jvm.HostHooks;
+import io.rhizome.storm.jvm.Monitors;
+import io.rhizome.storm.jvm.Scheduler;
+import io.rhizome.storm.jvm.SeededRandom;
+import io.rhizome.storm.jvm.ThreadHooks;
+import io.rhizome.storm.net.NetworkHooks;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.lang.instrument.ClassFileTransformer;
+import java.lang.instrument.Instrumentation;
+import java.lang.instrument.UnmodifiableClassException;
+import java.security.ProtectionDomain;
+import java.util.Arrays;
+import java.util.List;
+import net.bytebuddy.jar.asm.Type;
+import org.jspecify.annotations.Nullable;
+
+/** Turns a JVM into a virtual world before its main method runs. */
+public final class Agent implements ClassFileTransformer {
+  /** The parts of the JDK that read clocks, wait, or touch files and sockets. */
+  private static final List<String> JDK =
+      List.of(
+          "java/io/RandomAccessFile",
+          "java/lang/ProcessBuilder",
+          "java/lang/Thread",
+          "java/net/DatagramSocket",
+          "java/time/Clock",
+          "java/util/Date",
+          "java/util/GregorianCalendar",
+          "java/util/ImmutableCollections",
+          "java/util/Random",
+          "java/util/concurrent/",
+          "java/util/logging/",
+          "sun/nio/ch/FileChannelImpl",
+          "sun/nio/ch/Net",
+          "sun/nio/fs/Unix",
+          "sun/security/provider/certpath/",
+          "sun/security/ssl/",
+          "sun/security/util/MemoryCache");
+
+  /** The world itself, and large libraries that neither wait nor read a clock. */
+  private static final List<String> UNCHANGED =
+      List.of(
+          "io/rhizome/storm/agent/",
+          "io/rhizome/storm/net/",
+          "io/rhizome/node/protocol/",
+          "com/fasterxml/",
+          "com/google/protobuf/",
+          "jdk/internal/reflect/",
+          "net/bytebuddy/",
+          "org/bouncycastle/",
+          "org/jacoco/",
+          "picocli/");
+
+  private final Hooks hooks =
+      new Hooks(
+          ThreadHooks.class,
+          Monitors.class,
+          HostHooks.class,
+          SeededRandom.class,
+          DiskHooks.class,
+          LibraryHooks.class,
+          NetworkHooks.class);
+
+  private Agent() {}
+
+  /** The entry point of the agent, whose argument is the seed. */
+  public static void premain(String seed, Instrumentation jvm)
+      throws ReflectiveOperationException, UnmodifiableClassException {
+    Agent agent = new Agent();
+    for (Class<?> type : agent.hooks.classes()) {
+      Class.forName(type.getName());
+    }
+    Class.forName(Scheduler.class.getName());
+    // Rewrites one class first, so that the rewriter's own classes are not loaded in the middle.
+    agent.rewriteOnce();
+    jvm.addTransformer(agent, true);
+    jvm.retransformClasses(
+        Arrays.stream(jvm.getAllLoadedClasses())
+            .filter(jvm::isModifiableClass)
+            .filter(type -> startsWithAny(Type.getInternalName(type), JDK))
+            .toArray(Class<?>[]::new));
+    Watchdog.start();
+    Scheduler.begin(Long.parseLong(seed));
+    SeededRandom.install(Long.parseLong(seed));
+  }
+
+  private void rewriteOnce() {
+    try (InputStream in = Object.class.getResourceAsStream("Thread.class")) {
+      var unused = ClassRewriter.rewrite(in.readAllBytes(), hooks, false);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public byte @Nullable [] transform(
+      Module module,
+      @Nullable ClassLoader loader,
+      @Nullable String name,
+      @Nullable Class<?> loaded,
+      ProtectionDomain domain,
+      byte[] bytes) {
+    boolean jdk = loader == null || module.isNamed();
+    if (name == null || (jdk ? !startsWithAny(name, JDK) : startsWithAny(name, UNCHANGED))) {
+      return null;
+    }
+    try {
+      return ClassRewriter.rewrite(bytes, hooks, jdk);
+    } catch (RuntimeException | LinkageError e) {
+      throw Scheduler.broken(new IllegalStateException("cannot rewrite " + name, e));
+    }
+  }
+
+  private static boolean startsWithAny(String name, List<String> prefixes) {
+    for (String prefix : prefixes) {
+      if (name.startsWith(prefix)) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.agent;
+
+import static io.rhizome.storm.jvm.Hook.Kind.BEFORE;
+import static io.rhizome.storm.jvm.Hook.Kind.BODY;
+import static io.rhizome.storm.jvm.Hook.Kind.FIELD;
+
+import com.linecorp.armeria.common.util.BlockingTaskExecutor;
+import com.linecorp.armeria.common.util.EventLoopGroups;
+import io.rhizome.storm.jvm.Hook;
+import io.rhizome.storm.jvm.Scheduler;
+import io.rhizome.storm.jvm.ThreadHooks;
+import io.rhizome.storm.jvm.VirtualProcess;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Gives each process its own instance of the threads that libraries keep in static fields. Shared,
+ * they would die with the process that used them first, and run the tasks of dead ones.
+ */
+public final class LibraryHooks {
+  private static final long MODEL_RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
+
+  private LibraryHooks() {}
+
+  @Hook(
+      kind = BODY,
+      of = "io/netty/util/concurrent/GlobalEventExecutor.execute(Ljava/lang/Runnable;)V")
+  public static void executeGlobally(Object executor, Runnable task) {
+    oneThread().execute(task);
+  }
+
+  @Hook(kind = FIELD, of = "com/linecorp/armeria/server/ServerBuilder.START_STOP_EXECUTOR")
+  public static Executor oneThread() {
+    return (Executor)
+        VirtualProcess.current().own("one-thread", Executors::newSingleThreadExecutor);
+  }
+
+  @Hook(
+      kind = BODY,
+      of = "com/linecorp/armeria/common/CommonPools.workerGroup()Lio/netty/channel/EventLoopGroup;")
+  public static Object armeriaLoops() {
+    return VirtualProcess.current()
+        .own("armeria-loops", () -> EventLoopGroups.newEventLoopGroup(1, "armeria", true));
+  }
+
+  @Hook(
+      kind = BODY,
+      of =
+          "com/linecorp/armeria/common/CommonPools.blockingTaskExecutor()"
+              + "Lcom/linecorp/armeria/common/util/BlockingTaskExecutor;")
+  public static Object armeriaThreads() {
+    return VirtualProcess.current()
+        .own("armeria-threads", () -> BlockingTaskExecutor.builder().build());
+  }
+
+  @Hook(kind = FIELD, of = "io/grpc/internal/SharedResourceHolder.holder")
+  public static Object grpcResources() {
+    return VirtualProcess.current().own("grpc", LibraryHooks::newGrpcResources);
+  }
+
+  private static Object newGrpcResources() {
+    try {
+      Class<?> type = Class.forName("io.grpc.internal.SharedResourceHolder");
+      Field holder = type.getDeclaredField("holder");
+      Field factory = type.getDeclaredField("destroyerFactory");
+      Constructor<?> create = type.getDeclaredConstructor(factory.getType());
+      holder.setAccessible(true);
+      factory.setAccessible(true);
+      create.setAccessible(true);
+      return create.newInstance(factory.get(holder.get(null)));
+    } catch (ReflectiveOperationException e) {
+      throw Scheduler.broken(e);
+    }
+  }
+
+  /** Storms run no TorchScript, whose libraries take seconds to unpack. */
+  @Hook(kind = BODY, of = "io/rhizome/node/executor/backend/TorchBackend.isInstalled()Z")
+  public static boolean hasTorch() {
+    return false;
+  }
+
+  /** ONNX Runtime computes the real answers. This gives a run its duration. */
+  @Hook(
+      kind = BEFORE,
+      of =
+          "ai/onnxruntime/OrtSession.run(Ljava/util/Map;Ljava/util/Set;Ljava/util/Map;"
+              + "Lai/onnxruntime/OrtSession$RunOptions;)Lai/onnxruntime/OrtSession$Result;")
+  public static void runModel() {
+    ThreadHooks.work(MODEL_RUN_NANOS);
+  }
+}

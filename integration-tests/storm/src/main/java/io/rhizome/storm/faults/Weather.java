@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.faults;
+
+import io.rhizome.storm.stage.Fault;
+import io.rhizome.storm.stage.Outage;
+import io.rhizome.storm.stage.Stage;
+import io.rhizome.storm.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Strikes with faults, alone and overlapping. Each seed leaves about half of the kinds out and has
+ * its own pace, which finds more than one even mix (Groce et al., "Swarm Testing", 2012).
+ */
+public final class Weather {
+  private static final int MAX_AT_ONCE = 3;
+  private static final int MIN_KINDS = 2;
+  private static final List<Integer> MEAN_PAUSE_SECONDS = List.of(15, 30, 60);
+  private static final List<Integer> MEAN_HOLD_SECONDS = List.of(2, 10, 40, 40, 130);
+
+  private final Stage stage;
+  private final Random random;
+  private final SortedMap<String, Fault> faults;
+
+  /** Chooses among the faults, unless the option {@code faults} names them. */
+  public Weather(Stage stage, Map<String, Fault> all) {
+    this.stage = stage;
+    random = stage.world().random("weather");
+    faults = new TreeMap<>(all);
+    List<String> names = new ArrayList<>(faults.keySet());
+    Collections.shuffle(names, random);
+    List<String> chosen =
+        stage
+            .world()
+            .choice("faults", faults.keySet())
+            .orElse(names.subList(0, Math.max(MIN_KINDS, names.size() / 2)));
+    faults.keySet().retainAll(chosen);
+  }
+
+  /** Strikes while the storm lasts, and returns when the last fault is over. */
+  public void run() throws Exception {
+    List<CompletableFuture<Void>> lasting = new ArrayList<>();
+    stage.repeat(
+        seconds(MEAN_PAUSE_SECONDS),
+        random,
+        () -> {
+          lasting.removeIf(CompletableFuture::isDone);
+          if (lasting.size() < MAX_AT_ONCE && !faults.isEmpty()) {
+            String name = Stage.pick(faults.keySet(), random).orElseThrow();
+            Objects.requireNonNull(faults.get(name))
+                .strike(stage, random)
+                .ifPresent(outage -> lasting.add(hold(name, outage)));
+          }
+        });
+    lasting.forEach(CompletableFuture::join);
+  }
+
+  private CompletableFuture<Void> hold(String name, Outage outage) {
+    World world = stage.world();
+    world.reached("fault " + name);
+    if (!stage.outages().isEmpty()) {
+      world.reached("faults overlap");
+    }
+    stage.record(outage);
+    Duration time = Stage.around(seconds(MEAN_HOLD_SECONDS), random);
+    return world.spawn(
+        name,
+        () -> {
+          world.await(time, () -> !stage.isStormy());
+          outage.end(world);
+        });
+  }
+
+  private Duration seconds(List<Integer> choices) {
+    return Duration.ofSeconds(Stage.pick(choices, random).orElseThrow());
+  }
+}

@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The faults of processes, links, disks and clocks, and the seeded order in which they strike. */
+@NullMarked
+package io.rhizome.storm.faults;
+
+import org.jspecify.annotations.NullMarked;

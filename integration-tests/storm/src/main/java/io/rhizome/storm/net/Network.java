@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.net;
+
+import io.rhizome.simulator.SimNetwork;
+import io.rhizome.storm.jvm.Host;
+import io.rhizome.storm.jvm.Scheduler;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The addresses and ports of all hosts, and the links between them. Each JVM has one network. */
+public final class Network {
+  private static final long LOOPBACK_NANOS = 20_000;
+  private static final long LAN_NANOS = 200_000;
+  private static final int HEADER_BYTES = 40;
+  private static final int FIRST_FREE_PORT = 32_768;
+
+  private static @Nullable Network current;
+
+  private final SimNetwork links;
+  private final Map<Host, InetAddress> addresses = new HashMap<>();
+  private final Map<InetAddress, Host> hosts = new HashMap<>();
+  private final Map<Port, Bound> ports = new HashMap<>();
+  private final Set<Host> everywhere = new HashSet<>();
+  private int nextPort = FIRST_FREE_PORT;
+  private Tap tap = (from, to, port, bytes) -> {};
+
+  /** Sees each packet that arrives. */
+  @FunctionalInterface
+  public interface Tap {
+    void onPacket(Host from, Host to, int port, int bytes);
+  }
+
+  private record Port(Host host, boolean datagrams, int number) {}
+
+  private record Bound(InetAddress address, Object socket) {}
+
+  private Network(long seed) {
+    links = new SimNetwork(Scheduler.time(), new Random(seed));
+  }
+
+  public static Network create(long seed) {
+    current = new Network(seed);
+    return current;
+  }
+
+  static Network current() {
+    return Objects.requireNonNull(current, "there is no network yet");
+  }
+
+  /** The delays and faults of the links, by the names of the hosts. */
+  public SimNetwork links() {
+    return links;
+  }
+
+  public void tap(Tap other) {
+    tap = other;
+  }
+
+  /** Gives a host an address. Packets to its earlier address are lost from now on. */
+  public void assign(Host host, String address) {
+    InetAddress parsed = new InetSocketAddress(address, 0).getAddress();
+    hosts.remove(addresses.put(host, parsed));
+    hosts.put(parsed, host);
+  }
+
+  /** Attaches a host to the network of every other, past all uplinks, NATs and faults. */
+  public void attachEverywhere(Host host) {
+    everywhere.add(host);
+  }
+
+  boolean isNear(Host one, Host other) {
+    return one.equals(other) || everywhere.contains(one) || everywhere.contains(other);
+  }
+
+  public InetAddress address(Host host) {
+    return Objects.requireNonNull(addresses.get(host), () -> host + " has no address");
+  }
+
+  /** Returns the address from which a host sends to a destination. */
+  InetAddress source(Host host, InetAddress destination) {
+    return destination.isLoopbackAddress() ? destination : address(host);
+  }
+
+  /** Returns the host that a sender reaches at an address, or null if none has it. */
+  @Nullable Host host(Host sender, InetAddress address) {
+    return address.isLoopbackAddress() || address.isAnyLocalAddress() ? sender : hosts.get(address);
+  }
+
+  int freePort() {
+    nextPort = nextPort == 0xffff ? FIRST_FREE_PORT : nextPort + 1;
+    return nextPort;
+  }
+
+  InetSocketAddress bind(
+      Host host, boolean datagrams, @Nullable SocketAddress wanted, Object socket)
+      throws BindException {
+    InetSocketAddress at = wanted == null ? new InetSocketAddress(0) : (InetSocketAddress) wanted;
+    if (!host.equals(host(host, at.getAddress()))) {
+      throw new BindException("Cannot assign requested address");
+    }
+    int number = at.getPort() == 0 ? freePort() : at.getPort();
+    if (ports.putIfAbsent(new Port(host, datagrams, number), new Bound(at.getAddress(), socket))
+        != null) {
+      throw new BindException("Address already in use");
+    }
+    return new InetSocketAddress(at.getAddress(), number);
+  }
+
+  void unbind(Host host, boolean datagrams, @Nullable InetSocketAddress bound) {
+    if (bound != null) {
+      ports.remove(new Port(host, datagrams, bound.getPort()));
+    }
+  }
+
+  /** Returns the socket that takes packets for an address of a host, or null. */
+  @Nullable Object socket(Host host, boolean datagrams, InetSocketAddress at) {
+    Bound bound = ports.get(new Port(host, datagrams, at.getPort()));
+    return bound != null
+            && (bound.address.isAnyLocalAddress() || bound.address.equals(at.getAddress()))
+        ? bound.socket
+        : null;
+  }
+
+  /** Draws the delay of a packet. Returns empty if it is lost. */
+  OptionalLong delay(Host from, InetSocketAddress to, boolean datagram, int bytes) {
+    Scheduler.note(bytes);
+    Host target = host(from, to.getAddress());
+    if (target == null || from.isOff()) {
+      return OptionalLong.empty();
+    }
+    if (isNear(from, target)) {
+      return OptionalLong.of(from.equals(target) ? LOOPBACK_NANOS : LAN_NANOS);
+    }
+    return datagram
+        ? links.datagramDelay(from.name(), target.name(), HEADER_BYTES + bytes)
+        : links.segmentDelay(from.name(), target.name(), HEADER_BYTES + bytes);
+  }
+
+  /** Passes the receiving host to an action after a delay, unless it is off or gone by then. */
+  void deliver(long nanos, Host from, InetSocketAddress to, int bytes, Consumer<Host> arrival) {
+    Scheduler.after(
+        nanos,
+        () -> {
+          Host target = host(from, to.getAddress());
+          if (target != null && !target.isOff()) {
+            tap.onPacket(from, target, to.getPort(), bytes);
+            arrival.accept(target);
+          }
+        });
+  }
+
+  /** Sends a packet that needs no order. */
+  void send(Host from, InetSocketAddress to, boolean datagram, int bytes, Consumer<Host> arrival) {
+    delay(from, to, datagram, bytes).ifPresent(nanos -> deliver(nanos, from, to, bytes, arrival));
+  }
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.stage;
+
+import io.rhizome.storm.world.MeshNode;
+import io.rhizome.storm.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** One fault from its start to its end, with what it excuses and what a problem must name. */
+public final class Outage {
+  private final String kind;
+  private final String text;
+  private final World.Work cure;
+  private final Set<MeshNode> victims = new LinkedHashSet<>();
+  private final Set<MeshNode> down = new LinkedHashSet<>();
+  private final Set<List<MeshNode>> cut = new LinkedHashSet<>();
+  private final List<String> subjects = new ArrayList<>();
+  private Duration start = Duration.ZERO;
+  private @Nullable Duration end;
+
+  /**
+   * Describes a fault that has struck.
+   *
+   * @param kind what failed, such as {@code process}, {@code link}, {@code disk} or {@code engine}
+   * @param cure ends the fault, and returns when it is over
+   */
+  public Outage(String kind, String text, World.Work cure) {
+    this.kind = kind;
+    this.text = text;
+    this.cure = cure;
+  }
+
+  /** Adds nodes that the fault touches, and that must go on serving. */
+  public Outage affects(Collection<MeshNode> nodes) {
+    victims.addAll(nodes);
+    return this;
+  }
+
+  /** Adds nodes that cannot answer. */
+  public Outage stops(Collection<MeshNode> nodes) {
+    down.addAll(nodes);
+    return affects(nodes);
+  }
+
+  /** Adds links that carry nothing, or too little, from the first nodes to the second. */
+  public Outage cuts(Collection<MeshNode> from, Collection<MeshNode> to) {
+    from.forEach(one -> to.forEach(other -> cut.add(List.of(one, other))));
+    return this;
+  }
+
+  /** Says that, if the fault lasts, a problem must contain one of these words. */
+  public Outage namedBy(Collection<String> words) {
+    subjects.addAll(words);
+    return this;
+  }
+
+  public String kind() {
+    return kind;
+  }
+
+  public Set<MeshNode> victims() {
+    return victims;
+  }
+
+  public boolean isDown(MeshNode node) {
+    return down.contains(node);
+  }
+
+  /** Whether the link fails in either direction. */
+  public boolean separates(MeshNode one, MeshNode other) {
+    return cut.contains(List.of(one, other)) || cut.contains(List.of(other, one));
+  }
+
+  /** The words of which a problem must contain one. Empty if the mesh may mask the fault. */
+  public List<String> subjects() {
+    return subjects;
+  }
+
+  public Duration start() {
+    return start;
+  }
+
+  public boolean isOver() {
+    return end != null;
+  }
+
+  /** Whether the fault lasted at any moment between two times. */
+  public boolean overlaps(Duration from, Duration to) {
+    return start.compareTo(to) <= 0 && (end == null || end.compareTo(from) >= 0);
+  }
+
+  void begin(World world) {
+    start = world.now();
+    world.journal().note("FAULT " + text);
+  }
+
+  /** Cures the fault. */
+  public void end(World world) throws Exception {
+    world.journal().note("CURE " + text);
+    try {
+      cure.run();
+    } finally {
+      end = world.now();
+    }
+  }
+
+  @Override
+  public String toString() {
+    return text;
+  }
+}

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.stage;
+
+import io.rhizome.storm.world.Mesh;
+import io.rhizome.storm.world.MeshNode;
+import io.rhizome.storm.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+
+/** The mesh of a storm, and what has been done to it. */
+public final class Stage {
+  /** The time after a fault's end in which a node or a link may still be avoided. */
+  public static final Duration GRACE = Duration.ofSeconds(20);
+
+  private final World world;
+  private final Mesh mesh;
+  private final List<Outage> outages = new ArrayList<>();
+  private final Set<MeshNode> removed = new LinkedHashSet<>();
+  private boolean stormy = true;
+
+  public Stage(World world, Mesh mesh) {
+    this.world = world;
+    this.mesh = mesh;
+  }
+
+  public World world() {
+    return world;
+  }
+
+  public Mesh mesh() {
+    return mesh;
+  }
+
+  /** Whether faults and operators' changes may still begin. */
+  public boolean isStormy() {
+    return stormy;
+  }
+
+  public void calm() {
+    stormy = false;
+  }
+
+  /** Records an outage that begins now. */
+  public Outage record(Outage outage) {
+    outage.begin(world);
+    outages.add(outage);
+    return outage;
+  }
+
+  /** The outages that lasted at any moment from {@link #GRACE} before a time until now. */
+  public List<Outage> outagesSince(Duration time) {
+    return outages.stream()
+        .filter(outage -> outage.overlaps(time.minus(GRACE), world.now()))
+        .toList();
+  }
+
+  /** The outages that last now. */
+  public List<Outage> outages() {
+    return outages.stream().filter(outage -> !outage.isOver()).toList();
+  }
+
+  /** Whether both nodes, and the direct link between them, were well from a time until now. */
+  public boolean wasReachable(MeshNode from, MeshNode to, Duration since) {
+    return !removed.contains(from)
+        && !removed.contains(to)
+        && outagesSince(since).stream()
+            .noneMatch(
+                outage -> outage.isDown(from) || outage.isDown(to) || outage.separates(from, to));
+  }
+
+  /** Records that an operator takes a node out. Nothing is expected of it from now on. */
+  public void remove(MeshNode node) {
+    removed.add(node);
+  }
+
+  /** The nodes that belong to the mesh, whether they run or not. */
+  public List<MeshNode> members() {
+    return mesh.nodes().stream().filter(node -> !removed.contains(node)).toList();
+  }
+
+  /** The members that are ready, and that no lasting fault stops. */
+  public List<MeshNode> running() {
+    return members().stream()
+        .filter(
+            node -> node.isReady() && outages().stream().noneMatch(outage -> outage.isDown(node)))
+        .toList();
+  }
+
+  /** The members that are ready, and that no lasting fault touches. */
+  public List<MeshNode> untouched() {
+    return running().stream()
+        .filter(node -> outages().stream().noneMatch(outage -> outage.victims().contains(node)))
+        .toList();
+  }
+
+  public List<MeshNode> at(String site) {
+    return members().stream().filter(node -> node.site().equals(site)).toList();
+  }
+
+  /** Runs a step again and again while the storm lasts, with random pauses around a mean. */
+  public void repeat(Duration meanPause, Random random, World.Work step) throws Exception {
+    world.pass(around(meanPause, random));
+    while (stormy) {
+      step.run();
+      world.pass(around(meanPause, random));
+    }
+  }
+
+  /** Returns between a half and one and a half of a time. */
+  public static Duration around(Duration mean, Random random) {
+    return Duration.ofNanos((long) (mean.toNanos() * (0.5 + random.nextDouble())));
+  }
+
+  public static <T> Optional<T> pick(Collection<T> choices, Random random) {
+    return choices.isEmpty()
+        ? Optional.empty()
+        : Optional.of(List.copyOf(choices).get(random.nextInt(choices.size())));
+  }
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.world;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.simulator.SimUplink;
+import io.rhizome.simulator.Topology;
+import io.rhizome.storm.disk.VirtualDisk;
+import io.rhizome.storm.jvm.Host;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/**
+ * Real nodes on virtual hosts, set up as a user would with {@code rhizome mesh init --hosts}. Each
+ * site is one network behind an uplink. The storm's own host, with the operator and the clients, is
+ * attached to every network, so that no fault of a link comes between it and a node.
+ */
+public final class Mesh {
+  public static final Duration COMMAND_LIMIT = Duration.ofMinutes(5);
+  private static final Duration START_LIMIT = Duration.ofMinutes(1);
+  public static final Duration UPLINK_DELAY = Duration.ofMillis(10);
+
+  private final World world;
+  private final Path home;
+  private final List<MeshNode> nodes = new ArrayList<>();
+  private final SortedMap<String, SimUplink> uplinks = new TreeMap<>();
+  private final Map<String, Integer> hostsAt = new HashMap<>();
+  private final Map<String, String> keys = new HashMap<>();
+  private final Http http;
+
+  /** Founds a mesh with one node for each entry of {@code sites}, without starting it. */
+  public Mesh(World world, List<String> sites, String... initOptions) throws IOException {
+    this.world = world;
+    home = world.directory().resolve("mesh");
+    world.network().links().topology(Topology.lan(world.random("topology").nextLong()));
+    world.network().assign(Host.current(), "10.0.0.1");
+    world.network().attachEverywhere(Host.current());
+    List<Host> hosts = new ArrayList<>();
+    sites.forEach(site -> hosts.add(host("node-" + (hosts.size() + 1), site)));
+    String addresses =
+        hosts.stream()
+            .map(host -> world.network().address(host).getHostAddress())
+            .collect(Collectors.joining(","));
+    List<String> init =
+        new ArrayList<>(
+            List.of(
+                "mesh",
+                "init",
+                home.toString(),
+                "--hosts",
+                addresses,
+                "--sites",
+                String.join(",", sites)));
+    init.addAll(List.of(initOptions));
+    new Program(world, Host.current(), init).await(COMMAND_LIMIT).orThrow();
+    for (int i = 0; i < sites.size(); i++) {
+      add(hosts.get(i), sites.get(i));
+    }
+    http = new Http();
+  }
+
+  /** Adds a host to a site's network. */
+  public Host host(String name, String site) {
+    SimUplink uplink = uplinks.computeIfAbsent(site, Mesh::newUplink);
+    Host host = world.host(name, freeAddress(site));
+    world.network().links().uplink(name, uplink);
+    return host;
+  }
+
+  /** Returns an address of a site that no host has had. */
+  public String freeAddress(String site) {
+    return "10." + (site.charAt(0) - 'a' + 1) + ".0." + hostsAt.merge(site, 1, Integer::sum);
+  }
+
+  private static SimUplink newUplink(String site) {
+    if (!site.matches("[a-z]")) {
+      throw new IllegalArgumentException("a site's name is one letter, not '" + site + "'");
+    }
+    SimUplink uplink = new SimUplink();
+    uplink.delay(UPLINK_DELAY);
+    return uplink;
+  }
+
+  /** Adds a node whose directory has the host's name. It may still have to join. */
+  public MeshNode add(Host host, String site) throws IOException {
+    MeshNode node = new MeshNode(world, site, host, new VirtualDisk(home.resolve(host.name())));
+    nodes.add(node);
+    return node;
+  }
+
+  /** Starts all nodes, and waits until they are ready and know a key of each role. */
+  public void start() {
+    nodes.forEach(MeshNode::start);
+    for (MeshNode node : nodes) {
+      if (!node.awaitReady(START_LIMIT)) {
+        throw new IllegalStateException(node.program().toString());
+      }
+    }
+    for (String role : List.of("client", "viewer")) {
+      keys.put(
+          role,
+          operate(nodes.get(0), "key", "create", role, "--role", role).orThrow().out().strip());
+    }
+    for (MeshNode node : nodes) {
+      if (!world.await(START_LIMIT, () -> admin(node, "policy/status").isPresent())) {
+        throw new IllegalStateException(node + " does not take the viewer's key");
+      }
+    }
+  }
+
+  /** Runs an operator's command through a node, and waits for its end. */
+  public Program operate(MeshNode via, String... words) {
+    return startCommand(via, words).await(COMMAND_LIMIT);
+  }
+
+  /** Starts an operator's command through a node. */
+  public Program startCommand(MeshNode via, String... words) {
+    List<String> all = new ArrayList<>(List.of(words));
+    all.addAll(
+        List.of("--node", via.address() + ":8001", "--operator-key", operatorKey().toString()));
+    return new Program(world, Host.current(), all);
+  }
+
+  /** Applies policy documents. */
+  public Program apply(MeshNode via, String yaml) throws IOException {
+    Path file = home.resolve("documents-" + Integer.toHexString(yaml.hashCode()) + ".yaml");
+    return operate(via, "apply", "-f", Files.writeString(file, yaml).toString());
+  }
+
+  /**
+   * Reads a path below {@code /admin/v1/} with the viewer's key. Returns empty unless it gets 200.
+   */
+  public Optional<JsonNode> admin(MeshNode node, String path) {
+    Http.Answer answer =
+        http.get(url(node, "/admin/v1/" + path), key("viewer"), Duration.ofSeconds(20));
+    return answer.status() == 200 ? Optional.of(answer.json()) : Optional.empty();
+  }
+
+  public String url(MeshNode node, String path) {
+    return "http://" + node.address() + ":8000" + path;
+  }
+
+  /** The HTTP client of the storm's host. */
+  public Http http() {
+    return http;
+  }
+
+  /** Returns the API key of the role {@code client} or {@code viewer}. */
+  public String key(String role) {
+    return Objects.requireNonNull(keys.get(role), "the mesh has not started");
+  }
+
+  public Path operatorKey() {
+    return home.resolve("operator.key");
+  }
+
+  public List<MeshNode> nodes() {
+    return List.copyOf(nodes);
+  }
+
+  public SortedSet<String> sites() {
+    return new TreeSet<>(uplinks.keySet());
+  }
+
+  public SimUplink uplink(String site) {
+    return Objects.requireNonNull(uplinks.get(site), site);
+  }
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.world;
+
+import io.rhizome.storm.disk.VirtualDisk;
+import io.rhizome.storm.jvm.Host;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** A node of a {@link Mesh}: its host, its disk, and the process of {@code rhizome up}. */
+public final class MeshNode {
+  private final World world;
+  private final String site;
+  private final Host host;
+  private final VirtualDisk disk;
+  private final List<String> settings =
+      new ArrayList<>(List.of("http.plaintext=true", "jobs.enabled=false"));
+  private @Nullable Program program;
+
+  MeshNode(World world, String site, Host host, VirtualDisk disk) {
+    this.world = world;
+    this.site = site;
+    this.host = host;
+    this.disk = disk;
+  }
+
+  public String name() {
+    return host.name();
+  }
+
+  public String site() {
+    return site;
+  }
+
+  public Host host() {
+    return host;
+  }
+
+  public VirtualDisk disk() {
+    return disk;
+  }
+
+  public Path directory() {
+    return disk.root();
+  }
+
+  public String address() {
+    return world.network().address(host).getHostAddress();
+  }
+
+  /** Adds a setting, as KEY=VALUE, from the next start on. */
+  public void set(String setting) {
+    settings.add(setting);
+  }
+
+  /** Starts the node without waiting. */
+  public void start() {
+    List<String> words = new ArrayList<>(List.of("up", directory().toString()));
+    settings.forEach(setting -> words.addAll(List.of("--set", setting)));
+    program = new Program(world, host, words);
+  }
+
+  /** The latest run of {@code rhizome up}. */
+  public Program program() {
+    return Objects.requireNonNull(program, () -> name() + " was never started");
+  }
+
+  public boolean isRunning() {
+    return program != null && program.process().isAlive();
+  }
+
+  /** Whether the running node has printed that it is ready. */
+  public boolean isReady() {
+    return isRunning() && program().out().contains("ready: ");
+  }
+
+  /** Waits until the node is ready, and returns false if it ends or the time does. */
+  public boolean awaitReady(Duration limit) {
+    return world.await(limit, () -> isReady() || !isRunning()) && isReady();
+  }
+
+  @Override
+  public String toString() {
+    return name();
+  }
+}
