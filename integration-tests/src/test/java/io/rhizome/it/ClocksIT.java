@@ -4,13 +4,10 @@ package io.rhizome.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.SortedSet;
@@ -30,6 +27,7 @@ final class ClocksIT {
   private static final long HOUR_SECONDS = 3_600;
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
+  private final List<WallClock> clocks = new ArrayList<>();
   private LocalMesh mesh;
   private MeshPolicy policy;
 
@@ -45,9 +43,7 @@ final class ClocksIT {
     mesh.useQuickJit();
     Path library = NativeLibrary.build(checkout, "wallclock", mesh.directory());
     for (int i = 1; i <= NODES; i++) {
-      setClock(i, 0);
-      mesh.node(i).setEnvironment("LD_PRELOAD", library.toString());
-      mesh.node(i).setEnvironment("WALL_CLOCK_OFFSET", clock(i).toString());
+      clocks.add(WallClock.install(library, mesh.node(i)));
     }
     mesh.startAll();
     mesh.awaitMembers();
@@ -61,20 +57,13 @@ final class ClocksIT {
     }
   }
 
-  private Path clock(int node) {
-    return mesh.directory().resolve("clock-" + node);
-  }
-
   /** Sets the offset of a node's wall clock. */
   private void setClock(int node, long seconds) throws IOException {
-    byte[] bytes =
-        ByteBuffer.allocate(Long.BYTES).order(ByteOrder.nativeOrder()).putLong(seconds).array();
-    // Write in place: the node has mapped the file and would crash if it were truncated.
-    Files.write(clock(node), bytes, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    clocks.get(node - 1).setOffset(Duration.ofSeconds(seconds));
   }
 
   private long secondsTo1970() {
-    return HOUR_SECONDS - Instant.now().getEpochSecond();
+    return WallClock.offsetTo1970().toSeconds();
   }
 
   private List<Integer> all() {

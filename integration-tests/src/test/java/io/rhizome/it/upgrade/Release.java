@@ -2,16 +2,13 @@
 package io.rhizome.it.upgrade;
 
 import io.rhizome.it.Checkout;
-import io.rhizome.it.Command;
-import io.rhizome.it.Directories;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.PortPlan;
+import io.rhizome.it.ReleasedDistribution;
 import io.rhizome.it.engine.MockEngine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
 import java.util.Random;
 
 /**
@@ -41,16 +38,14 @@ record Release(Checkout checkout, String commit) {
    */
   private static final String JAVA_OPTIONS = "-XX:TieredStopAtLevel=1 -XX:ThreadPriorityPolicy=0";
 
-  private static final Duration FETCH_LIMIT = Duration.ofMinutes(2);
-
-  private Path file(String name) {
-    return checkout.root().resolve("integration-tests/src/test/released/" + commit + "/" + name);
+  ReleasedDistribution distribution() {
+    return new ReleasedDistribution(checkout, commit);
   }
 
   /** Restores the release's stored mesh on free ports, without starting it. */
   LocalMesh storedMesh() throws IOException, InterruptedException {
     PortPlan ports = PortPlan.free(NODES, new Random());
-    LocalMesh mesh = LocalMesh.unpack(checkout, file("mesh.tar.gz"), NODES, ports);
+    LocalMesh mesh = LocalMesh.unpack(checkout, distribution().file("mesh.tar.gz"), NODES, ports);
     mesh.nodes().forEach(node -> node.setEnvironment("RHIZOME_JAVA_OPTS", JAVA_OPTIONS));
     return mesh;
   }
@@ -65,32 +60,5 @@ record Release(Checkout checkout, String commit) {
     MockEngine engine = MockEngine.start("kind=lm_studio", "models=tiny:1b");
     Files.writeString(attached, stored.replace(STORED_ENGINE_URL, engine.url()));
     return engine;
-  }
-
-  /** Puts its distribution into a new directory, and returns its launcher. */
-  Path unpackInto(Path directory) throws IOException, InterruptedException {
-    Files.createDirectory(directory);
-    Path gzip = file("distribution.tar.gz");
-    Directories.unpack(Files.exists(gzip) ? gzip : file("distribution.tar.xz"), directory);
-    for (String library : Files.readAllLines(file("libraries.txt"))) {
-      Path jar = jar(library);
-      Files.createSymbolicLink(directory.resolve("lib").resolve(jar.getFileName()), jar);
-    }
-    return directory.resolve("bin/rhizome");
-  }
-
-  /** The file in Maven's local repository; fetches it if the present build uses another version. */
-  private Path jar(String coordinates) throws IOException, InterruptedException {
-    String[] parts = coordinates.split(":", -1);
-    String classifier = parts.length > 4 ? "-" + parts[4] : "";
-    Path jar =
-        Path.of(System.getProperty("maven.repository"), parts[0].split("\\.", -1))
-            .resolve(Path.of(parts[1], parts[2], parts[1] + "-" + parts[2] + classifier + ".jar"));
-    if (!Files.exists(jar)) {
-      String artifact = "-Dartifact=" + coordinates;
-      List<String> fetch = List.of("mvn", "-B", "dependency:get", "-Dtransitive=false", artifact);
-      Command.run(checkout.root(), FETCH_LIMIT, fetch).orThrow();
-    }
-    return jar;
   }
 }

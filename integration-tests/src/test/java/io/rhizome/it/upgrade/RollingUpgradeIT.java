@@ -87,7 +87,7 @@ final class RollingUpgradeIT {
    * @param hopToEarlier asks node 1, once it is upgraded, for a model that only node 2 serves
    */
   private void upgrade(Release release, LocalMesh mesh, Executable hopToEarlier) throws Throwable {
-    Path earlier = release.unpackInto(mesh.directory().resolve("earlier"));
+    Path earlier = release.distribution().unpackInto(mesh.directory().resolve("earlier"));
     mesh.nodes().forEach(node -> node.useLauncher(earlier));
     mesh.startAll();
     awaitWhole(mesh);
