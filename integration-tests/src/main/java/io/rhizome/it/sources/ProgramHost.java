@@ -31,9 +31,12 @@ public record ProgramHost(Path directory, String address, List<String> prefix) {
 
   /** Returns the programs that are not installed. */
   public static List<String> missingPrograms() {
-    return Stream.of("ffmpeg", "mediamtx", "mosquitto", "mosquitto_pub", "openssl")
-        .filter(program -> find(program).isEmpty())
-        .toList();
+    return missing("ffmpeg", "mediamtx", "mosquitto", "mosquitto_pub", "openssl");
+  }
+
+  /** Returns those of the given programs that are not installed. */
+  public static List<String> missing(String... programs) {
+    return Stream.of(programs).filter(program -> find(program).isEmpty()).toList();
   }
 
   /**

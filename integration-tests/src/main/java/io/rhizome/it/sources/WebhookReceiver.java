@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** A webhook on loopback that needs the bearer token {@value #TOKEN}. Thread-safe. */
+/**
+ * A webhook for results and alerts, on loopback. It needs the bearer token {@value #TOKEN}.
+ * Thread-safe.
+ */
 public final class WebhookReceiver implements AutoCloseable {
   public static final String TOKEN = "h00k-t0ken";
 
@@ -21,11 +24,13 @@ public final class WebhookReceiver implements AutoCloseable {
 
   private final HttpServer server;
   private final Queue<JsonNode> results = new ConcurrentLinkedQueue<>();
+  private final Queue<JsonNode> alerts = new ConcurrentLinkedQueue<>();
   private volatile boolean away;
 
   public WebhookReceiver() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/", this::receive);
+    server.createContext("/alerts", this::receiveAlerts);
     server.createContext("/refusing", WebhookReceiver::refuse);
     server.start();
   }
@@ -34,7 +39,7 @@ public final class WebhookReceiver implements AutoCloseable {
     try (exchange) {
       JsonNode result = JSON.readTree(exchange.getRequestBody());
       boolean valid =
-          ("Bearer " + TOKEN).equals(exchange.getRequestHeaders().getFirst("Authorization"))
+          hasToken(exchange)
               && result
                   .path("id")
                   .asText()
@@ -45,6 +50,21 @@ public final class WebhookReceiver implements AutoCloseable {
       }
       exchange.sendResponseHeaders(status, -1);
     }
+  }
+
+  private void receiveAlerts(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      JsonNode message = JSON.readTree(exchange.getRequestBody());
+      int status = away ? 503 : hasToken(exchange) ? 204 : 401;
+      if (status == 204) {
+        message.path("alerts").forEach(alerts::add);
+      }
+      exchange.sendResponseHeaders(status, -1);
+    }
+  }
+
+  private static boolean hasToken(HttpExchange exchange) {
+    return ("Bearer " + TOKEN).equals(exchange.getRequestHeaders().getFirst("Authorization"));
   }
 
   private static void refuse(HttpExchange exchange) throws IOException {
@@ -60,7 +80,11 @@ public final class WebhookReceiver implements AutoCloseable {
   }
 
   public String url() {
-    return "http://127.0.0.1:" + server.getAddress().getPort() + "/results";
+    return "http://127.0.0.1:" + port() + "/results";
+  }
+
+  public int port() {
+    return server.getAddress().getPort();
   }
 
   /** Makes the webhook answer with 503, or work again. */
@@ -71,6 +95,11 @@ public final class WebhookReceiver implements AutoCloseable {
   /** The accepted results, duplicates included. */
   public List<JsonNode> results() {
     return List.copyOf(results);
+  }
+
+  /** The alerts that were accepted at {@code /alerts}, in the order of their arrival. */
+  public List<JsonNode> alerts() {
+    return List.copyOf(alerts);
   }
 
   @Override

@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 
 /**
@@ -32,6 +34,10 @@ public final class WanBed implements AutoCloseable {
   private final Deque<Runnable> closers = new ConcurrentLinkedDeque<>();
 
   private final Thread atExit = new Thread(this::closeParts, "wan-bed-at-exit");
+
+  /** The hosts that have had rules against others of their site. */
+  private final Set<WanHost> filteringHosts = ConcurrentHashMap.newKeySet();
+
   private final NetworkNamespace core;
   private int sites;
 
@@ -103,7 +109,7 @@ public final class WanBed implements AutoCloseable {
     return site;
   }
 
-  /** Drops all packets between two hosts of different sites, until {@link #heal}. */
+  /** Drops all packets between two hosts, until {@link #heal}. */
   public void cut(WanHost a, WanHost b) throws IOException, InterruptedException {
     cutOneWay(a, b);
     cutOneWay(b, a);
@@ -111,10 +117,20 @@ public final class WanBed implements AutoCloseable {
 
   /** Like {@link #cut}, in one direction. Behind a NAT, a host stands for its whole site. */
   public void cutOneWay(WanHost from, WanHost to) throws IOException, InterruptedException {
-    drop("ip saddr " + from.publicAddress() + " ip daddr " + to.publicAddress());
+    if (from.site().equals(to.site())) {
+      // These packets never reach the core.
+      filteringHosts.add(to);
+      to.namespace()
+          .configure(
+              "nft add table ip faults",
+              "nft add chain ip faults input '{ type filter hook input priority 0; }'",
+              "nft add rule ip faults input ip saddr " + from.address() + " drop");
+    } else {
+      drop("ip saddr " + from.publicAddress() + " ip daddr " + to.publicAddress());
+    }
   }
 
-  /** Like {@link #cut}, for TCP alone, as a firewall does that lets datagrams pass. */
+  /** Like {@link #cut}, for TCP between two sites, as a firewall does that lets datagrams pass. */
   public void cutTcp(WanHost a, WanHost b) throws IOException, InterruptedException {
     String both = "{ " + a.publicAddress() + ", " + b.publicAddress() + " }";
     drop("ip saddr " + both + " ip daddr " + both + " ip protocol tcp");
@@ -135,6 +151,9 @@ public final class WanBed implements AutoCloseable {
   /** Undoes {@link #cut}, {@link #cutOneWay}, {@link #cutTcp} and {@link #silence}. */
   public void heal() throws IOException, InterruptedException {
     core.configure("nft flush chain ip faults forward");
+    for (WanHost host : filteringHosts) {
+      host.namespace().configure("nft flush chain ip faults input");
+    }
   }
 
   NetworkNamespace core() {

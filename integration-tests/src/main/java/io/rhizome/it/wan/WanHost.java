@@ -70,6 +70,10 @@ public final class WanHost {
     site = newSite;
   }
 
+  NetworkNamespace namespace() {
+    return namespace;
+  }
+
   /** Returns the bytes that the host has sent from its present address, to its LAN or beyond. */
   public long bytesSent() throws IOException, InterruptedException {
     Command shown = run(COMMAND_LIMIT, List.of("ip", "-json", "-stats", "link", "show", "eth0"));

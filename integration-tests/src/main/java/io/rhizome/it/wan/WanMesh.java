@@ -133,7 +133,12 @@ public final class WanMesh implements AutoCloseable {
   }
 
   private String createKey(String role) throws IOException, InterruptedException {
-    return running().get(0).operate("key", "create", "wan-" + role, "--role", role).out().trim();
+    return running()
+        .get(0)
+        .tryToOperateInProcess("key", "create", "wan-" + role, "--role", role)
+        .orThrow()
+        .out()
+        .trim();
   }
 
   /** Runs {@code rhizome} on any host with no key, without checking the exit status. */

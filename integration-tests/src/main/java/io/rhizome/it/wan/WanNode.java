@@ -6,6 +6,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.rhizome.it.Command;
 import io.rhizome.it.Digits;
+import io.rhizome.it.InProcessCli;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PublicPortClient;
 import java.io.IOException;
@@ -37,6 +38,7 @@ public final class WanNode {
   public static final int MESH_PORT = 7700;
 
   private static final Duration READY_LIMIT = Duration.ofMinutes(3);
+  private static final Duration COMMAND_LIMIT = Duration.ofMinutes(3);
   private static final Duration REQUEST_LIMIT = Duration.ofMinutes(2);
 
   private final WanMesh mesh;
@@ -89,11 +91,25 @@ public final class WanNode {
 
   /** Like {@link #operate}, but does not check the exit status. */
   public Command tryToOperate(String... arguments) throws IOException, InterruptedException {
+    return mesh.rhizome(host, operating(process.address(), arguments).toArray(String[]::new));
+  }
+
+  /**
+   * Like {@link #tryToOperate}, but in this JVM, which costs far less CPU. Only for commands that
+   * call no other node, since this JVM is on none of the bed's hosts.
+   */
+  public Command tryToOperateInProcess(String... arguments)
+      throws IOException, InterruptedException {
+    return InProcessCli.get()
+        .run(COMMAND_LIMIT, operating("127.0.0.1:" + forwardedApiPort, arguments));
+  }
+
+  private List<String> operating(String hostAndPort, String... arguments) throws IOException {
     // The id identifies a node that is neither in the roster nor certified.
-    String address = "tls://" + process.address() + "#" + process.key().id();
+    String address = "tls://" + hostAndPort + "#" + process.key().id();
     List<String> words = new ArrayList<>(List.of(arguments));
     words.addAll(List.of("--node", address, "--operator-key", mesh.operatorKey().toString()));
-    return mesh.rhizome(host, words.toArray(String[]::new));
+    return words;
   }
 
   /** Applies policy documents through this node, without checking the exit status. */

@@ -150,6 +150,15 @@ public final class WanSite {
     inbound.setCut(false);
   }
 
+  /** Lets a NAT forget all its connections, as a router does when it restarts. */
+  public void forgetConnections() throws IOException, InterruptedException {
+    // The kernel drops the connections that were masqueraded with an address that goes away.
+    gateway.configure(
+        "ip addr del " + outsideAddress + "/32 dev uplink",
+        "ip addr add " + outsideAddress + " dev uplink",
+        "ip route replace default dev uplink");
+  }
+
   /** Returns the IP bytes that the uplink has delivered to the site. */
   public long bytesIn() {
     return inbound.deliveredBytes();

@@ -95,6 +95,35 @@ final class WanBedIT {
   }
 
   @Test
+  void cutsTwoHostsOfOneSite() throws Exception {
+    WanHost b2 = b.addHost();
+    bed.cut(b1, b2);
+    try (ServerSocket listener = b1.listen(0)) {
+      assertNoAnswer(b2, b1.address(), listener);
+    }
+    assertThat(seenAs(a1, b1)).isEqualTo(a1.address());
+
+    bed.heal();
+    assertThat(seenAs(b2, b1)).isEqualTo(b2.address());
+  }
+
+  @Test
+  void letsANatForgetItsConnections() throws Exception {
+    WanHost c1 = bed.addNatSite("c", WanLink.ofMillis(10)).addHost();
+    try (ServerSocket listener = a1.listen(0);
+        Socket inside = c1.connect(a1.address(), listener.getLocalPort());
+        Socket outside = listener.accept()) {
+      c1.site().forgetConnections();
+
+      outside.getOutputStream().write(1);
+      inside.setSoTimeout((int) NO_ANSWER.toMillis());
+      assertThatThrownBy(() -> inside.getInputStream().read())
+          .isInstanceOf(SocketTimeoutException.class);
+    }
+    assertThat(seenAs(c1, a1)).isEqualTo(c1.publicAddress());
+  }
+
+  @Test
   void changesTheAddressOfAHost() throws Exception {
     String old = b1.address();
 

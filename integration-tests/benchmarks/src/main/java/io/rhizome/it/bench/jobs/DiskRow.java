@@ -136,7 +136,7 @@ final class DiskRow implements JobsRow {
     }
 
     @Override
-    public void begin() throws IOException {
+    public void begin() throws IOException, InterruptedException {
       for (SmallDisk disk : disks) {
         System.out.println("  filled by " + (Files.size(disk.fill()) >> 20) + " MiB");
       }
