@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Algorithm: ask one voter. If it fails or is silent for {@link #PATIENCE_MILLIS}, ask all
  * others in parallel, which is safe because proposals are idempotent. A commit or a definite
  * rejection ends the round. Otherwise it ends with the last response or, after the verdict time, as
- * soon as one voter has reported no quorum.
+ * soon as one voter has reported no quorum. A voter that has stopped, such as on a full disk,
+ * rejects nothing: the others may still commit.
  *
  * <p>Example: of voters a, b and c only a is up. Voter b is silent, so a and c are asked. Voter a
  * reports no quorum at 2 s, and the round fails at 2.8 s.
@@ -48,6 +49,9 @@ final class VoterRound {
 
   /** The first reason that a voter gave. The others usually give the same. */
   private @Nullable String refusal;
+
+  /** The failure of a voter that has stopped. It is the result unless another gives a reason. */
+  private @Nullable PolicyException stop;
 
   private boolean maybeCommitted;
   private boolean verdictDue;
@@ -117,13 +121,18 @@ final class VoterRound {
     Throwable cause = PolicyException.cause(failure);
     if (cause instanceof PolicyException refused
         && refused.code() != Code.NO_QUORUM
-        && refused.code() != Code.UNKNOWN) {
+        && refused.code() != Code.UNKNOWN
+        && refused.code() != Code.FAILED) {
       result.completeExceptionally(refused);
       return;
     }
     synchronized (this) {
       silent.remove(voter);
-      if (cause instanceof PolicyException unsure) {
+      if (cause instanceof PolicyException stopped && stopped.code() == Code.FAILED) {
+        // It may have sent the proposal on before it stopped.
+        stop = stopped;
+        maybeCommitted = true;
+      } else if (cause instanceof PolicyException unsure) {
         refusal = refusal == null ? unsure.reason() : refusal;
         maybeCommitted |= unsure.code() == Code.UNKNOWN;
       } else {
@@ -150,7 +159,10 @@ final class VoterRound {
       if (!silent.isEmpty() && !(verdictDue && refusal != null)) {
         return;
       }
-      verdict = PolicyException.undecided(maybeCommitted || !silent.isEmpty(), reason());
+      verdict =
+          stop != null && refusal == null
+              ? stop
+              : PolicyException.undecided(maybeCommitted || !silent.isEmpty(), reason());
     }
     result.completeExceptionally(verdict);
   }

@@ -121,6 +121,24 @@ class VoterRoundTest {
   }
 
   @Test
+  void asksAllOtherVotersIfTheFirstHasStopped() {
+    CompletableFuture<Long> result = propose();
+    of(A).completeExceptionally(new PolicyException(Code.FAILED, "0 bytes are free"));
+    assertThat(result).isNotDone();
+    of(B).complete(8L);
+    assertThat(result.join()).isEqualTo(8);
+  }
+
+  @Test
+  void failsWithTheVotersOwnErrorIfAllHaveStopped() {
+    CompletableFuture<Long> result = propose();
+    for (NodeId voter : List.of(A, B, C)) {
+      of(voter).completeExceptionally(new PolicyException(Code.FAILED, "0 bytes are free"));
+    }
+    assertThat(code(result)).isEqualTo(Code.FAILED);
+  }
+
+  @Test
   void asksAllOtherVotersIfTheFirstIsSilent() {
     CompletableFuture<Long> result = propose();
     timers.passUntil(VoterRound.PATIENCE_MILLIS);
