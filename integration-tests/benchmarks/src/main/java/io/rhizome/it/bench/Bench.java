@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.detection.GossipRealBench;
 import io.rhizome.it.bench.faults.FaultsBench;
@@ -11,6 +14,8 @@ import io.rhizome.it.bench.research.ResearchBench;
 import io.rhizome.it.bench.routing.RoutingBench;
 import io.rhizome.it.bench.serve.ServeBench;
 import io.rhizome.it.bench.sources.SourcesBench;
+import io.rhizome.it.bench.storm.SoakBench;
+import io.rhizome.it.bench.storm.StormBench;
 import io.rhizome.it.bench.stream.StreamBench;
 import io.rhizome.it.bench.swarm.SwarmBench;
 import io.rhizome.it.bench.telemetry.TelemetryBench;
@@ -32,7 +37,9 @@ import java.util.TreeMap;
  * if a figure misses its threshold and 2 for a usage error.
  *
  * <p>{@code NAME --row ROW[,ROW...] [--quick] [--seed N]} runs selected rows of a {@link
- * RowBenchmark}, prints their readings and writes no file.
+ * RowBenchmark}, prints their readings and writes no file. With {@code --check} it also prints the
+ * figures of these rows, and exits as a whole run does. {@code --publish} does the same, and puts
+ * the rows into the result file, where the other rows stay.
  *
  * <p>{@code --trace FILE} gives {@code stream} a trace of conversations to replay. {@code research}
  * takes it too, with {@code --matrix FILE} and {@code --cities FILE}.
@@ -69,7 +76,9 @@ public final class Bench {
         new SwarmBench(scale),
         new SourcesBench(scale),
         new TelemetryBench(scale),
-        new ServeBench(scale));
+        new ServeBench(scale),
+        new StormBench(scale),
+        new SoakBench(scale));
   }
 
   /** Runs the command and exits with its status. */
@@ -84,6 +93,8 @@ public final class Bench {
     }
     String name = args.length == 0 ? "" : args[0];
     boolean quick = false;
+    boolean check = false;
+    boolean publish = false;
     long seed = 1;
     Map<String, Path> files = new TreeMap<>();
     List<String> rows = List.of();
@@ -91,6 +102,10 @@ public final class Bench {
       String value = i + 1 < args.length ? args[i + 1] : "";
       if (args[i].equals("--quick")) {
         quick = true;
+      } else if (args[i].equals("--check")) {
+        check = true;
+      } else if (args[i].equals("--publish")) {
+        publish = true;
       } else if (args[i].equals("--row") && !value.isEmpty()) {
         rows = List.of(value.split(",", -1));
         i++;
@@ -112,28 +127,44 @@ public final class Bench {
       return usageError(
           "unknown benchmark '" + name + "'; NAME must be one of " + String.join(", ", names));
     }
-    return rows.isEmpty() ? run(chosen.get(), Checkout.find()) : run(chosen.get(), rows);
+    if (rows.isEmpty()) {
+      return check || publish
+          ? usageError("--check and --publish need --row")
+          : run(chosen.get(), Checkout.find());
+    }
+    if (!(chosen.get() instanceof RowBenchmark withRows)) {
+      return usageError(name + " has no rows; omit --row");
+    }
+    if (!withRows.rows().containsAll(rows)) {
+      return usageError("ROW of " + name + " must be one of " + String.join(", ", withRows.rows()));
+    }
+    if (publish) {
+      return publishRows(withRows, rows, Checkout.find());
+    }
+    if (check) {
+      return conclude(withRows.run(Checkout.find(), rows, MissingNode.getInstance()));
+    }
+    withRows.run(Checkout.find(), rows, new Findings());
+    return 0;
   }
 
   private static int usageError(String why) {
     System.err.println(why);
     System.err.println(
-        "usage: deploy/bench NAME [--quick] [--row ROW[,ROW...]] [--seed N] [--trace|--matrix|--cities FILE]...");
+        "usage: deploy/bench NAME [--quick] [--row ROW[,ROW...] [--check|--publish]] [--seed N] [--trace|--matrix|--cities FILE]...");
     System.err.println("   or: deploy/bench tables, which puts all results into " + PAGE);
     return 2;
   }
 
-  private static int run(Benchmark benchmark, List<String> rows)
+  /** Runs some rows, puts them into the benchmark's result file and returns the exit status. */
+  static int publishRows(RowBenchmark benchmark, List<String> rows, Checkout checkout)
       throws IOException, InterruptedException {
-    if (!(benchmark instanceof RowBenchmark withRows)) {
-      return usageError(benchmark.name() + " has no rows; omit --row");
-    }
-    if (!withRows.rows().containsAll(rows)) {
-      return usageError(
-          "ROW of " + benchmark.name() + " must be one of " + String.join(", ", withRows.rows()));
-    }
-    withRows.run(Checkout.find(), rows, new Findings());
-    return 0;
+    Path file = directory(benchmark.scale.quick(), checkout).resolve(benchmark.name() + ".json");
+    JsonNode earlier =
+        Files.exists(file) ? new ObjectMapper().readTree(file.toFile()) : MissingNode.getInstance();
+    Result result = benchmark.run(checkout, rows, earlier);
+    write(result, checkout);
+    return conclude(result);
   }
 
   private static void updateTables() throws IOException {
@@ -157,16 +188,30 @@ public final class Bench {
           "a hypervisor withheld %.0f%% of the CPU time, which lengthens measured times%n",
           100 * stolen);
     }
+    write(result, checkout);
+    return conclude(result);
+  }
+
+  private static Path directory(boolean quick, Checkout checkout) {
+    return quick ? checkout.root().resolve(QUICK_RESULTS) : checkout.results();
+  }
+
+  private static void write(Result result, Checkout checkout)
+      throws IOException, InterruptedException {
+    if (result.allFigures().stream().anyMatch(figure -> figure.form() != Figure.Form.SKIPPED)) {
+      Path directory = directory(result.quick(), checkout);
+      Path file = result.write(directory, Commit.read(checkout.root()), Machine.read());
+      System.out.println("written to " + checkout.root().relativize(file));
+    }
+  }
+
+  /** Prints the misses and the closing line, and returns the exit status. */
+  private static int conclude(Result result) {
     for (Figure figure : result.allFigures()) {
       if (!figure.meetsThresholds()) {
         System.out.println(
             figure.name() + " " + figure.text() + " misses " + figure.thresholdText());
       }
-    }
-    if (result.allFigures().stream().anyMatch(figure -> figure.form() != Figure.Form.SKIPPED)) {
-      Path directory = result.quick() ? checkout.root().resolve(QUICK_RESULTS) : checkout.results();
-      Path file = result.write(directory, Commit.read(checkout.root()), Machine.read());
-      System.out.println("written to " + checkout.root().relativize(file));
     }
     System.out.println(result.closingLine());
     return result.meetsThresholds() ? 0 : 1;

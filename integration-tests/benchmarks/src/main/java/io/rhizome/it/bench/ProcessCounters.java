@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Reads the Linux counters of a process. See proc(5). */
 public final class ProcessCounters {
@@ -106,6 +107,22 @@ public final class ProcessCounters {
       }
     }
     throw new IllegalArgumentException("no VmRSS in a process's status");
+  }
+
+  /** Returns the number of a process's threads. */
+  public static long threads(long pid) throws IOException {
+    return countEntries(proc(pid).resolve("task"));
+  }
+
+  /** Returns the number of a process's open files, sockets included. */
+  public static long openFiles(long pid) throws IOException {
+    return countEntries(proc(pid).resolve("fd"));
+  }
+
+  private static long countEntries(Path directory) throws IOException {
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries.count();
+    }
   }
 
   private static Path proc(long pid) {

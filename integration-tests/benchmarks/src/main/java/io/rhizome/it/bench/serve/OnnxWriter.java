@@ -17,9 +17,9 @@ import java.util.Random;
  * Writes ONNX files with random weights. The processor time of a model does not depend on their
  * values. The field numbers are those of {@code onnx.proto}.
  */
-final class OnnxWriter {
+public final class OnnxWriter {
   /** The name of the model's input. */
-  static final String INPUT = "x";
+  public static final String INPUT = "x";
 
   private static final long FLOAT = 1;
   private static final long INTS = 7;
@@ -36,7 +36,7 @@ final class OnnxWriter {
    *
    * @param inputShape the shape of one row of its input
    */
-  OnnxWriter(long... inputShape) {
+  public OnnxWriter(long... inputShape) {
     this.inputShape = inputShape;
   }
 
@@ -52,7 +52,7 @@ final class OnnxWriter {
   }
 
   /** Adds a layer and returns the name of its output. */
-  String layer(String operator, String[] inputs, ByteString... attributes) {
+  public String layer(String operator, String[] inputs, ByteString... attributes) {
     String output = "t" + names++;
     ByteString.Output node = ByteString.newOutput();
     for (String input : inputs) {
@@ -96,7 +96,7 @@ final class OnnxWriter {
    * @param output the name of the last layer's output, which has two dimensions
    * @param classes the size of the second dimension
    */
-  void write(Path file, String output, long classes) throws IOException {
+  public void write(Path file, String output, long classes) throws IOException {
     write(graph, 2, "random");
     write(graph, 11, value(INPUT, inputShape));
     write(graph, 12, value(output, classes));

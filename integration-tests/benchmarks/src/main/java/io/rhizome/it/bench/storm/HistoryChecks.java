@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.bench.storm;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongPredicate;
+
+/**
+ * The invariants that a finished history must meet. Does no IO.
+ *
+ * <p>Nodes of the last release must give right answers and lose nothing. They need not keep the
+ * promises that this release added: to fail over from a silent holder, to show their own writes,
+ * and to keep their logs free of errors.
+ */
+final class HistoryChecks {
+  /** The default deadline of a request, and as much again for a slow machine. */
+  private static final long DEADLINE_MILLIS = 60_000;
+
+  /** The time in which a write must reach a node, which includes a detour and an election. */
+  private static final long SPREAD_MILLIS = 45_000;
+
+  /** A node that served a placed model this soon before and after a request held it in between. */
+  private static final long HELD_MILLIS = 30_000;
+
+  private final Set<String> lastRelease;
+  private final FaultTimeline timeline;
+  private final List<Event.Request> requests;
+  private final List<Event.Write> writes;
+  private final List<Event.Read> reads;
+  private final List<Event.LoggedError> errors;
+  private final List<Event.Violation> found = new ArrayList<>();
+
+  private HistoryChecks(List<Event> events, Set<String> lastRelease) {
+    this.lastRelease = lastRelease;
+    timeline = new FaultTimeline(History.select(events, Event.Fault.class));
+    requests = History.select(events, Event.Request.class);
+    writes = History.select(events, Event.Write.class);
+    reads = History.select(events, Event.Read.class);
+    errors = History.select(events, Event.LoggedError.class);
+  }
+
+  /** Returns the violations in a history, where the given hosts ran the last release. */
+  static List<Event.Violation> check(List<Event> events, Set<String> lastRelease) {
+    HistoryChecks checks = new HistoryChecks(events, lastRelease);
+    checks.requests.forEach(checks::checkRequest);
+    for (Event.Read read : checks.reads) {
+      checks.checkNoWriteIsLost(read);
+      checks.checkPolicyDoesNotGoBack(read);
+      checks.checkPolicyArrives(read);
+    }
+    checks.checkWritesSucceed(History.select(events, Event.FailedWrite.class));
+    checks.checkOneLeaderInATerm();
+    checks.checkLogs();
+    return checks.found;
+  }
+
+  private void violate(String invariant, Object evidence) {
+    found.add(new Event.Violation(invariant, evidence.toString()));
+  }
+
+  private void checkRequest(Event.Request request) {
+    long begin = request.beginMillis();
+    long end = request.endMillis();
+    if (request.outcome() == Event.Outcome.WRONG) {
+      violate("no answer is wrong", request);
+    }
+    if (request.model().equals(Layout.PLACED_MODEL) && request.holder().equals(Layout.BEHIND_NAT)) {
+      violate("nothing is where policy forbids it", request);
+    }
+    if (lastRelease.contains(request.entry()) && !timeline.during(begin, end).isEmpty()) {
+      return;
+    }
+    if (end - begin > DEADLINE_MILLIS
+        && request.outcome() != Event.Outcome.BROKE_OFF
+        && !timeline.had(request.entry(), Impact.Effect.DOWN, begin, end)) {
+      violate("a request ends by its deadline", request);
+    }
+    if (request.outcome() == Event.Outcome.FAILED) {
+      List<String> usable =
+          holders(request).stream().filter(holder -> timeline.couldServe(holder, request)).toList();
+      if (!usable.isEmpty()) {
+        violate(
+            "no request fails while a holder is in reach", "holders " + usable + ": " + request);
+      }
+    }
+    if (request.outcome() == Event.Outcome.BROKE_OFF && timeline.during(begin, end).isEmpty()) {
+      violate("no stream breaks without a fault", request);
+    }
+  }
+
+  private List<String> holders(Event.Request request) {
+    return switch (request.model()) {
+      case Layout.CHAT_MODEL -> Layout.ENGINE_HOSTS;
+      case Layout.PINNED_MODEL -> Layout.PINNED_HOSTS;
+      default ->
+          Layout.HOSTS.stream()
+              .filter(host -> servedFrom(request.beginMillis() - HELD_MILLIS, host))
+              .filter(host -> servedFrom(request.endMillis(), host))
+              .toList();
+    };
+  }
+
+  /** Returns true if the host answered for the placed model in the span that begins then. */
+  private boolean servedFrom(long millis, String host) {
+    return requests.stream()
+        .filter(other -> other.model().equals(Layout.PLACED_MODEL) && other.holder().equals(host))
+        .anyMatch(
+            other -> other.beginMillis() >= millis && other.endMillis() <= millis + HELD_MILLIS);
+  }
+
+  private void checkNoWriteIsLost(Event.Read read) {
+    writes.stream()
+        .filter(write -> write.version() <= read.version())
+        .filter(write -> read.values().getOrDefault(write.document(), 0) < write.value())
+        .findFirst()
+        .ifPresent(
+            write ->
+                violate("no acknowledged write is lost", describe(read) + " without " + write));
+  }
+
+  /** A node whose disk failed may start again from an older copy, and then catches up. */
+  private void checkPolicyDoesNotGoBack(Event.Read read) {
+    String host = read.host();
+    LongPredicate binds =
+        millis ->
+            millis < read.beginMillis()
+                && !timeline.had(host, Impact.Effect.DISK, millis, read.endMillis());
+    reads.stream()
+        .filter(earlier -> earlier.host().equals(host) && earlier.version() > read.version())
+        .filter(earlier -> binds.test(earlier.endMillis()))
+        .findFirst()
+        .ifPresent(
+            earlier ->
+                violate("policy never goes back", describe(read) + " after " + describe(earlier)));
+    writes.stream()
+        .filter(write -> write.host().equals(host) && !lastRelease.contains(host))
+        .filter(write -> write.version() > read.version() && binds.test(write.endMillis()))
+        .findFirst()
+        .ifPresent(
+            write -> violate("a node shows its own writes", describe(read) + " after " + write));
+  }
+
+  /**
+   * A revocation is a write like any other, so this also bounds the life of a revoked key. A single
+   * missing write proves nothing: the leader may have failed before it told anyone else.
+   */
+  private void checkPolicyArrives(Event.Read read) {
+    String host = read.host();
+    long now = read.beginMillis();
+    List<Event.Write> overdue =
+        writes.stream()
+            .filter(write -> write.version() > read.version())
+            .filter(write -> write.endMillis() < now - SPREAD_MILLIS)
+            .filter(write -> timeline.hadPath(write.host(), host, write.endMillis(), now))
+            .filter(write -> !timeline.had(host, Impact.Effect.NO_LEADER, write.endMillis(), now))
+            .limit(2)
+            .toList();
+    if (overdue.size() == 2) {
+      violate("policy arrives wherever it can", describe(read) + " long after " + overdue);
+    }
+  }
+
+  private static String describe(Event.Read read) {
+    return "%s showed version %d at %d ms".formatted(read.host(), read.version(), read.endMillis());
+  }
+
+  /** One failure may be an election on a slow machine, so it takes a second at the same node. */
+  private void checkWritesSucceed(List<Event.FailedWrite> failures) {
+    Map<String, Event.FailedWrite> lastFailures = new HashMap<>();
+    for (Event.FailedWrite failure : failures) {
+      String host = failure.host();
+      if (!lastRelease.contains(host)
+          && timeline.hadMajority(host, failure.beginMillis(), failure.endMillis())) {
+        Event.FailedWrite last = lastFailures.put(host, failure);
+        if (last != null
+            && last.endMillis() < failure.beginMillis()
+            && !wroteBetween(last, failure)) {
+          violate("writes succeed while a majority is in reach", failure);
+        }
+      }
+    }
+  }
+
+  private boolean wroteBetween(Event.FailedWrite first, Event.FailedWrite second) {
+    return writes.stream()
+        .filter(write -> write.host().equals(first.host()))
+        .anyMatch(
+            write ->
+                write.endMillis() > first.endMillis() && write.endMillis() < second.endMillis());
+  }
+
+  private void checkOneLeaderInATerm() {
+    Map<String, Set<String>> leaders = new TreeMap<>();
+    for (Event.Read read : reads) {
+      if (!read.ledTerm().isEmpty()) {
+        leaders.computeIfAbsent(read.ledTerm(), term -> new TreeSet<>()).add(read.host());
+      }
+    }
+    leaders.entrySet().stream()
+        .filter(term -> term.getValue().size() > 1)
+        .forEach(term -> violate("a term has one leader", term));
+  }
+
+  private void checkLogs() {
+    for (Event.LoggedError error : errors) {
+      long millis = error.foundMillis();
+      if (!lastRelease.contains(error.host())
+          && !timeline.had(error.host(), Impact.Effect.DISK, millis, millis)) {
+        violate("a node with a sound disk logs no error", error);
+      }
+    }
+  }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.bench.storm;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Submits jobs of tensors and of chats at the job site, and checks their results. Thread-safe. */
+final class JobWork {
+  private static final int ITEMS = 40;
+
+  /** A chat item takes seconds, so that faults find jobs running. */
+  private static final int LEAST_TOKENS = 60;
+
+  private static final List<String> HOSTS = Layout.hostsAt(Layout.JOB_SITE);
+
+  private final StormMesh mesh;
+  private final History history;
+  private final Duration retention;
+  private final List<Job> accepted = new CopyOnWriteArrayList<>();
+  private final Set<Job> finished = ConcurrentHashMap.newKeySet();
+  private final Set<String> tookLastJob = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger numbers = new AtomicInteger();
+
+  private record Job(int number, long submittedMillis) {
+    String id() {
+      return "job-" + number;
+    }
+
+    boolean isChat() {
+      return number % 2 == 1;
+    }
+
+    String line(int item) {
+      return isChat()
+          ? "{\"custom_id\":\"%d\",\"method\":\"POST\",\"url\":\"/v1/chat/completions\",\"body\":%s}"
+              .formatted(item, Answers.chatRequest(LEAST_TOKENS + item, false))
+          : Answers.tensorRequest(input(item));
+    }
+
+    boolean isRight(int item, JsonNode result) {
+      return isChat()
+          ? result.findPath("content").asText().equals(Answers.chatText(LEAST_TOKENS + item))
+          : Answers.isRightTensor(result, input(item));
+    }
+
+    private int input(int item) {
+      return Answers.input(number * ITEMS + item);
+    }
+  }
+
+  /** Creates the work, whose jobs expire after the retention. */
+  JobWork(StormMesh mesh, History history, Duration retention) {
+    this.mesh = mesh;
+    this.history = history;
+    this.retention = retention;
+  }
+
+  /** Submits a job at any node of the site, and notes which earlier ones have finished. */
+  void submitAnywhere() throws IOException, InterruptedException {
+    String host = Layout.pick(HOSTS, ThreadLocalRandom.current());
+    for (Job earlier : accepted) {
+      if (!finished.contains(earlier) && findFlaw(earlier, host).isEmpty()) {
+        finished.add(earlier);
+      }
+    }
+    var unused = submit(host);
+  }
+
+  /** Returns the nodes that refuse a last job. A node that has taken one is not asked again. */
+  List<String> findRefusals() throws IOException, InterruptedException {
+    List<String> refusals = new ArrayList<>();
+    for (String host : HOSTS) {
+      if (!tookLastJob.contains(host)) {
+        NodeCalls.Reply reply = submit(host);
+        if (reply.isOk()) {
+          tookLastJob.add(host);
+        } else {
+          refusals.add(host + ": " + reply.describe());
+        }
+      }
+    }
+    return refusals;
+  }
+
+  private NodeCalls.Reply submit(String host) throws IOException, InterruptedException {
+    Job job = new Job(numbers.getAndIncrement(), history.nowMillis());
+    String path =
+        "/v1/jobs?model=%s&id=%s&expires=%ds"
+            .formatted(
+                job.isChat() ? Layout.CHAT_MODEL : Layout.PLACED_MODEL,
+                job.id(),
+                retention.toSeconds());
+    String lines = IntStream.range(0, ITEMS).mapToObj(job::line).collect(Collectors.joining("\n"));
+    NodeCalls.Reply reply = mesh.at(host).post(path, lines);
+    history.note(job.id() + " at " + host + ": " + (reply.isOk() ? "accepted" : reply.describe()));
+    if (reply.isOk()) {
+      accepted.add(job);
+    }
+    return reply;
+  }
+
+  int acceptedJobs() {
+    return accepted.size();
+  }
+
+  /** Returns the flaws of accepted jobs at any node, except for finished jobs near their expiry. */
+  List<String> findFlaws() throws IOException, InterruptedException {
+    List<String> flaws = new ArrayList<>();
+    for (Job job : accepted) {
+      boolean isOld = history.nowMillis() - job.submittedMillis() > retention.toMillis() / 2;
+      if (!isOld || !finished.contains(job)) {
+        for (String host : HOSTS) {
+          findFlaw(job, host).ifPresent(flaw -> flaws.add(job.id() + " at " + host + ": " + flaw));
+        }
+      }
+    }
+    return flaws;
+  }
+
+  private Optional<String> findFlaw(Job job, String host) throws IOException, InterruptedException {
+    NodeCalls.Reply reply = mesh.at(host).get("/v1/jobs/" + job.id() + "/results");
+    if (!reply.isOk()) {
+      return Optional.of(reply.describe());
+    }
+    List<String> results = reply.body().lines().toList();
+    if (results.size() != ITEMS) {
+      return Optional.of(results.size() + " results for " + ITEMS + " items");
+    }
+    for (int item = 0; item < ITEMS; item++) {
+      if (!job.isRight(item, NodeCalls.parse(results.get(item)))) {
+        return Optional.of("item " + item + " has " + results.get(item));
+      }
+    }
+    return Optional.empty();
+  }
+}

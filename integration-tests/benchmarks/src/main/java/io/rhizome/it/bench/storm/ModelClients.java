@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.bench.storm;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Sends requests for the three models, and judges each answer. Thread-safe. */
+final class ModelClients {
+  private static final String DATA = "data: ";
+
+  private final StormMesh mesh;
+  private final History history;
+  private final AtomicInteger numbers = new AtomicInteger();
+
+  ModelClients(StormMesh mesh, History history) {
+    this.mesh = mesh;
+    this.history = history;
+  }
+
+  void infer(String entry, String model) throws IOException, InterruptedException {
+    int input = Answers.input(numbers.incrementAndGet());
+    long beginMillis = history.nowMillis();
+    NodeCalls.Reply reply =
+        mesh.at(entry).post("/v2/models/" + model + "/infer", Answers.tensorRequest(input));
+    JsonNode answer = reply.json();
+    Event.Outcome outcome = Event.Outcome.FAILED;
+    if (reply.isOk()) {
+      outcome = Answers.isRightTensor(answer, input) ? Event.Outcome.ANSWERED : Event.Outcome.WRONG;
+    }
+    String holder = answer.at("/parameters/rhizome_served_by").asText();
+    record(entry, model, beginMillis, outcome, holder, "input " + input + ": " + reply.describe());
+  }
+
+  void chat(String entry) throws IOException, InterruptedException {
+    int tokens = 4 + numbers.incrementAndGet() % 12;
+    long beginMillis = history.nowMillis();
+    NodeCalls.Reply reply =
+        mesh.at(entry).post("/v1/chat/completions", Answers.chatRequest(tokens, true));
+    String detail = tokens + " tokens: " + reply.describe();
+    record(entry, Layout.CHAT_MODEL, beginMillis, judge(reply, tokens), reply.servedBy(), detail);
+  }
+
+  /** A stream may end early only with an error, and its text until then must be right. */
+  static Event.Outcome judge(NodeCalls.Reply reply, int tokens) throws IOException {
+    if (!reply.isOk()) {
+      return reply.status() == 200 ? Event.Outcome.BROKE_OFF : Event.Outcome.FAILED;
+    }
+    StringBuilder text = new StringBuilder();
+    boolean failed = false;
+    for (String line : reply.body().lines().filter(one -> one.startsWith(DATA + "{")).toList()) {
+      JsonNode event = NodeCalls.parse(line.substring(DATA.length()));
+      text.append(event.at("/choices/0/delta/content").asText());
+      failed |= event.has("error");
+    }
+    String right = Answers.chatText(tokens);
+    if (failed && right.startsWith(text.toString())) {
+      return Event.Outcome.BROKE_OFF;
+    }
+    return right.contentEquals(text) ? Event.Outcome.ANSWERED : Event.Outcome.WRONG;
+  }
+
+  private void record(
+      String entry,
+      String model,
+      long beginMillis,
+      Event.Outcome outcome,
+      String servedBy,
+      String detail) {
+    history.add(
+        new Event.Request(
+            entry,
+            model,
+            beginMillis,
+            history.nowMillis(),
+            outcome,
+            mesh.hostOf(servedBy),
+            outcome == Event.Outcome.ANSWERED ? "" : detail));
+  }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.bench.storm;
+
+import io.rhizome.it.Checkout;
+import io.rhizome.it.bench.Median;
+import io.rhizome.it.bench.Readings;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Runs the workload of a storm without any fault or restart, since a restart hides a slow leak. It
+ * samples each {@link Footprint} of each node at even intervals.
+ */
+final class Soak {
+  private Soak() {}
+
+  /**
+   * Returns the worst node's {@link #growth} of each footprint, and the violations of a storm's
+   * invariants.
+   *
+   * @param samples a multiple of four
+   */
+  static Readings run(Checkout checkout, Duration length, int samples)
+      throws IOException, InterruptedException {
+    // Jobs begin to expire before the part of the run that is the reference.
+    Duration jobRetention = length.dividedBy(4);
+    return Trial.run(
+        checkout,
+        "soak",
+        StormMesh.Purpose.SOAK,
+        jobRetention,
+        (mesh, workload, history) -> {
+          workload.startRolloutAfter(Duration.ZERO);
+          return summarize(sample(mesh, history, length.dividedBy(samples), samples));
+        });
+  }
+
+  /** The samples of one footprint at one node. */
+  private record Series(Footprint footprint, String host, List<Double> values) {}
+
+  private static List<Series> sample(StormMesh mesh, History history, Duration interval, int count)
+      throws IOException, InterruptedException {
+    List<Series> all = new ArrayList<>();
+    for (String host : Layout.HOSTS) {
+      for (Footprint footprint : Footprint.values()) {
+        all.add(new Series(footprint, host, new ArrayList<>()));
+      }
+    }
+    long beginMillis = history.nowMillis();
+    for (int i = 1; i <= count; i++) {
+      Thread.sleep(Math.max(0, beginMillis + i * interval.toMillis() - history.nowMillis()));
+      Map<String, Long> sums = new TreeMap<>();
+      for (Series series : all) {
+        double value = series.footprint().measure(mesh.node(series.host()).process());
+        series.values().add(value);
+        history.note("%s of %s: %.2f".formatted(series.footprint().label(), series.host(), value));
+        sums.merge(series.footprint().label(), Math.round(value), Long::sum);
+      }
+      history.announce("all nodes together: " + sums);
+    }
+    return all;
+  }
+
+  private static Readings summarize(List<Series> all) {
+    Readings readings = new Readings();
+    for (Footprint footprint : Footprint.values()) {
+      Series worst =
+          all.stream()
+              .filter(series -> series.footprint() == footprint)
+              .max(Comparator.comparingDouble(series -> growth(series.values())))
+              .orElseThrow();
+      readings
+          .with(footprint.label() + "_ratio", growth(worst.values()))
+          .with(footprint.label() + "_at_end", medianOfQuarter(worst.values(), 4));
+    }
+    return readings;
+  }
+
+  /**
+   * Returns the median of the last quarter over that of the second. The first quarter is the
+   * warm-up. A steady leak from zero gives 2.3.
+   */
+  static double growth(List<Double> values) {
+    return medianOfQuarter(values, 4) / medianOfQuarter(values, 2);
+  }
+
+  private static double medianOfQuarter(List<Double> values, int quarter) {
+    int size = values.size() / 4;
+    List<Double> part = values.subList((quarter - 1) * size, quarter * size);
+    return Median.of(part.stream().mapToDouble(Double::doubleValue).toArray());
+  }
+}

@@ -1,0 +1,290 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.bench.storm;
+
+import io.rhizome.it.Checkout;
+import io.rhizome.it.Command;
+import io.rhizome.it.NativeLibrary;
+import io.rhizome.it.NodeProcess;
+import io.rhizome.it.ReleasedDistribution;
+import io.rhizome.it.SmallDisk;
+import io.rhizome.it.WallClock;
+import io.rhizome.it.bench.wan.ThreeSites;
+import io.rhizome.it.engine.MockEngine;
+import io.rhizome.it.sources.Mosquitto;
+import io.rhizome.it.sources.ProgramHost;
+import io.rhizome.it.sources.WebhookReceiver;
+import io.rhizome.it.wan.WanBed;
+import io.rhizome.it.wan.WanHost;
+import io.rhizome.it.wan.WanLink;
+import io.rhizome.it.wan.WanMesh;
+import io.rhizome.it.wan.WanNode;
+import io.rhizome.it.wan.WanSite;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * A running mesh as {@link Layout} describes it, with its engines, its broker and its webhook. The
+ * webhook is at a site without nodes, so a site that loses its uplink must queue results and
+ * alerts.
+ */
+final class StormMesh implements AutoCloseable {
+  /** Far more than a node needs, so that only a fault makes it report a full disk. */
+  private static final int DISK_MEGABYTES = 1024;
+
+  private static final int ENGINE_PORT = 11500;
+  private static final int WEBHOOK_PORT = 8080;
+
+  /** Closes the parts, the newest first. */
+  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+
+  private final Map<String, WanNode> nodes = new TreeMap<>();
+  private final Map<String, MockEngine> engines = new TreeMap<>();
+  private final Map<String, SmallDisk> disks = new TreeMap<>();
+  private final Map<String, WallClock> clocks = new TreeMap<>();
+  private final Set<String> lastRelease;
+  private final WanBed bed;
+  private final WanMesh mesh;
+  private final Mosquitto broker;
+  private final WebhookReceiver webhook;
+  private final String webhookUrl;
+
+  /** The use of a mesh. */
+  enum Purpose {
+    /** Disks and clocks can fail, and two nodes run the last release. */
+    STORM,
+    /** All nodes run this build, and their heaps are resident from the start. */
+    SOAK
+  }
+
+  /** Returns the prerequisite that this machine lacks, if any. */
+  static Optional<String> missing(Purpose purpose) throws IOException, InterruptedException {
+    Optional<String> missing =
+        WanBed.missing()
+            .or(
+                () ->
+                    ProgramHost.missing("mosquitto", "mosquitto_pub", "openssl").stream()
+                        .findFirst()
+                        .map(program -> program + " is not installed"));
+    if (missing.isPresent() || purpose == Purpose.SOAK) {
+      return missing;
+    }
+    return NativeLibrary.isCompilerAvailable()
+        ? SmallDisk.missingForExt4()
+        : Optional.of("there is no C compiler `cc`");
+  }
+
+  /**
+   * Starts all nodes, and waits until they know each other.
+   *
+   * @param logs receives the nodes' logs when the mesh closes
+   */
+  StormMesh(Checkout checkout, Purpose purpose, Path logs)
+      throws IOException, InterruptedException {
+    lastRelease = purpose == Purpose.STORM ? Layout.LAST_RELEASE : Set.of();
+    try {
+      bed = own(WanBed.open());
+      Map<String, WanSite> sites =
+          Map.of(
+              "a", bed.addSite("a", WanLink.ofMillis(5)),
+              "b", bed.addSite("b", WanLink.ofMillis(20)),
+              "c", bed.addSite("c", WanLink.ofMillis(50)),
+              "d", bed.addNatSite("d", WanLink.ofMillis(15)));
+      List<WanHost> founders = new ArrayList<>();
+      for (String host : Layout.FOUNDERS) {
+        founders.add(find(sites, Layout.siteOf(host)).addHost());
+      }
+      mesh = own(WanMesh.create(checkout, founders));
+      var unused = mesh.add(find(sites, Layout.siteOf(Layout.BEHIND_NAT)).addHost());
+      mesh.nodes().forEach(node -> nodes.put(node.host().name(), node));
+
+      WanHost brokerHost = find(sites, Layout.PIPELINE_SITE).addHost();
+      Path brokerFiles = Files.createDirectory(mesh.directory().resolve("broker"));
+      broker =
+          own(
+              new Mosquitto(
+                  new ProgramHost(brokerFiles, brokerHost.address(), brokerHost.wrap(List.of()))));
+      webhook = own(new WebhookReceiver());
+      WanHost webhookHost = bed.addSite("outside", WanLink.ofMillis(5)).addHost();
+      webhookHost.offer(WEBHOOK_PORT, webhook.port());
+      webhookUrl = "http://" + webhookHost.address() + ":" + WEBHOOK_PORT;
+
+      attachEngines();
+      if (purpose == Purpose.STORM) {
+        prepareForFaults(checkout);
+      } else {
+        // Otherwise a heap of fixed size would look like growth while its pages are first used.
+        setEnvironment("JDK_JAVA_OPTIONS", "-XX:+AlwaysPreTouch");
+      }
+      parts.push(() -> killAndKeepLogs(logs));
+      startNodes();
+    } catch (Throwable e) {
+      close();
+      throw e;
+    }
+  }
+
+  private <T extends AutoCloseable> T own(T part) {
+    parts.push(part);
+    return part;
+  }
+
+  private static <T> T find(Map<String, T> map, String name) {
+    return Objects.requireNonNull(map.get(name), name);
+  }
+
+  private void setEnvironment(String variable, String value) {
+    nodes.values().forEach(node -> node.process().setEnvironment(variable, value));
+  }
+
+  private void attachEngines() throws IOException, InterruptedException {
+    for (String host : Layout.ENGINE_HOSTS) {
+      MockEngine engine =
+          own(MockEngine.start("kind=lm_studio", "models=" + Layout.CHAT_MODEL, "stepMillis=60"));
+      engines.put(host, engine);
+      node(host).host().offer(ENGINE_PORT, engine.port());
+      node(host).process().setEnvironment("RHIZOME_ENGINES", "http://127.0.0.1:" + ENGINE_PORT);
+    }
+  }
+
+  private void prepareForFaults(Checkout checkout) throws IOException, InterruptedException {
+    Path launcher =
+        new ReleasedDistribution(checkout, ReleasedDistribution.LAST)
+            .unpackInto(mesh.directory().resolve("last-release"));
+    lastRelease.forEach(host -> node(host).process().useLauncher(launcher));
+    Path library = NativeLibrary.build(checkout, "wallclock", mesh.directory());
+    for (String host : Layout.NEW_FOUNDERS) {
+      NodeProcess process = node(host).process();
+      clocks.put(host, WallClock.install(library, process));
+      SmallDisk disk = SmallDisk.mountExt4(process.directory(), DISK_MEGABYTES);
+      parts.push(disk::unmount);
+      disks.put(host, disk);
+    }
+  }
+
+  private void startNodes() throws IOException, InterruptedException {
+    setEnvironment("RHIZOME_SECRET_HOOK", WebhookReceiver.TOKEN);
+    setEnvironment("NO_PROXY", "*");
+    start(Layout.FOUNDERS);
+    String label = "site=" + Layout.siteOf(Layout.BEHIND_NAT);
+    Command token =
+        repeatUntilDone(() -> at(Layout.PUSH_HOST).operate("token", "create", "--label", label));
+    WanNode joining = node(Layout.BEHIND_NAT);
+    joining.process().join(token.out().strip());
+    var unused = mesh.clientKey();
+    joining.awaitReady();
+    mesh.awaitMembers();
+  }
+
+  /** Repeats a command of the set-up until it succeeds, since a new mesh may have no leader yet. */
+  static Command repeatUntilDone(Callable<Command> command) {
+    AtomicReference<Command> last = new AtomicReference<>();
+    var unused =
+        ThreeSites.secondsUntil(
+            Duration.ofMinutes(2),
+            () -> {
+              Command done = command.call();
+              last.set(done);
+              return done.exit() == 0;
+            });
+    return Objects.requireNonNull(last.get()).orThrow();
+  }
+
+  /** Starts stopped nodes together, and waits until they are ready. */
+  void start(List<String> hosts) throws IOException, InterruptedException {
+    for (String host : hosts) {
+      node(host).process().start();
+    }
+    for (String host : hosts) {
+      node(host).awaitReady();
+    }
+  }
+
+  WanBed bed() {
+    return bed;
+  }
+
+  WanMesh mesh() {
+    return mesh;
+  }
+
+  WanNode node(String host) {
+    return find(nodes, host);
+  }
+
+  NodeCalls at(String host) {
+    return new NodeCalls(mesh, node(host));
+  }
+
+  /** Returns the host of a node's name such as node-1, or the name itself if no node has it. */
+  String hostOf(String name) {
+    return Layout.HOSTS.stream()
+        .filter(host -> node(host).name().equals(name))
+        .findFirst()
+        .orElse(name);
+  }
+
+  /** Returns the hosts whose nodes run the last release. */
+  Set<String> lastRelease() {
+    return lastRelease;
+  }
+
+  MockEngine engine(String host) {
+    return find(engines, host);
+  }
+
+  SmallDisk disk(String host) {
+    return find(disks, host);
+  }
+
+  WallClock clock(String host) {
+    return find(clocks, host);
+  }
+
+  /** Returns the broker. Hold its lock to publish, stop or start. */
+  Mosquitto broker() {
+    return broker;
+  }
+
+  WebhookReceiver webhook() {
+    return webhook;
+  }
+
+  /** Returns the URL under which the nodes reach a path of the webhook. */
+  String webhookUrl(String path) {
+    return webhookUrl + path;
+  }
+
+  private void killAndKeepLogs(Path logs) throws IOException {
+    nodes.values().forEach(node -> node.process().kill());
+    for (WanNode node : nodes.values()) {
+      if (Files.exists(node.process().log())) {
+        String name = node.host().name() + "-" + node.name() + ".log";
+        Files.copy(node.process().log(), logs.resolve(name));
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    for (AutoCloseable part = parts.poll(); part != null; part = parts.poll()) {
+      try {
+        part.close();
+      } catch (Exception e) {
+        System.out.println("  a part of the mesh did not close: " + e);
+      }
+    }
+  }
+}
