@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.models;
+
+import io.rhizome.storm.stage.Stage;
+import io.rhizome.storm.world.MeshNode;
+import io.rhizome.storm.world.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * An ONNX model with the input {@code x} and the output {@code y = factor * x}, both INT64 vectors.
+ * No two models of a storm have the same factor, so an answer shows which one gave it.
+ */
+public record LinearModel(String name, long factor, int paddingBytes) {
+  /** Returns the content of the model's file. */
+  public byte[] bytes() {
+    return LinearOnnx.encode(factor, paddingBytes);
+  }
+
+  /** Runs {@code rhizome model push} through a node, and waits for its end. */
+  public Program push(Stage stage, MeshNode via, String... options) throws IOException {
+    Path file = Files.write(file(stage), bytes());
+    List<String> words = new ArrayList<>(List.of("model", "push", file.toString(), "--name", name));
+    words.addAll(List.of(options));
+    return stage.mesh().operate(via, words.toArray(String[]::new));
+  }
+
+  /** Whether a push has begun in this storm. */
+  boolean wasPushed(Stage stage) {
+    return Files.exists(file(stage));
+  }
+
+  private Path file(Stage stage) {
+    return stage.world().directory().resolve(name + "-times-" + factor + ".onnx");
+  }
+}

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.models;
+
+import io.rhizome.storm.stage.Stage;
+import io.rhizome.storm.world.MeshNode;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** The model {@code plain}, y = 2x, which is pinned at two nodes that never leave the mesh. */
+public final class PlainModel {
+  public static final LinearModel MODEL = new LinearModel("plain", 2, 0);
+
+  private PlainModel() {}
+
+  /** Returns node-3 and node-5. */
+  public static List<MeshNode> holders(Stage stage) {
+    List<MeshNode> nodes = stage.mesh().nodes();
+    return List.of(nodes.get(2), nodes.get(4));
+  }
+
+  /** Pushes the model to its holders, unless another activity has done so in its set-up. */
+  public static void provide(Stage stage) throws IOException {
+    if (!MODEL.wasPushed(stage)) {
+      List<MeshNode> holders = holders(stage);
+      String names = holders.stream().map(MeshNode::name).collect(Collectors.joining(","));
+      MODEL.push(stage, holders.get(0), "--on", names).orThrow();
+    }
+  }
+}
