@@ -150,9 +150,14 @@ public final class WorldJvm {
    *
    * @param coverage the file to which JaCoCo adds the lines that ran; null for none
    * @param options NAME=VALUE for {@link World#option}
+   * @param libraries a class of each library that the scenario needs beside the distribution
    */
   public static Result play(
-      Class<? extends Scenario> scenario, long seed, @Nullable Path coverage, List<String> options)
+      Class<? extends Scenario> scenario,
+      long seed,
+      @Nullable Path coverage,
+      List<String> options,
+      Class<?>... libraries)
       throws IOException, InterruptedException {
     // A name of fixed length, because paths appear in messages, whose sizes count.
     Path directory =
@@ -183,7 +188,7 @@ public final class WorldJvm {
             "-Xbootclasspath/a:" + agent,
             "-javaagent:" + agent + "=" + seed,
             "-cp",
-            classPath(scenario),
+            classPath(scenario, libraries),
             World.class.getName(),
             scenario.getName(),
             Long.toString(seed),
@@ -208,10 +213,11 @@ public final class WorldJvm {
     }
   }
 
-  private static String classPath(Class<?> scenario) throws IOException {
+  private static String classPath(Class<?> scenario, Class<?>... libraries) throws IOException {
     Set<Path> entries = new LinkedHashSet<>(List.of(location(WorldJvm.class), location(scenario)));
     entries.add(TOOLS.resolve("byte-buddy.jar"));
     entries.addAll(distribution());
+    Stream.of(libraries).map(WorldJvm::location).forEach(entries::add);
     return entries.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
   }
 

@@ -32,6 +32,7 @@ public final class Network {
   private final Map<InetAddress, Host> hosts = new HashMap<>();
   private final Map<Port, Bound> ports = new HashMap<>();
   private final Set<Host> everywhere = new HashSet<>();
+  private final Set<Set<Host>> withoutTcp = new HashSet<>();
   private int nextPort = FIRST_FREE_PORT;
   private Tap tap = (from, to, port, bytes) -> {};
 
@@ -77,6 +78,15 @@ public final class Network {
   /** Attaches a host to the network of every other, past all uplinks, NATs and faults. */
   public void attachEverywhere(Host host) {
     everywhere.add(host);
+  }
+
+  /** Drops TCP between two hosts, as a firewall does that lets datagrams pass. */
+  public void blockTcp(Host one, Host other, boolean blocked) {
+    if (blocked) {
+      withoutTcp.add(Set.of(one, other));
+    } else {
+      withoutTcp.remove(Set.of(one, other));
+    }
   }
 
   boolean isNear(Host one, Host other) {
@@ -141,6 +151,9 @@ public final class Network {
     }
     if (isNear(from, target)) {
       return OptionalLong.of(from.equals(target) ? LOOPBACK_NANOS : LAN_NANOS);
+    }
+    if (!datagram && withoutTcp.contains(Set.of(from, target))) {
+      return OptionalLong.empty();
     }
     return datagram
         ? links.datagramDelay(from.name(), target.name(), HEADER_BYTES + bytes)

@@ -43,6 +43,16 @@ public final class Journal {
 
   /** Calls a listener with each warning and error, in the thread that logs it. */
   public void onWarning(Consumer<ILoggingEvent> listener) {
+    onLog(
+        event -> {
+          if (event.getLevel().isGreaterOrEqual(Level.WARN)) {
+            listener.accept(event);
+          }
+        });
+  }
+
+  /** Calls a listener with each event of any level, in the thread that logs it. */
+  public void onLog(Consumer<ILoggingEvent> listener) {
     listeners.add(listener);
   }
 
@@ -72,9 +82,7 @@ public final class Journal {
               + ": "
               + event.getFormattedMessage()
               + (thrown == null ? "" : "\n" + ThrowableProxyUtil.asString(thrown)));
-      if (event.getLevel().isGreaterOrEqual(Level.WARN)) {
-        listeners.forEach(listener -> listener.accept(event));
-      }
+      listeners.forEach(listener -> listener.accept(event));
     }
   }
 }

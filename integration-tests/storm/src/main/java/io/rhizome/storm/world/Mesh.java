@@ -40,15 +40,19 @@ public final class Mesh {
   private final Map<String, String> keys = new HashMap<>();
   private final Http http;
 
-  /** Founds a mesh with one node for each entry of {@code sites}, without starting it. */
+  /**
+   * Founds a mesh with one node for each entry of {@code sites}, without starting it. An entry is
+   * SITE or SITE:REGION. The hosts of an earlier mesh must be off, because these take their names
+   * and addresses.
+   */
   public Mesh(World world, List<String> sites, String... initOptions) throws IOException {
     this.world = world;
-    home = world.directory().resolve("mesh");
+    home = unusedHome(world);
     world.network().links().topology(Topology.lan(world.random("topology").nextLong()));
     world.network().assign(Host.current(), "10.0.0.1");
     world.network().attachEverywhere(Host.current());
     List<Host> hosts = new ArrayList<>();
-    sites.forEach(site -> hosts.add(host("node-" + (hosts.size() + 1), site)));
+    sites.forEach(site -> hosts.add(host("node-" + (hosts.size() + 1), withoutRegion(site))));
     String addresses =
         hosts.stream()
             .map(host -> world.network().address(host).getHostAddress())
@@ -66,9 +70,21 @@ public final class Mesh {
     init.addAll(List.of(initOptions));
     new Program(world, Host.current(), init).await(COMMAND_LIMIT).orThrow();
     for (int i = 0; i < sites.size(); i++) {
-      add(hosts.get(i), sites.get(i));
+      add(hosts.get(i), withoutRegion(sites.get(i)));
     }
     http = new Http();
+  }
+
+  private static Path unusedHome(World world) {
+    Path home = world.directory().resolve("mesh");
+    for (int i = 2; Files.exists(home); i++) {
+      home = world.directory().resolve("mesh-" + i);
+    }
+    return home;
+  }
+
+  private static String withoutRegion(String site) {
+    return site.split(":", -1)[0];
   }
 
   /** Adds a host to a site's network. */
