@@ -88,7 +88,7 @@ public final class Storms implements Callable<Integer> {
     DaemonCoverage coverage = measure ? new DaemonCoverage() : null;
     ExecutorService runners = Executors.newFixedThreadPool(parallel);
     try {
-      Future<String> again = measure ? runners.submit(() -> play(first, coverage).history()) : null;
+      Future<String> again = measure ? runners.submit(() -> play(first, null).history()) : null;
       List<Future<String>> histories =
           LongStream.range(first, first + seeds)
               .mapToObj(seed -> runners.submit(() -> playAndReport(seed, coverage)))

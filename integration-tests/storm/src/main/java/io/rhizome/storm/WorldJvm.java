@@ -16,10 +16,10 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.jar.Attributes;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
@@ -159,12 +159,7 @@ public final class WorldJvm {
       List<String> options,
       Class<?>... libraries)
       throws IOException, InterruptedException {
-    // A name of fixed length, because paths appear in messages, whose sizes count.
-    Path directory =
-        Files.createDirectory(
-            Path.of(
-                System.getProperty("java.io.tmpdir"),
-                "rhizome-storm-" + UUID.randomUUID().toString().substring(0, 8)));
+    Path directory = newDirectory();
     Path agent = writeAgent(directory.resolve("agent.jar"));
     List<String> command = new ArrayList<>();
     command.add(JAVA);
@@ -211,6 +206,13 @@ public final class WorldJvm {
       process.destroyForcibly();
       Runtime.getRuntime().removeShutdownHook(atExit);
     }
+  }
+
+  /** Paths appear in messages, whose sizes count. HTTP/2 encodes these letters with 5 bits each. */
+  private static Path newDirectory() throws IOException {
+    StringBuilder name = new StringBuilder("rhizome-storm-");
+    new Random().ints(10, 0, 10).forEach(letter -> name.append("012aceiost".charAt(letter)));
+    return Files.createDirectory(Path.of(System.getProperty("java.io.tmpdir"), name.toString()));
   }
 
   private static String classPath(Class<?> scenario, Class<?>... libraries) throws IOException {

@@ -24,6 +24,9 @@ import java.util.concurrent.TimeUnit;
 public final class LibraryHooks {
   private static final long MODEL_RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
 
+  private static final String BINDERS = "io/micrometer/core/instrument/binder/";
+  private static final String BIND = ".bindTo(Lio/micrometer/core/instrument/MeterRegistry;)V";
+
   private LibraryHooks() {}
 
   @Hook(
@@ -76,6 +79,16 @@ public final class LibraryHooks {
       throw Scheduler.broken(e);
     }
   }
+
+  /** The real JVM's figures would make the length of a scrape differ between runs. */
+  @Hook(
+      kind = BODY,
+      of = {
+        BINDERS + "jvm/JvmMemoryMetrics" + BIND,
+        BINDERS + "jvm/JvmThreadMetrics" + BIND,
+        BINDERS + "system/ProcessorMetrics" + BIND
+      })
+  public static void bindNoMetrics() {}
 
   /** Storms run no TorchScript, whose libraries take seconds to unpack. */
   @Hook(kind = BODY, of = "io/rhizome/node/executor/backend/TorchBackend.isInstalled()Z")

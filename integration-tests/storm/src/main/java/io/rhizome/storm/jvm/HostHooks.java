@@ -58,9 +58,11 @@ public final class HostHooks {
       kind = CALL,
       of = {
         "java/lang/management/ThreadMXBean.getCurrentThreadCpuTime()J",
-        "com/sun/management/ThreadMXBean.getCurrentThreadCpuTime()J"
+        "com/sun/management/ThreadMXBean.getCurrentThreadCpuTime()J",
+        "java/lang/management/GarbageCollectorMXBean.getCollectionCount()J",
+        "java/lang/management/GarbageCollectorMXBean.getCollectionTime()J"
       })
-  public static long cpuNanos(Object threads) {
+  public static long noEffort(Object bean) {
     return 0;
   }
 

@@ -17,10 +17,13 @@ import org.jspecify.annotations.Nullable;
 
 /** A selector whose waits take virtual time. It reports channels in the order of registration. */
 final class VirtualSelector extends AbstractSelector {
+  private static final int MAX_POLLS = 4;
+
   private final Set<SelectionKey> keys = new LinkedHashSet<>();
   private final Set<SelectionKey> selected = new LinkedHashSet<>();
   private @Nullable Thread waiter;
   private boolean woken;
+  private int polls;
 
   VirtualSelector(SelectorProvider provider) {
     super(provider);
@@ -48,8 +51,9 @@ final class VirtualSelector extends AbstractSelector {
 
   @Override
   public int selectNow() {
-    // Netty polls until a timer is due that is less than a millisecond away.
-    if (collect() == 0 && !woken) {
+    // Netty polls until a timer is due that is only microseconds away.
+    if (++polls > MAX_POLLS) {
+      polls = 0;
       ThreadHooks.pause();
     }
     woken = false;
@@ -59,6 +63,7 @@ final class VirtualSelector extends AbstractSelector {
   @Override
   public int select(long millis) {
     long end = Scheduler.nowNanos() + TimeUnit.MILLISECONDS.toNanos(millis);
+    polls = 0;
     int ready = collect();
     waiter = Thread.currentThread();
     while (ready == 0
