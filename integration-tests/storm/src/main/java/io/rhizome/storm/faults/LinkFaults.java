@@ -131,12 +131,13 @@ public final class LinkFaults {
     nodes.forEach(node -> links(stage).dialOutOnly(node.name(), true));
     return Optional.of(
         new Outage(
-            "nat",
-            "site " + site + " is behind a NAT",
-            () -> {
-              nodes.forEach(node -> links(stage).dialOutOnly(node.name(), false));
-              hidden.remove(site);
-            }));
+                "nat",
+                "site " + site + " is behind a NAT",
+                () -> {
+                  nodes.forEach(node -> links(stage).dialOutOnly(node.name(), false));
+                  hidden.remove(site);
+                })
+            .hides(nodes));
   }
 
   private static String site(Stage stage, Random random) {

@@ -80,7 +80,8 @@ public final class ProcessFaults {
         : Optional.empty();
   }
 
-  private static Outage cutPower(Stage stage, List<MeshNode> nodes, Random random)
+  /** Turns hosts off, and lets their disks lose what was not synced. */
+  public static Outage cutPower(Stage stage, List<MeshNode> nodes, Random random)
       throws IOException {
     for (MeshNode node : nodes) {
       node.host().powerOff();

@@ -18,6 +18,7 @@ public final class Outage {
   private final World.Work cure;
   private final Set<MeshNode> victims = new LinkedHashSet<>();
   private final Set<MeshNode> down = new LinkedHashSet<>();
+  private final Set<MeshNode> hidden = new LinkedHashSet<>();
   private final Set<List<MeshNode>> cut = new LinkedHashSet<>();
   private final List<String> subjects = new ArrayList<>();
   private Duration start = Duration.ZERO;
@@ -53,6 +54,12 @@ public final class Outage {
     return this;
   }
 
+  /** Adds nodes that accept no connection from another site. */
+  public Outage hides(Collection<MeshNode> nodes) {
+    hidden.addAll(nodes);
+    return this;
+  }
+
   /** Says that, if the fault lasts, a problem must contain one of these words. */
   public Outage namedBy(Collection<String> words) {
     subjects.addAll(words);
@@ -69,6 +76,10 @@ public final class Outage {
 
   public boolean isDown(MeshNode node) {
     return down.contains(node);
+  }
+
+  public boolean isHidden(MeshNode node) {
+    return hidden.contains(node);
   }
 
   /** Whether the link fails in either direction. */
