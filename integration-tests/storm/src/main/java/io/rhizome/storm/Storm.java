@@ -2,6 +2,9 @@
 package io.rhizome.storm;
 
 import io.rhizome.storm.activities.Members;
+import io.rhizome.storm.faults.AddressFaults;
+import io.rhizome.storm.faults.ClockFaults;
+import io.rhizome.storm.faults.DiskFaults;
 import io.rhizome.storm.faults.LinkFaults;
 import io.rhizome.storm.faults.ProcessFaults;
 import io.rhizome.storm.faults.Weather;
@@ -37,9 +40,13 @@ public final class Storm implements Scenario {
     return all;
   }
 
-  private static Map<String, Fault> faults(Collection<Activity> activities) {
+  private static Map<String, Fault> faults(
+      AddressFaults addresses, Collection<Activity> activities) {
     Map<String, Fault> all = new TreeMap<>(ProcessFaults.all());
     all.putAll(new LinkFaults().all());
+    all.putAll(DiskFaults.all());
+    all.putAll(ClockFaults.all());
+    all.putAll(addresses.all());
     activities.forEach(activity -> all.putAll(activity.faults()));
     return all;
   }
@@ -51,12 +58,14 @@ public final class Storm implements Scenario {
     world.choice("activities", chosen.keySet()).ifPresent(chosen.keySet()::retainAll);
     Map<String, Activity> activities = new LinkedHashMap<>();
     chosen.forEach((name, create) -> activities.put(name, create.apply(stage)));
+    AddressFaults addresses = new AddressFaults(stage.mesh());
     stage.mesh().start();
     for (Activity activity : activities.values()) {
       activity.setUp();
     }
     List<CompletableFuture<Void>> running = new ArrayList<>();
-    running.add(world.spawn("weather", new Weather(stage, faults(activities.values()))::run));
+    running.add(
+        world.spawn("weather", new Weather(stage, faults(addresses, activities.values()))::run));
     activities.forEach((name, activity) -> running.add(world.spawn(name, activity::run)));
     world.pass(Duration.ofMinutes(Long.parseLong(world.option("minutes").orElseThrow())));
     world.journal().note("CALM");

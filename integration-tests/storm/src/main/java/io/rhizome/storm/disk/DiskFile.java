@@ -19,6 +19,9 @@ final class DiskFile {
   private final List<Change> unsynced = new ArrayList<>();
   private long modifiedNanos = Host.current().wallNanos();
 
+  /** The start of the part of the file that has no blocks yet, so that a write there needs room. */
+  private long holeStart = Long.MAX_VALUE;
+
   /** A write or a new size: the range that it changed, and what the file had before. */
   private record Change(long position, long length, ByteBuffer oldBytes, long oldSize) {}
 
@@ -32,13 +35,15 @@ final class DiskFile {
 
   /** Checks and records a write that is about to happen. */
   void beforeWrite(Path path, long size, long position, long length) throws IOException {
-    disk.requireRoom(size, position + length);
+    disk.requireRoom(Math.min(size, holeStart), position + length);
+    holeStart = Math.max(holeStart, position + length);
     record(path, size, position, length);
   }
 
   /** Checks and records a change of the size. A file that grows so has a hole, which is free. */
   void beforeResize(Path path, long size, long newSize) throws IOException {
     disk.requireRoom(size, size);
+    holeStart = Math.min(holeStart, Math.min(size, newSize));
     record(path, size, Math.min(size, newSize), Math.max(0, size - newSize));
   }
 

@@ -64,18 +64,22 @@ public final class LinkFaults {
         ? Optional.empty()
         : Optional.of(
             cut(
-                stage,
-                "nothing passes from site " + from + " to site " + to,
-                stage.at(from),
-                stage.at(to),
-                false));
+                    stage,
+                    "nothing passes from site " + from + " to site " + to,
+                    stage.at(from),
+                    stage.at(to),
+                    false)
+                .namedBy(ProcessFaults.names(stage.at(from)))
+                .namedBy(ProcessFaults.names(stage.at(to))));
   }
 
   private Optional<Outage> breakLink(Stage stage, Random random) {
     List<MeshNode> nodes = new ArrayList<>(stage.members());
     Collections.shuffle(nodes, random);
     String text = "the link between " + nodes.get(0) + " and " + nodes.get(1) + " is broken";
-    return Optional.of(cut(stage, text, nodes.subList(0, 1), nodes.subList(1, 2), true));
+    return Optional.of(
+        cut(stage, text, nodes.subList(0, 1), nodes.subList(1, 2), true)
+            .namedBy(ProcessFaults.names(nodes.subList(0, 2))));
   }
 
   private Outage cut(

@@ -18,6 +18,9 @@ public final class Stage {
   /** The time after a fault's end in which a node or a link may still be avoided. */
   public static final Duration GRACE = Duration.ofSeconds(20);
 
+  private static final int MAX_REMOVED = 2;
+  private static final Set<String> PERMANENT = Set.of("node-3", "node-5");
+
   private final World world;
   private final Mesh mesh;
   private final List<Outage> outages = new ArrayList<>();
@@ -74,9 +77,24 @@ public final class Stage {
                 outage -> outage.isDown(from) || outage.isDown(to) || outage.separates(from, to));
   }
 
+  /**
+   * Whether an operator may still take a node out. Four nodes stay, among them a seed and the nodes
+   * that activities rely on.
+   */
+  public boolean mayRemove(MeshNode node) {
+    return removed.size() < MAX_REMOVED
+        && !removed.contains(node)
+        && !PERMANENT.contains(node.name());
+  }
+
   /** Records that an operator takes a node out. Nothing is expected of it from now on. */
   public void remove(MeshNode node) {
     removed.add(node);
+  }
+
+  /** Takes a removal back, because the mesh refused it. */
+  public void keep(MeshNode node) {
+    removed.remove(node);
   }
 
   /** The nodes that belong to the mesh, whether they run or not. */
