@@ -8,6 +8,7 @@ import static io.rhizome.storm.jvm.Hook.Kind.FIELD;
 
 import java.lang.reflect.Method;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +25,8 @@ public final class ThreadHooks {
   private static final String PARKING = "java/util/concurrent/locks/LockSupport.";
   private static final String THREAD = "java/lang/Thread.";
   private static final long YIELD_NANOS = 20_000;
+  private static final Set<String> CLEANERS =
+      Set.of("jdk.internal.misc.InnocuousThread", "com.sun.jna.internal.Cleaner$CleanerThread");
   private static final Method START = startMethod();
 
   private ThreadHooks() {}
@@ -38,13 +41,11 @@ public final class ThreadHooks {
     }
   }
 
-  /**
-   * Schedules a thread's first turn. The JDK's cleaners, which wait for the collector, stay out.
-   */
+  /** Schedules a thread's first turn. Cleaners, which wait for the collector, stay out. */
   @Hook(kind = EVERY_CALL, of = THREAD + "start0()V")
   public static void start(Thread thread) {
     VirtualThread self = Scheduler.self();
-    if (self == null || thread.getClass().getName().equals("jdk.internal.misc.InnocuousThread")) {
+    if (self == null || CLEANERS.contains(thread.getClass().getName())) {
       startForReal(thread);
       return;
     }
