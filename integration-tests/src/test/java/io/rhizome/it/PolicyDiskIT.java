@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests a voter whose policy disk becomes full and then unwritable. The voter reports the error,
- * the others continue, and it catches up later. Skipped if no tmpfs can be mounted.
+ * follows the others in memory, and votes again later. Skipped if no tmpfs can be mounted.
  */
 final class PolicyDiskIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -64,8 +64,10 @@ final class PolicyDiskIT {
         .contains(disk().directory().resolve("raft").toString())
         .contains("make room, and the voter resumes automatically");
     policy.applySoon(2, "still-full");
-    disk().free();
     policy.awaitSite(CRAMPED, "still-full");
+    disk().free();
+    policy.applySoon(CRAMPED, "freed");
+    policy.awaitSite(1, "freed");
     policy.awaitVoters(VOTERS);
 
     stopCramped();

@@ -18,6 +18,12 @@ public interface VotingPolicyStore extends PolicyStore {
    */
   boolean beganAfresh();
 
+  /** Returns whether the voter has failed, such as on a full disk. It may run again later. */
+  boolean hasStopped();
+
+  /** Shows readers a committed state that came from another voter, unless they have a newer one. */
+  void show(PolicyImage committed);
+
   /**
    * Removes a voter. The leader refuses unless it finds that voter dead or needless itself.
    *

@@ -46,6 +46,7 @@ public final class QuorumMember implements AutoCloseable {
   private final ScheduledExecutorService thread;
   private final PolicyStores stores;
   private final PolicySnapshotWriter snapshots;
+  private final StandInFollower standIn;
   private final VoterPlanner planner;
   private final VoterReconciler reconciler;
   private final QuorumDriver driver;
@@ -81,6 +82,8 @@ public final class QuorumMember implements AutoCloseable {
     PolicyCopyFile copy = new PolicyCopyFile(config.directory().resolve("copy"), config.seal());
     stores = new PolicyStores(ports.source(), copy, thread, elapsedNanos, ports.runtime());
     snapshots = new PolicySnapshotWriter(stores, blocking, nanoTime);
+    standIn =
+        new StandInFollower(self, ports.source(), thread, elapsedNanos, ports.runtime()::newRandom);
     planner =
         new VoterPlanner(
             self, ports.enrolled(), ports.links(), config.replaceVoterAfter().toNanos(), nanoTime);
@@ -95,6 +98,7 @@ public final class QuorumMember implements AutoCloseable {
     repeat(TICK_MILLIS, driver::tick);
     repeat(TICK_MILLIS, snapshots::tick);
     repeat(TICK_MILLIS, this::checkVoters);
+    repeat(TICK_MILLIS, () -> standIn.tick(stores.voter()));
   }
 
   /**

@@ -66,6 +66,16 @@ final class VirtualVoter implements VotingPolicyStore {
   }
 
   @Override
+  public boolean hasStopped() {
+    return false;
+  }
+
+  @Override
+  public void show(PolicyImage committed) {
+    image = PolicyStores.newer(image, committed);
+  }
+
+  @Override
   public CompletionStage<Void> remove(NodeId dead) {
     removed.add(dead);
     voters.remove(dead);

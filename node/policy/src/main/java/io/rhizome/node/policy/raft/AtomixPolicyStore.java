@@ -93,6 +93,16 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
     return supervisor.voter().beganAfresh();
   }
 
+  @Override
+  public boolean hasStopped() {
+    return !closed && supervisor.voter().failure().cause() != null;
+  }
+
+  @Override
+  public void show(PolicyImage committed) {
+    feed.publish(committed);
+  }
+
   /** Leaves the voter set. Afterwards, close the store and delete its directory. */
   public CompletionStage<Void> leave() {
     return supervisor.voter().leave();

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.quorum;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.policy.FollowerPolicyStore;
+import io.rhizome.node.policy.ImageFile;
+import io.rhizome.node.policy.PolicySource;
+import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.VotingPolicyStore;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps policy current on a node whose voter has stopped, such as on a full disk. It follows the
+ * other voters in memory until the voter runs again. Otherwise the node would take revoked keys for
+ * as long as the fault lasts. Confined to the policy thread.
+ */
+final class StandInFollower {
+  private final NodeId self;
+  private final PolicySource source;
+  private final ScheduledExecutorService thread;
+  private final LongSupplier elapsedNanos;
+  private final Supplier<RandomGenerator> randoms;
+  private @Nullable Following following;
+
+  private record Following(VotingPolicyStore voter, FollowerPolicyStore follower) {}
+
+  StandInFollower(
+      NodeId self,
+      PolicySource source,
+      ScheduledExecutorService thread,
+      LongSupplier elapsedNanos,
+      Supplier<RandomGenerator> randoms) {
+    this.self = self;
+    this.source = source;
+    this.thread = thread;
+    this.elapsedNanos = elapsedNanos;
+    this.randoms = randoms;
+  }
+
+  /** Starts or stops following, to suit the open voter, which is null if there is none. */
+  void tick(@Nullable VotingPolicyStore voter) {
+    VotingPolicyStore stopped = voter != null && voter.hasStopped() ? voter : null;
+    if (following != null && following.voter() != stopped) {
+      following.follower().close();
+      following = null;
+    }
+    if (following == null && stopped != null) {
+      following = new Following(stopped, follow(stopped));
+    }
+  }
+
+  private FollowerPolicyStore follow(VotingPolicyStore voter) {
+    List<NodeId> others = voter.status().voters().stream().filter(id -> !id.equals(self)).toList();
+    try {
+      ImageFile memory = new MemoryFile();
+      FollowerPolicyStore.saveCopy(memory, others, voter.image());
+      FollowerPolicyStore follower =
+          new FollowerPolicyStore(source, memory, thread, elapsedNanos, randoms.get());
+      var unused =
+          PolicyWatcher.ofKinds(follower, kind -> true, policy -> voter.show(follower.image()));
+      return follower;
+    } catch (IOException e) {
+      throw new UncheckedIOException("a file in memory cannot fail", e);
+    }
+  }
+
+  private static final class MemoryFile implements ImageFile {
+    private Optional<byte[]> content = Optional.empty();
+
+    @Override
+    public Optional<byte[]> load() {
+      return content;
+    }
+
+    @Override
+    public void save(byte[] encoded) {
+      content = Optional.of(encoded);
+    }
+  }
+}
