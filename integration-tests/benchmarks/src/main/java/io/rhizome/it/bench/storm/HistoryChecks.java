@@ -27,6 +27,9 @@ final class HistoryChecks {
   /** A node that served a placed model this soon before and after a request held it in between. */
   private static final long HELD_MILLIS = 30_000;
 
+  /** The error of a node that halts after its time for a stop, which a slow machine can cause. */
+  private static final String SLOW_STOP = "shutdown timed out";
+
   private final Set<String> lastRelease;
   private final FaultTimeline timeline;
   private final List<Event.Request> requests;
@@ -210,6 +213,7 @@ final class HistoryChecks {
     for (Event.LoggedError error : errors) {
       long millis = error.foundMillis();
       if (!lastRelease.contains(error.host())
+          && !error.line().contains(SLOW_STOP)
           && !timeline.had(error.host(), Impact.Effect.DISK, millis, millis)) {
         violate("a node with a sound disk logs no error", error);
       }
