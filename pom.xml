@@ -89,6 +89,8 @@
     <!-- What a plain `mvn verify` runs; the profile `full` turns on the other tests. -->
     <test.excluded.tags>slow</test.excluded.tags>
     <test.integration.classes>FirstStepsIT</test.integration.classes>
+    <storm.seeds>2</storm.seeds>
+    <storm.minutes>2</storm.minutes>
     <test.nightly>false</test.nightly>
     <!-- JVMs that run the unit tests of a module. -->
     <test.forks>2</test.forks>
@@ -601,6 +603,8 @@
       <properties>
         <test.excluded.tags />
         <test.integration.classes>*IT</test.integration.classes>
+        <storm.seeds>4</storm.seeds>
+        <storm.minutes>4</storm.minutes>
       </properties>
     </profile>
     <profile>

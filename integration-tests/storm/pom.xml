@@ -78,6 +78,15 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <includes combine.children="append">
+            <include>**/StormIT.java</include>
+          </includes>
+          <systemPropertyVariables>
+            <storm.seeds>${storm.seeds}</storm.seeds>
+            <storm.minutes>${storm.minutes}</storm.minutes>
+          </systemPropertyVariables>
+        </configuration>
         <executions>
           <execution>
             <goals>

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm;
 
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -71,17 +73,22 @@ public final class Storms implements Callable<Integer> {
   boolean measure;
 
   private final SortedMap<String, Integer> reached = new TreeMap<>();
-  private int violations;
+  private final PrintWriter out;
+private int violations;
   private long virtualSeconds;
   private long realNanos;
 
-  public static void main(String[] args) {
-    System.exit(new CommandLine(new Storms()).execute(args));
-  }
+  private Storms(PrintWriter out) { this.out = out; }
+
+public static void main(String[] args) {
+    System.exit(run(new PrintWriter(System.out, true, StandardCharsets.UTF_8), args)); }
+
+static int run(PrintWriter out, String... args) { return new CommandLine(new Storms(out)).execute(args); }
 
   @Override
   public Integer call() throws IOException, InterruptedException, ExecutionException {
-    if (seeds < 1 || minutes < 1 || parallel < 1) {
+    if (!WorldJvm.SUPPORTED) { System.err.println(WorldJvm.NEEDS + ", and this is JDK " + Runtime.version()); return CommandLine.ExitCode.USAGE; }
+if (seeds < 1 || minutes < 1 || parallel < 1) {
       System.err.println("--seeds, --minutes and --parallel must be at least 1");
       return CommandLine.ExitCode.USAGE;
     }
@@ -96,7 +103,7 @@ public final class Storms implements Callable<Integer> {
       for (Future<String> history : histories) {
         history.get();
       }
-      reached.forEach((state, count) -> System.out.printf(Locale.ROOT, "%8d  %s%n", count, state));
+      reached.forEach((state, count) -> out.printf(Locale.ROOT, "%8d  %s%n", count, state));
       boolean repeatable =
           again == null || (!again.get().isEmpty() && again.get().equals(histories.get(0).get()));
       String measured =
@@ -104,7 +111,7 @@ public final class Storms implements Callable<Integer> {
               ? ""
               : String.format(
                   Locale.ROOT, " repeatable=%s daemon_share=%.3f", repeatable, coverage.share());
-      System.out.printf(
+      out.printf(
           Locale.ROOT,
           "storm seeds=%d violations=%d%s speedup=%.1f%n",
           seeds,
@@ -144,7 +151,7 @@ public final class Storms implements Callable<Integer> {
     virtualSeconds += result.virtualSeconds();
     realNanos += nanos;
     result.reached().forEach((state, count) -> reached.merge(state, count, Integer::sum));
-    System.out.printf(
+    out.printf(
         Locale.ROOT,
         "seed %d %s: %d virtual s in %.0f s, history %s%n",
         seed,
@@ -157,10 +164,10 @@ public final class Storms implements Callable<Integer> {
       StringBuilder replay = new StringBuilder("deploy/storm --seed " + seed);
       options()
           .forEach((name, value) -> replay.append(" --").append(name).append(' ').append(value));
-      System.out.println(result.failures() + "\nreplay: " + replay);
+      out.println(result.failures() + "\nreplay: " + replay);
     }
     if (Files.exists(result.directory())) {
-      System.out.println("journal: " + result.directory().resolve("journal.log"));
+      out.println("journal: " + result.directory().resolve("journal.log"));
     }
   }
 

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Ends a world whose running thread waits or spins in a way that the scheduler does not see. */
 final class Watchdog {
-  private static final long LIMIT_MILLIS = TimeUnit.SECONDS.toMillis(30);
+  private static final long LIMIT_MILLIS = TimeUnit.MINUTES.toMillis(2);
 
   private Watchdog() {}
 

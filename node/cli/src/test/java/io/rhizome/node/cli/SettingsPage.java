@@ -43,7 +43,7 @@ final class SettingsPage {
                   + " each may be followed by the words `site=SITE`, `only=MODEL` and `path=PATH`"),
           Map.entry(
               "executor.device",
-              "where models run: `auto`, `cpu`, or [a GPU](models.md#gpus) such as `gpu:0`"),
+              "where models run: `auto`, `cpu`, or [a GPU](gpus.md) such as `gpu:0`"),
           Map.entry(
               "executor.llamaServer",
               "the program that runs [GGUF models](gguf.md); if unset, `llama-server` on the"
@@ -117,7 +117,7 @@ final class SettingsPage {
           Map.entry(
               "plugins",
               "jars with [your own routers and placement"
-                  + " rules](../guides/experiment.md#plug-ins); `up --plugin JAR` replaces the list"),
+                  + " rules](plugins.md); `up --plugin JAR` replaces the list"),
           Map.entry(
               "policy.replaceVoterAfter", "the time after which an unreachable voter is replaced"),
           Map.entry("power.idleWatts", "the machine's draw without load"),
@@ -139,11 +139,11 @@ final class SettingsPage {
               "seeds", "mesh addresses to join through, `HOST:PORT`; one that is up is enough"),
           Map.entry(
               "storage.encrypted",
-              "whether the data lies on an [encrypted device](operating.md#encrypted-devices):"
+              "whether the data lies on an [encrypted device](sealing.md#encrypted-devices):"
                   + " `detect`, `true` or `false`"),
           Map.entry(
               "storage.sealKey",
-              "the file whose key [seals the node's secrets](operating.md#seal-a-node); if"
+              "the file whose key [seals the node's secrets](sealing.md#seal-a-node); if"
                   + " unset, the systemd credential `rhizome-seal`, if there is one"),
           Map.entry(
               "telemetry.drift",
@@ -240,7 +240,7 @@ final class SettingsPage {
     page.row(
         "`PYTORCH_LIBRARY_PATH`",
         "nodes",
-        "the directory of another libtorch, such as one for [GPUs](models.md#gpus)");
+        "the directory of another libtorch, such as one for [GPUs](gpus.md)");
     page.row(
         "`CUDA_VISIBLE_DEVICES`", "nodes", "which GPUs to use; the first one named is `gpu:0`");
     page.paragraph(

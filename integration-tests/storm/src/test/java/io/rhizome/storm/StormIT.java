@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+/** Plays a few storms. The profile sets their number and length; .ci/nightly plays many more. */
+final class StormIT {
+  private static final int SEEDS = Integer.getInteger("storm.seeds", 2);
+  private static final int MINUTES = Integer.getInteger("storm.minutes", 2);
+
+  @BeforeEach
+  void needsItsJdk() {
+    assumeTrue(WorldJvm.SUPPORTED, WorldJvm.NEEDS);
+  }
+
+  @Test
+  void everyPromiseHolds() {
+    StringWriter out = new StringWriter();
+
+    int status = Storms.run(new PrintWriter(out), "--seeds=" + SEEDS, "--minutes=" + MINUTES);
+
+    System.out.print(out);
+    assertThat(status).as(out.toString()).isZero();
+    assertThat(out.toString()).contains("storm seeds=" + SEEDS + " violations=0", "  fault ");
+  }
+
+  @Test
+  void theWorldBehavesLikeRealHostsAndRepeatsASeed() throws Exception {
+    List<String> histories = new ArrayList<>();
+    for (long seed : List.of(1, 1, 2)) {
+      WorldJvm.Result result = WorldJvm.play(WorldChecks.class, seed, null, List.of());
+      assertThat(result.status()).as(result.failures()).isZero();
+      histories.add(result.history());
+      result.delete();
+    }
+
+    assertThat(histories.get(0)).isNotEmpty().isEqualTo(histories.get(1)).isNotEqualTo(histories.get(2));
+  }
+
+  @Test
+  void aBrokenPromiseFailsTheRunAndPrintsItsReplay() throws Exception {
+    StringWriter out = new StringWriter();
+
+    int status = Storms.run(new PrintWriter(out), "--seed=7", "--activities=unknown");
+
+    assertThat(status).isOne();
+    assertThat(out.toString())
+        .contains("--activities takes some of", "replay: deploy/storm --seed 7 --activities unknown --minutes 10");
+    Path journal = Path.of(out.toString().lines().filter(line -> line.startsWith("journal: ")).findFirst().orElseThrow().substring("journal: ".length()));
+    assertThat(journal).content().contains("VIOLATION");
+    new WorldJvm.Result(status, List.of(), journal.getParent()).delete();
+  }
+}
