@@ -26,7 +26,8 @@ public final class Agent implements ClassFileTransformer {
   private static final List<String> JDK =
       List.of(
           "java/io/RandomAccessFile",
-          "java/lang/ProcessBuilder",
+          "java/lang/Enum",
+"java/lang/ProcessBuilder",
           "java/lang/Thread",
           "java/net/DatagramSocket",
           "java/time/Clock",
