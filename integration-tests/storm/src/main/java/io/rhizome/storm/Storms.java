@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,21 +74,29 @@ public final class Storms implements Callable<Integer> {
 
   private final SortedMap<String, Integer> reached = new TreeMap<>();
   private final PrintWriter out;
-private int violations;
+  private int violations;
   private long virtualSeconds;
   private long realNanos;
 
-  private Storms(PrintWriter out) { this.out = out; }
+  private Storms(PrintWriter out) {
+    this.out = out;
+  }
 
-public static void main(String[] args) {
-    System.exit(run(new PrintWriter(System.out, true, StandardCharsets.UTF_8), args)); }
+  public static void main(String[] args) {
+    System.exit(run(new PrintWriter(System.out, true, StandardCharsets.UTF_8), args));
+  }
 
-static int run(PrintWriter out, String... args) { return new CommandLine(new Storms(out)).execute(args); }
+  static int run(PrintWriter out, String... args) {
+    return new CommandLine(new Storms(out)).execute(args);
+  }
 
   @Override
   public Integer call() throws IOException, InterruptedException, ExecutionException {
-    if (!WorldJvm.SUPPORTED) { System.err.println(WorldJvm.NEEDS + ", and this is JDK " + Runtime.version()); return CommandLine.ExitCode.USAGE; }
-if (seeds < 1 || minutes < 1 || parallel < 1) {
+    if (!WorldJvm.SUPPORTED) {
+      System.err.println(WorldJvm.NEEDS + ", and this is JDK " + Runtime.version());
+      return CommandLine.ExitCode.USAGE;
+    }
+    if (seeds < 1 || minutes < 1 || parallel < 1) {
       System.err.println("--seeds, --minutes and --parallel must be at least 1");
       return CommandLine.ExitCode.USAGE;
     }

@@ -41,7 +41,7 @@ public final class WorldJvm {
 
   public static final String NEEDS = "storms need JDK 17 on Unix";
 
-private static final Path CHECKOUT = checkout();
+  private static final Path CHECKOUT = checkout();
   static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
   static final Path TOOLS = CHECKOUT.resolve("integration-tests/storm/target/lib");
   private static final Path DISTRIBUTION = CHECKOUT.resolve("node/daemon/target/rhizome/lib");

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
@@ -8,8 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 /** Plays a few storms. The profile sets their number and length; .ci/nightly plays many more. */
 final class StormIT {
@@ -42,7 +43,10 @@ final class StormIT {
       result.delete();
     }
 
-    assertThat(histories.get(0)).isNotEmpty().isEqualTo(histories.get(1)).isNotEqualTo(histories.get(2));
+    assertThat(histories.get(0))
+        .isNotEmpty()
+        .isEqualTo(histories.get(1))
+        .isNotEqualTo(histories.get(2));
   }
 
   @Test
@@ -53,9 +57,18 @@ final class StormIT {
 
     assertThat(status).isOne();
     assertThat(out.toString())
-        .contains("--activities takes some of", "replay: deploy/storm --seed 7 --activities unknown --minutes 10");
-    Path journal = Path.of(out.toString().lines().filter(line -> line.startsWith("journal: ")).findFirst().orElseThrow().substring("journal: ".length()));
+        .contains(
+            "--activities takes some of",
+            "replay: deploy/storm --seed 7 --activities unknown --minutes 10");
+    Path journal =
+        Path.of(
+            out.toString()
+                .lines()
+                .filter(line -> line.startsWith("journal: "))
+                .findFirst()
+                .orElseThrow()
+                .substring("journal: ".length()));
     assertThat(journal).content().contains("VIOLATION");
-    new WorldJvm.Result(status, List.of(), journal.getParent()).delete();
+    new WorldJvm.Result(status, List.of(), journal.resolveSibling(".").normalize()).delete();
   }
 }

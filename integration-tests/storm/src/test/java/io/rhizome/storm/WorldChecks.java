@@ -65,11 +65,16 @@ public final class WorldChecks implements Scenario {
                             ticks.incrementAndGet();
                             wall.set(Instant.now().toEpochMilli());
                           },
-                          1, 1, TimeUnit.HOURS);
+                          1,
+                          1,
+                          TimeUnit.HOURS);
             });
     world.pass(Duration.ofMinutes(150));
     check(world, ticks.get() == 2, "timers fire in virtual time");
-    check(world, Duration.ofMillis(System.currentTimeMillis() - wall.get()).toHours() == 24, "each host has its clock");
+    check(
+        world,
+        Duration.ofMillis(System.currentTimeMillis() - wall.get()).toHours() == 24,
+        "each host has its clock");
     process.freeze();
     world.pass(Duration.ofHours(5));
     check(world, ticks.get() == 2, "a frozen process stands still");
@@ -98,29 +103,54 @@ public final class WorldChecks implements Scenario {
   private static void checkDisk(World world) throws Exception {
     VirtualDisk disk = new VirtualDisk(world.directory().resolve("disk"));
     Path file = disk.root().resolve("log");
-    try (FileChannel log = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+    try (FileChannel log =
+        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       log.write(StandardCharsets.UTF_8.encode("synced"));
       log.force(true);
       log.write(StandardCharsets.UTF_8.encode(" and not"));
     }
     disk.loseUnsynced(world.random("disk"));
     String left = Files.readString(file);
-    check(world, left.startsWith("synced") && left.length() < "synced and not".length(), "only synced bytes are safe: " + left);
+    check(
+        world,
+        left.startsWith("synced") && left.length() < "synced and not".length(),
+        "only synced bytes are safe: " + left);
     disk.fill();
-    check(world, failure(() -> Files.writeString(disk.root().resolve("new"), "x")).contains("No space left"), "a full disk refuses");
+    check(
+        world,
+        failure(() -> Files.writeString(disk.root().resolve("new"), "x")).contains("No space left"),
+        "a full disk refuses");
     Files.delete(file);
-    check(world, failure(() -> Files.writeString(disk.root().resolve("new"), "x")).isEmpty(), "a deletion frees space");
+    check(
+        world,
+        failure(() -> Files.writeString(disk.root().resolve("new"), "x")).isEmpty(),
+        "a deletion frees space");
     disk.readOnly(true);
-    check(world, failure(() -> Files.delete(disk.root().resolve("new"))).contains("Read-only"), "a read-only disk refuses");
+    check(
+        world,
+        failure(() -> Files.delete(disk.root().resolve("new"))).contains("Read-only"),
+        "a read-only disk refuses");
   }
 
   private static void checkNetwork(World world) {
-    check(world, failure(() -> new ServerSocket(0, 1, InetAddress.getLoopbackAddress()).accept()).length() > 0, "no real socket opens");
+    check(
+        world,
+        failure(() -> new ServerSocket(0, 1, InetAddress.getLoopbackAddress()).accept()).length()
+            > 0,
+        "no real socket opens");
     world.network().assign(Host.current(), "10.0.0.1");
     Host host = world.host("server", "10.2.0.1");
     String large = "x".repeat(1 << 20);
     VirtualProcess server =
-        host.start("main", () -> Server.builder().http(80).service("/", (context, request) -> HttpResponse.of(large)).build().start().join());
+        host.start(
+            "main",
+            () ->
+                Server.builder()
+                    .http(80)
+                    .service("/", (context, request) -> HttpResponse.of(large))
+                    .build()
+                    .start()
+                    .join());
     world.pass(SECOND);
     Http http = new Http();
     Supplier<Http.Answer> get = () -> http.get("http://10.2.0.1/", "", Duration.ofMinutes(1));
@@ -131,7 +161,10 @@ public final class WorldChecks implements Scenario {
     check(world, get.get().text().contains("Timeout"), "a link that is cut one way stalls");
     world.network().links().heal();
     server.kill();
-    check(world, get.get().text().contains("Connection refused"), "a host refuses for a dead process");
+    check(
+        world,
+        get.get().text().contains("Connection refused"),
+        "a host refuses for a dead process");
     host.powerOff();
     world.pass(Duration.ofMinutes(1));
     check(world, get.get().text().contains("timed out"), "a host without power is silent");

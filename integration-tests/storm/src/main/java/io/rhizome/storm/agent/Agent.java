@@ -27,7 +27,7 @@ public final class Agent implements ClassFileTransformer {
       List.of(
           "java/io/RandomAccessFile",
           "java/lang/Enum",
-"java/lang/ProcessBuilder",
+          "java/lang/ProcessBuilder",
           "java/lang/Thread",
           "java/net/DatagramSocket",
           "java/time/Clock",

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm.jvm;
 
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 import java.lang.reflect.Field;
 import java.security.Provider;
 import java.security.SecureRandomSpi;
 import java.security.Security;
+import java.util.Objects;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /** Makes every source of randomness of the JDK follow from one seed, that of keys included. */
 public final class SeededRandom extends SecureRandomSpi {
@@ -39,22 +39,27 @@ public final class SeededRandom extends SecureRandomSpi {
   }
 
   /**
- * Hashes the product's and the libraries' constants by name. Identity hashes repeat too, but they shift with the class path.
- */
-@Hook(kind = Hook.Kind.BODY, of = "java/lang/Enum.hashCode()I")
-public static int hashOf(Enum<?> constant) {
-  return constant.getDeclaringClass().getClassLoader() == null ? System.identityHashCode(constant) : constant.name().hashCode();
-}
+   * Hashes the product's and the libraries' constants by name. Identity hashes repeat too, but they
+   * shift with the class path.
+   */
+  @Hook(kind = Hook.Kind.BODY, of = "java/lang/Enum.hashCode()I")
+  public static int hashOf(Enum<?> constant) {
+    return constant.getDeclaringClass().getClassLoader() == null
+        ? System.identityHashCode(constant)
+        : constant.name().hashCode();
+  }
 
-/** Atomix mixes a class into the hash of a member, and sends to members in the order of that. */
-@Hook(kind = Hook.Kind.CALL, of = "java/util/Objects.hash([Ljava/lang/Object;)I")
-public static int hashOfAll(@Nullable Object[] values) {
-  int hash = 1;
-  for (Object value : values) { hash = 31 * hash + Objects.hashCode(value instanceof Class<?> type ? type.getName() : value); }
-  return hash;
-}
+  /** Atomix mixes a class into the hash of a member, and sends to members in the order of that. */
+  @Hook(kind = Hook.Kind.CALL, of = "java/util/Objects.hash([Ljava/lang/Object;)I")
+  public static int hashOfAll(@Nullable Object[] values) {
+    int hash = 1;
+    for (Object value : values) {
+      hash = 31 * hash + Objects.hashCode(value instanceof Class<?> type ? type.getName() : value);
+    }
+    return hash;
+  }
 
-/** The order of {@link Set#of} and {@link Map#of}, which the JDK varies from run to run. */
+  /** The order of {@link Set#of} and {@link Map#of}, which the JDK varies from run to run. */
   @Hook(kind = Hook.Kind.FIELD, of = "java/util/ImmutableCollections.SALT32L")
   public static long salt() {
     return 1;
