@@ -2,6 +2,8 @@
 package io.rhizome.storm;
 
 import io.rhizome.storm.activities.Members;
+import io.rhizome.storm.activities.Pushes;
+import io.rhizome.storm.activities.Serving;
 import io.rhizome.storm.faults.AddressFaults;
 import io.rhizome.storm.faults.ClockFaults;
 import io.rhizome.storm.faults.DiskFaults;
@@ -37,6 +39,8 @@ public final class Storm implements Scenario {
   private static Map<String, Function<Stage, Activity>> activities() {
     Map<String, Function<Stage, Activity>> all = new LinkedHashMap<>();
     all.put("members", Members::new);
+    all.put("serving", Serving::new);
+    all.put("pushes", Pushes::new);
     return all;
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm.models;
 
+import io.rhizome.store.Digest;
 import io.rhizome.storm.stage.Stage;
 import io.rhizome.storm.world.MeshNode;
 import io.rhizome.storm.world.Program;
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -26,6 +28,22 @@ public record LinearModel(String name, long factor, int paddingBytes) {
     List<String> words = new ArrayList<>(List.of("model", "push", file.toString(), "--name", name));
     words.addAll(List.of(options));
     return stage.mesh().operate(via, words.toArray(String[]::new));
+  }
+
+  /** Whether a node's store has the whole, undamaged file. */
+  public boolean isStoredAt(MeshNode node) throws IOException {
+    Path blob = inStore(node, "blobs");
+    return Files.exists(blob) && Arrays.equals(Files.readAllBytes(blob), bytes());
+  }
+
+  /** Whether a node's store has the file, or has begun to download it. */
+  boolean hasArrivedAt(MeshNode node) {
+    return Files.exists(inStore(node, "blobs")) || Files.exists(inStore(node, "incoming"));
+  }
+
+  private Path inStore(MeshNode node, String directory) {
+    return node.directory()
+        .resolve(Path.of("models", directory, Digest.sha256(bytes()).toString()));
   }
 
   /** Whether a push has begun in this storm. */
