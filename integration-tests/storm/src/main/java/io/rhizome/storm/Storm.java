@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm;
 
+import io.rhizome.storm.activities.Alerts;
+import io.rhizome.storm.activities.Chats;
 import io.rhizome.storm.activities.Members;
+import io.rhizome.storm.activities.Pipelines;
 import io.rhizome.storm.activities.Pushes;
 import io.rhizome.storm.activities.Serving;
 import io.rhizome.storm.faults.AddressFaults;
@@ -41,6 +44,9 @@ public final class Storm implements Scenario {
     all.put("members", Members::new);
     all.put("serving", Serving::new);
     all.put("pushes", Pushes::new);
+    all.put("chats", Chats::new);
+    all.put("pipelines", Pipelines::new);
+    all.put("alerts", Alerts::new);
     return all;
   }
 

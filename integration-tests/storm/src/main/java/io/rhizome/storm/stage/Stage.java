@@ -25,6 +25,7 @@ public final class Stage {
   private final Mesh mesh;
   private final List<Outage> outages = new ArrayList<>();
   private final Set<MeshNode> removed = new LinkedHashSet<>();
+  private final Set<MeshNode> retired = new LinkedHashSet<>();
   private boolean stormy = true;
 
   public Stage(World world, Mesh mesh) {
@@ -100,6 +101,16 @@ public final class Stage {
   /** The nodes that belong to the mesh, whether they run or not. */
   public List<MeshNode> members() {
     return mesh.nodes().stream().filter(node -> !removed.contains(node)).toList();
+  }
+
+  /** Records that {@code node retire} has succeeded without {@code --force}. */
+  public void noteRetired(MeshNode node) {
+    retired.add(node);
+  }
+
+  /** Whether a node was taken out with no promise for what is on its disk. */
+  public boolean isAbandoned(MeshNode node) {
+    return removed.contains(node) && !retired.contains(node);
   }
 
   /** The members that are ready, and that no lasting fault stops. */

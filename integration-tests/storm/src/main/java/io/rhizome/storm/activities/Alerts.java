@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.activities;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.storm.edges.StandIn;
+import io.rhizome.storm.edges.Webhook;
+import io.rhizome.storm.stage.Activity;
+import io.rhizome.storm.stage.Fault;
+import io.rhizome.storm.stage.Outage;
+import io.rhizome.storm.stage.Stage;
+import io.rhizome.storm.world.Mesh;
+import io.rhizome.storm.world.MeshNode;
+import io.rhizome.storm.world.World;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Receives the mesh's alerts at a webhook. An alert fires for a node that stays away, none fires
+ * after its end, and in the end all are resolved.
+ */
+public final class Alerts implements Activity {
+  /** Covers gossip's suspicion, the rule's 30 s, and the 15 s that the second owner waits. */
+  private static final Duration FIRING_LIMIT = Duration.ofSeconds(75);
+
+  /** A fault shows in reports for two minutes, and for one more in the window of a rule. */
+  private static final Duration REPORT_DELAY = Duration.ofMinutes(3);
+
+  private static final Duration CHECK_PAUSE = Duration.ofSeconds(5);
+
+  /** The usual window of errors, five minutes, would take most of the time for recovery. */
+  private static final String DOCUMENTS =
+      """
+      kind: Receiver
+      name: pager
+      spec: {url: "http://%s:%d/"}
+      ---
+      kind: Alert
+      name: errors
+      spec: {errors: {abovePercent: 5}, window: 1m, minRequests: 5}
+      ---
+      kind: Alert
+      name: slow
+      spec: {latency: {above: 10s}, window: 1m, minRequests: 5}
+      """;
+
+  private final Stage stage;
+  private final World world;
+  private final Mesh mesh;
+  private final Map<String, Fault> faults = new HashMap<>();
+
+  /** The last notice of each alert, by its fingerprint. */
+  private final SortedMap<String, Notice> latest = new TreeMap<>();
+
+  private final Set<Absence> absences = new LinkedHashSet<>();
+
+  /** An outage that has kept a node away for so long that an alert is due. */
+  private record Absence(MeshNode node, Outage outage) {}
+
+  private record Notice(JsonNode alert, String sender, Duration arrival) {
+    boolean isFiring() {
+      return alert.path("status").asText().equals("firing");
+    }
+
+    String label(String name) {
+      return alert.path("labels").path(name).asText();
+    }
+
+    Instant time(String field) {
+      return Instant.parse(alert.path(field).asText());
+    }
+
+    /** A site that is cut off reports that in place of the nodes that it misses. */
+    boolean coversAbsenceOf(MeshNode node) {
+      return switch (label("kind")) {
+        case "node-absent" -> label("subject").equals(node.name());
+        case "site-absent" -> label("subject").equals(node.site());
+        case "site-cut-off" -> true;
+        default -> false;
+      };
+    }
+  }
+
+  public Alerts(Stage stage) {
+    this.stage = stage;
+    world = stage.world();
+    mesh = stage.mesh();
+  }
+
+  @Override
+  public void setUp() throws IOException {
+    Webhook webhook = new Webhook(this::onMessage, () -> Duration.ZERO);
+    StandIn pager = new StandIn(stage, "receiver", "pager", "a", webhook::listen);
+    // A receiver's fault shows only if an alert waits for it, so these faults ask for no problem.
+    faults.putAll(StandIn.faults("pager", List.of(pager)));
+    faults.put("alert-owners", new AlertOwnerRestarts(world, this::senderOfAbsence));
+    MeshNode via = mesh.nodes().get(2);
+    mesh.apply(via, DOCUMENTS.formatted(pager.address(), Webhook.PORT)).orThrow();
+    mesh.operate(via, "alert", "silence", "--subject", "spare", "--for", "1h").orThrow();
+    mesh.operate(via, "alert", "test", "pager").orThrow();
+  }
+
+  @Override
+  public Map<String, Fault> faults() {
+    return faults;
+  }
+
+  @Override
+  public void run() {
+    while (!world.await(CHECK_PAUSE, () -> !stage.isStormy())) {
+      stage.outages().forEach(this::noteAbsences);
+    }
+  }
+
+  /** An alert is due only if some other node ran for long enough to raise it. */
+  private void noteAbsences(Outage outage) {
+    Duration since = world.now().minus(FIRING_LIMIT);
+    if (outage.start().compareTo(since) <= 0
+        && stage.members().stream().anyMatch(node -> stage.wasReachable(node, node, since))) {
+      stage.members().stream()
+          .filter(outage::isDown)
+          .forEach(node -> absences.add(new Absence(node, outage)));
+    }
+  }
+
+  private void onMessage(JsonNode message) {
+    Notice notice =
+        new Notice(message.at("/alerts/0"), message.path("sender").asText(), world.now());
+    world.journal().note("gets from " + notice.sender() + ": " + message.path("text").asText());
+    Notice last = latest.put(notice.alert().path("fingerprint").asText(), notice);
+    if (notice.isFiring()) {
+      world.reached("an alert fires");
+      if (last != null && !last.isFiring()) {
+        checkReopening(last, notice);
+      }
+    }
+  }
+
+  /**
+   * Checks a firing notice that follows a resolution. An owner that cannot ask the resolution's
+   * sender prefers a duplicate to silence. A wrong clock makes the times of notices useless.
+   */
+  private void checkReopening(Notice end, Notice firing) {
+    if (!firing.time("startsAt").isBefore(end.time("endsAt"))) {
+      return;
+    }
+    MeshNode sender = node(firing.sender());
+    if (stage.wasReachable(sender, node(end.sender()), end.arrival())
+        && !mayHoldAgain(firing, end.arrival())
+        && stage.outagesSince(Duration.ZERO).stream()
+            .noneMatch(one -> one.kind().equals("clock"))) {
+      world.violation("no alert fires after its end", firing + " follows " + end);
+    } else {
+      world.reached("a fault reopens an alert");
+    }
+  }
+
+  private boolean mayHoldAgain(Notice firing, Duration since) {
+    return firing.label("kind").equals("node-absent")
+        ? !stage.wasReachable(node(firing.sender()), node(firing.label("subject")), since)
+        : !stage.outagesSince(since.minus(REPORT_DELAY)).isEmpty();
+  }
+
+  private Optional<String> senderOfAbsence(MeshNode node) {
+    return latest.values().stream()
+        .filter(notice -> notice.isFiring() && notice.label("kind").equals("node-absent"))
+        .filter(notice -> notice.coversAbsenceOf(node))
+        .map(Notice::sender)
+        .findFirst();
+  }
+
+  private MeshNode node(String name) {
+    return mesh.nodes().stream().filter(node -> node.name().equals(name)).findFirst().orElseThrow();
+  }
+
+  @Override
+  public List<String> unmet() {
+    List<String> unmet = new ArrayList<>();
+    latest.values().stream()
+        .filter(Notice::isFiring)
+        .forEach(notice -> unmet.add("an alert is not resolved: " + notice));
+    absences.stream()
+        .filter(absence -> !wasReported(absence))
+        .forEach(absence -> unmet.add("no alert told of " + absence));
+    JsonNode open = mesh.admin(stage.members().get(0), "alerts").orElse(null);
+    if (open == null || !open.path("alerts").isEmpty()) {
+      unmet.add("the mesh has open alerts: " + open);
+    }
+    return unmet;
+  }
+
+  /** The last notice of an alert that was open during an outage has arrived since its start. */
+  private boolean wasReported(Absence absence) {
+    return latest.values().stream()
+        .anyMatch(
+            notice ->
+                notice.coversAbsenceOf(absence.node())
+                    && notice.arrival().compareTo(absence.outage().start()) > 0);
+  }
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.activities;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.storm.stage.Stage;
+import io.rhizome.storm.world.World;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Compares the results at one pipeline's sink with the messages that the broker has accepted.
+ * Messages repeat their values, so only the ids tell a duplicate from another message: a value must
+ * have as many ids as messages.
+ */
+final class MessageLedger {
+  private final Stage stage;
+  private final World world;
+  private final String pipeline;
+  private final SortedMap<Long, List<MessageTrail>> messages = new TreeMap<>();
+  private final Map<Long, Set<String>> ids = new HashMap<>();
+  private final Map<String, Long> values = new HashMap<>();
+
+  MessageLedger(Stage stage, String pipeline) {
+    this.stage = stage;
+    this.pipeline = pipeline;
+    world = stage.world();
+  }
+
+  void onAccepted(long value, MessageTrail trail) {
+    messages.computeIfAbsent(value, first -> new ArrayList<>()).add(trail);
+  }
+
+  void onResult(JsonNode result) {
+    long doubled = result.at("/outputs/y/0").asLong(-1);
+    long value = doubled / 2;
+    List<MessageTrail> trails = messages.get(value);
+    if (doubled % 2 != 0 || trails == null) {
+      world.violation("each result is the right answer to a message", result.toString());
+      return;
+    }
+    String id = result.path("id").asText();
+    Long earlier = values.putIfAbsent(id, value);
+    if (earlier != null && earlier != value) {
+      world.violation("different messages never share an id", earlier + " and " + result);
+    }
+    Set<String> known = ids.computeIfAbsent(value, first -> new HashSet<>());
+    if (!known.add(id)) {
+      world.reached("a result comes twice with one id");
+    } else if (known.size() > trails.stream().mapToInt(MessageTrail::mostIds).sum()) {
+      world.violation("a result that comes twice has the same id", result + " after " + trails);
+    } else {
+      world.reached(
+          known.size() > trails.size()
+              ? "a redelivery in doubt gets a new id"
+              : "a result arrives");
+    }
+  }
+
+  /** Describes the messages that have no result, if there are any. */
+  List<String> unmet() {
+    List<Long> missing = new ArrayList<>();
+    messages.forEach(
+        (value, trails) -> {
+          long due = trails.stream().filter(trail -> !trail.mayBeLost(stage)).count();
+          if (ids.getOrDefault(value, Set.of()).size() < due) {
+            missing.add(value);
+          }
+        });
+    return missing.isEmpty()
+        ? List.of()
+        : List.of(
+            "the sink of %s lacks results for the values %s; the first went to %s"
+                .formatted(pipeline, missing, messages.get(missing.get(0))));
+  }
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.activities;
+
+import io.rhizome.storm.stage.Stage;
+import io.rhizome.storm.world.MeshNode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** The connections on which the broker sent one message, and the limits that follow from them. */
+final class MessageTrail {
+  /** An owner passes the notes on its ids to the other nodes once a second. */
+  private static final Duration NOTES_PERIOD = Duration.ofSeconds(1);
+
+  /** Notes are kept for two minutes, and may be some seconds older than the owner's last packet. */
+  private static final Duration NOTES_LIFE = Duration.ofSeconds(115);
+
+  private final List<Connection> connections = new ArrayList<>();
+
+  /** A node's connection to the broker, as the broker sees it. */
+  static final class Connection {
+    private final MeshNode node;
+    private final Duration opened;
+    private Duration heard;
+    private @Nullable Duration firstMessage;
+
+    Connection(MeshNode node, Duration now) {
+      this.node = node;
+      opened = now;
+      heard = now;
+    }
+
+    void onHeard(Duration now) {
+      heard = now;
+    }
+
+    @Override
+    public String toString() {
+      return "%s from %d to %d ms".formatted(node, opened.toMillis(), heard.toMillis());
+    }
+  }
+
+  void onSent(Connection connection, Duration now) {
+    if (connection.firstMessage == null) {
+      connection.firstMessage = now;
+    }
+    connections.add(connection);
+  }
+
+  /** Returns the number of ids that the message may have. */
+  int mostIds() {
+    return 1
+        + (int)
+            IntStream.range(1, connections.size())
+                .filter(i -> isInDoubt(connections.get(i - 1), connections.get(i)))
+                .count();
+  }
+
+  /** These are the cases of "The id of a message" in docs/reference/pipeline-sources.md. */
+  private static boolean isInDoubt(Connection last, Connection next) {
+    boolean brief =
+        last.firstMessage == null
+            || last.heard.minus(last.firstMessage).compareTo(NOTES_PERIOD) < 0;
+    boolean late = next.opened.minus(last.heard).compareTo(NOTES_LIFE) > 0;
+    return brief || late;
+  }
+
+  /** Results stay on the disk of a node that leaves in any other way than by a retirement. */
+  boolean mayBeLost(Stage stage) {
+    return connections.stream().anyMatch(connection -> stage.isAbandoned(connection.node));
+  }
+
+  @Override
+  public String toString() {
+    return connections.toString();
+  }
+}

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.activities;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.rhizome.storm.edges.Broker;
+import io.rhizome.storm.edges.StandIn;
+import io.rhizome.storm.edges.Webhook;
+import io.rhizome.storm.models.PlainModel;
+import io.rhizome.storm.stage.Activity;
+import io.rhizome.storm.stage.Fault;
+import io.rhizome.storm.stage.Stage;
+import io.rhizome.storm.world.Mesh;
+import io.rhizome.storm.world.MeshNode;
+import io.rhizome.storm.world.World;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Publishes numbers to two pipelines, which double them. The one at site b posts to a webhook, and
+ * the one at site c runs a cascade and publishes to the broker. {@link MessageLedger} checks them.
+ */
+public final class Pipelines implements Activity {
+  private static final Duration PAUSE = Duration.ofSeconds(2);
+
+  /** The webhook is slower than the publisher during the storm, so faults meet queued results. */
+  private static final Duration WEBHOOK_DELAY = Duration.ofSeconds(3);
+
+  private static final Duration START_LIMIT = Duration.ofMinutes(1);
+  private static final Duration COMMAND_PAUSE = Duration.ofSeconds(90);
+  private static final int MESSAGES_OF_A_VALUE = 2;
+  private static final List<String> NAMES = List.of("posted", "published");
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** A pipeline's name is also its topic. */
+  private static final String DOCUMENTS =
+      """
+      kind: Pipeline
+      name: posted
+      spec:
+        site: b
+        source: {mqtt: "mqtt://%1$s", topic: posted, fields: [reading]}
+        steps: [{model: plain}]
+        sinks: [{webhook: "http://%2$s:%3$d/"}]
+      ---
+      kind: Pipeline
+      name: cascade
+      spec:
+        steps: [{model: plain, escalate: {model: plain, when: {scoreBelow: 40}}}]
+      ---
+      kind: Pipeline
+      name: published
+      spec:
+        site: c
+        source: {mqtt: "mqtt://%1$s", topic: published, fields: [reading], protocol: 3.1.1}
+        steps: [{model: cascade, keep: {scoreAtLeast: 0}}]
+        sinks:
+          - {name: all, mqtt: "mqtt://%1$s", topic: results}
+          - {name: changes, mqtt: "mqtt://%1$s", topic: changes, changes: true}
+      """;
+
+  private final Stage stage;
+  private final World world;
+  private final Mesh mesh;
+  private final Broker broker = new Broker(new BrokerObserver());
+  private final SortedMap<String, MessageLedger> ledgers = new TreeMap<>();
+  private final Map<Broker.Message, MessageTrail> trails = new HashMap<>();
+  private final Map<String, Fault> faults = new HashMap<>();
+  private final List<StandIn> brokers = new ArrayList<>();
+  private int rounds;
+
+  public Pipelines(Stage stage) {
+    this.stage = stage;
+    world = stage.world();
+    mesh = stage.mesh();
+    NAMES.forEach(name -> ledgers.put(name, new MessageLedger(stage, name)));
+  }
+
+  @Override
+  public void setUp() throws IOException {
+    PlainModel.provide(stage);
+    Webhook webhook =
+        new Webhook(this::onResult, () -> stage.isStormy() ? WEBHOOK_DELAY : Duration.ZERO);
+    StandIn source = new StandIn(stage, "broker", "broker", "b", broker::listen);
+    StandIn sink = new StandIn(stage, "sink", "sink", "a", webhook::listen);
+    brokers.add(source);
+    faults.putAll(StandIn.faults("broker", brokers, source.address()));
+    faults.putAll(StandIn.faults("sink", List.of(sink), "posted/sink"));
+    String documents = DOCUMENTS.formatted(source.address(), sink.address(), Webhook.PORT);
+    mesh.apply(mesh.nodes().get(0), documents).orThrow();
+    if (!world.await(START_LIMIT, () -> broker.subscriptions() == NAMES.size())) {
+      throw new IllegalStateException("the pipelines do not subscribe: " + unmet());
+    }
+  }
+
+  @Override
+  public Map<String, Fault> faults() {
+    return faults;
+  }
+
+  @Override
+  public void run() throws Exception {
+    var watching = world.spawn("pipeline commands", this::watch);
+    stage.repeat(PAUSE, world.random("publisher"), this::publish);
+    watching.join();
+  }
+
+  private void publish() {
+    if (brokers.get(0).isWell()) {
+      String payload = "{\"reading\":%d}".formatted(1 + rounds++ / MESSAGES_OF_A_VALUE);
+      NAMES.forEach(topic -> broker.publish(new Broker.Message(topic, payload)));
+    }
+  }
+
+  /** Looks at the pipelines as an operator does. Faults may make these commands fail. */
+  private void watch() {
+    Random random = world.random("pipeline commands");
+    while (!world.await(Stage.around(COMMAND_PAUSE, random), () -> !stage.isStormy())) {
+      String[] words =
+          random.nextBoolean()
+              ? new String[] {"pipeline", "status"}
+              : new String[] {"pipeline", "tail", "posted", "--count", "1"};
+      Stage.pick(stage.running(), random)
+          .ifPresent(via -> mesh.startCommand(via, words).await(START_LIMIT));
+    }
+  }
+
+  private void onResult(JsonNode result) {
+    Objects.requireNonNull(ledgers.get(result.path("pipeline").asText())).onResult(result);
+  }
+
+  @Override
+  public List<String> unmet() {
+    List<String> unmet = new ArrayList<>();
+    ledgers.values().forEach(ledger -> unmet.addAll(ledger.unmet()));
+    JsonNode listed = mesh.admin(stage.members().get(0), "pipelines").orElse(JSON.missingNode());
+    if (listed.findValuesAsText("state").stream().filter("running"::equals).count()
+        != NAMES.size()) {
+      unmet.add("not all pipelines run: " + listed);
+    }
+    return unmet;
+  }
+
+  private final class BrokerObserver implements Broker.Observer {
+    @Override
+    public void onAccepted(Broker.Message message) {
+      JsonNode payload;
+      try {
+        payload = JSON.readTree(message.payload());
+      } catch (IOException e) {
+        world.violation("each result is JSON", message.payload());
+        return;
+      }
+      MessageLedger ledger = ledgers.get(message.topic());
+      if (ledger != null) {
+        MessageTrail trail = new MessageTrail();
+        trails.put(message, trail);
+        ledger.onAccepted(payload.path("reading").asLong(), trail);
+      } else if (message.topic().equals("results")) {
+        onResult(payload);
+      }
+    }
+
+    @Override
+    public Broker.Client onConnected(InetSocketAddress from) {
+      MeshNode node =
+          mesh.nodes().stream()
+              .filter(one -> one.address().equals(from.getAddress().getHostAddress()))
+              .findFirst()
+              .orElseThrow();
+      MessageTrail.Connection connection = new MessageTrail.Connection(node, world.now());
+      return new Broker.Client() {
+        @Override
+        public void onHeard() {
+          connection.onHeard(world.now());
+        }
+
+        @Override
+        public void onSent(Broker.Message message) {
+          Objects.requireNonNull(trails.get(message)).onSent(connection, world.now());
+        }
+      };
+    }
+  }
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.edges;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.linecorp.armeria.common.AggregatedHttpRequest;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpResponseWriter;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+/**
+ * An engine whose text follows from the prompt, so that a client can tell a foreign, repeated or
+ * missing token. It describes itself as llama.cpp build 9222 or vLLM 0.35.0 does, and its answers
+ * have only the fields that nodes and clients read.
+ */
+public final class Engine {
+  public static final int PORT = 8100;
+  public static final String MODEL = "talker";
+
+  private static final int TOKENS = 5;
+  private static final Duration TOKEN_TIME = Duration.ofMillis(300);
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  private final String owner;
+  private final Set<String> streamed = new HashSet<>();
+
+  /** Creates an engine whose list of models names the owner {@code llamacpp} or {@code vllm}. */
+  public Engine(String owner) {
+    this.owner = owner;
+  }
+
+  /** Returns the right answer to a prompt of letters and digits. */
+  public static String answerTo(String prompt) {
+    return String.join("", tokens(prompt));
+  }
+
+  /** Returns a prompt's embedding, which has this one number. */
+  public static int embeddingOf(String prompt) {
+    return Math.floorMod(prompt.hashCode(), 1 << 20);
+  }
+
+  private static List<String> tokens(String prompt) {
+    return IntStream.range(0, TOKENS).mapToObj(i -> prompt + "-" + i + " ").toList();
+  }
+
+  /** Whether this engine has sent the first token of a stream for a prompt. */
+  public boolean beganStream(String prompt) {
+    return streamed.contains(prompt);
+  }
+
+  /** Opens the port in the calling process. */
+  public void listen() {
+    Server.builder()
+        .http(PORT)
+        .requestTimeout(Duration.ZERO)
+        .serviceUnder(
+            "/",
+            (context, request) ->
+                HttpResponse.of(request.aggregate().thenApply(whole -> answer(context, whole))))
+        .build()
+        .start()
+        .join();
+  }
+
+  private HttpResponse answer(ServiceRequestContext context, AggregatedHttpRequest request) {
+    JsonNode body;
+    try {
+      body = JSON.readTree(request.contentUtf8());
+    } catch (IOException e) {
+      return HttpResponse.of(HttpStatus.BAD_REQUEST);
+    }
+    String prompt =
+        body.at("/messages/0/content")
+            .asText(body.path("prompt").asText(body.path("input").asText()));
+    return switch (context.path()) {
+      case "/v1/models" ->
+          json(
+              """
+              {"object":"list","data":[{"id":"%s","owned_by":"%s","max_model_len":4096}]}"""
+                  .formatted(MODEL, owner));
+      case "/props" -> json("{\"total_slots\":2,\"default_generation_settings\":{\"n_ctx\":4096}}");
+      case "/health_generate" -> HttpResponse.of(HttpStatus.OK);
+      case "/v1/embeddings" ->
+          json(
+              """
+              {"data":[{"index":0,"embedding":[%d]}],"usage":{"prompt_tokens":1}}"""
+                  .formatted(embeddingOf(prompt)));
+      default ->
+          TextFormat.at(context.path())
+              .map(
+                  format ->
+                      body.path("stream").asBoolean()
+                          ? stream(context, format, prompt)
+                          : HttpResponse.delayed(
+                              json(format.whole(answerTo(prompt))),
+                              TOKEN_TIME.multipliedBy(TOKENS)))
+              .orElseGet(() -> HttpResponse.of(HttpStatus.NOT_FOUND));
+    };
+  }
+
+  private static HttpResponse json(String body) {
+    return HttpResponse.of(HttpStatus.OK, MediaType.JSON, HttpData.ofUtf8(body));
+  }
+
+  private HttpResponse stream(ServiceRequestContext context, TextFormat format, String prompt) {
+    HttpResponseWriter out = HttpResponse.streaming();
+    out.write(ResponseHeaders.builder(HttpStatus.OK).contentType(MediaType.EVENT_STREAM).build());
+    sendLater(context, out, format, prompt, tokens(prompt).iterator());
+    return out;
+  }
+
+  private void sendLater(
+      ServiceRequestContext context,
+      HttpResponseWriter out,
+      TextFormat format,
+      String prompt,
+      Iterator<String> tokens) {
+    Runnable send =
+        () -> {
+          if (!tokens.hasNext()) {
+            var unused = out.tryWrite(HttpData.ofUtf8(format.end()));
+            out.close();
+          } else if (out.tryWrite(HttpData.ofUtf8(format.event(tokens.next())))) {
+            streamed.add(prompt);
+            sendLater(context, out, format, prompt, tokens);
+          }
+        };
+    var unused = context.eventLoop().schedule(send, TOKEN_TIME.toNanos(), TimeUnit.NANOSECONDS);
+  }
+}
