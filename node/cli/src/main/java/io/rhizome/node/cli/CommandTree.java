@@ -56,6 +56,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 
 /** Arranges the commands under their nouns, with the same aliases for each noun's verbs. */
 final class CommandTree {
@@ -141,6 +142,25 @@ final class CommandTree {
           "placement status", List.of("ls"),
           "rollout status", List.of("ls"));
 
+  /** The help of commands that several nouns share, and the flag that this noun has no use for. */
+  private static final Map<String, OwnHelp> OWN_HELP =
+      Map.of(
+          "operator rm",
+              new OwnHelp("Permanently revoke an operator, and rotate the mesh key.", "--operator"),
+          "placement rm", new OwnHelp("Delete a Placement.", "--force"),
+          "rollout rm", new OwnHelp("Delete a Rollout.", "--force"),
+          "pipeline rm", new OwnHelp("Delete a Pipeline.", ""));
+
+  private record OwnHelp(String description, String hiddenFlag) {
+    void applyTo(CommandSpec command) {
+      command.usageMessage().description(description);
+      if (!hiddenFlag.isEmpty()) {
+        OptionSpec flag = command.findOption(hiddenFlag);
+        command.remove(flag).addOption(flag.toBuilder().hidden(true).build());
+      }
+    }
+  }
+
   private record Verb(String noun, String name, Class<?> type) {}
 
   /** {@code rhizome node ...}. */
@@ -189,6 +209,8 @@ final class CommandTree {
       if (verb.noun().equals(name(type))) {
         CommandLine command = new CommandLine(verb.type());
         command.getCommandSpec().name(verb.name());
+        Optional.ofNullable(OWN_HELP.get(verb.noun() + " " + verb.name()))
+            .ifPresent(help -> help.applyTo(command.getCommandSpec()));
         noun.addSubcommand(command);
       }
     }

@@ -90,7 +90,11 @@ public final class Main implements Runnable {
     commands.setCaseInsensitiveEnumValuesAllowed(true);
     commands.setParameterExceptionHandler(
         (e, given) -> {
-          err.println("rhizome: " + e.getMessage());
+          err.println(
+              "rhizome: "
+                  + unknownCommand(e)
+                      .map(word -> "unknown command '" + word + "'")
+                      .orElse(e.getMessage()));
           printHint(e, err);
           return CommandLine.ExitCode.USAGE;
         });
@@ -137,12 +141,19 @@ public final class Main implements Runnable {
     return commands;
   }
 
+  private static Optional<String> unknownCommand(ParameterException e) {
+    return e instanceof UnmatchedArgumentException unmatched
+            && !unmatched.isUnknownOption()
+            && !e.getCommandLine().getSubcommands().isEmpty()
+        ? Optional.of(unmatched.getUnmatched().get(0))
+        : Optional.empty();
+  }
+
   private static void printHint(ParameterException e, PrintWriter err) {
     CommandLine command = e.getCommandLine();
-    if (e instanceof UnmatchedArgumentException unmatched
-        && !unmatched.isUnknownOption()
-        && !command.getSubcommands().isEmpty()) {
-      Typos.nearestCommand(command, unmatched.getUnmatched().get(0))
+    Optional<String> unknown = unknownCommand(e);
+    if (unknown.isPresent()) {
+      Typos.nearestCommand(command, unknown.get())
           .ifPresent(near -> err.println("did you mean: " + near));
     } else if (UnmatchedArgumentException.printSuggestions(e, err)) {
       return;

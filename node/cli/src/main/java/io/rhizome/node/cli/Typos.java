@@ -40,6 +40,8 @@ final class Typos {
               verb ->
                   known.putIfAbsent(
                       verb.getCommandName(), verb.getCommandSpec().qualifiedName(" ")));
+    } else {
+      known.putIfAbsent("status", "rhizome status");
     }
     return Suggestions.of(word, known.keySet()).map(known::get);
   }

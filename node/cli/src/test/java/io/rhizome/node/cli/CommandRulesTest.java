@@ -156,5 +156,7 @@ final class CommandRulesTest {
     assertThat(CliRun.of("push", "digits.onnx").err())
         .contains("did you mean: rhizome model push\n");
     assertThat(CliRun.of("key", "lsit").err()).contains("did you mean: rhizome key ls\n");
+    assertThat(CliRun.of("node", "status").err())
+        .contains("unknown command 'status'", "did you mean: rhizome status\n");
   }
 }

@@ -71,7 +71,7 @@ final class KindsPage {
 
   private static String type(JsonNode field) {
     if (field.has("enum")) {
-      return codes(texts(field.path("enum")));
+      return codes(texts(field.path("enum")).distinct());
     }
     if (field.path("pattern").asText().contains("(ms|s|m|h|d)")) {
       return "duration";

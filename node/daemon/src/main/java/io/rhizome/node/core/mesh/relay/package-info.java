@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Reaches nodes behind a NAT or a broken link through a third node. Start reading at {@code
- * Relays}.
+ * Relays}. A call's {@code RelayRule}, from {@code PolicyRouting}, says which nodes may carry it.
  *
  * <p>A call to a node behind a NAT: {@code MeshChannels} -> {@code PeerPaths} -> {@code
  * FailoverCall} -> the relay's {@code RelayService} -> {@code Circuits}, which sends a ticket over
