@@ -245,7 +245,7 @@ public final class Node implements AutoCloseable {
     services.addAll(ports.peerServices());
     JoinService join =
         new JoinService(
-            new JoinHandler(cluster.id, policy.store(), cluster.runtime),
+            new JoinHandler(cluster.id, policy.store(), cluster.runtime, cluster.blocking),
             cluster.enrolled,
             policy.store(),
             policy.access::isOpen);

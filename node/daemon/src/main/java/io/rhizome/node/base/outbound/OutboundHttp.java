@@ -61,6 +61,7 @@ public final class OutboundHttp implements AutoCloseable {
   private final Authorities authorities;
   private final NodeRuntime runtime;
   private @Nullable ClientFactory connections;
+  private boolean closed;
 
   /** Creates a client with the proxies and authorities of an environment. */
   public OutboundHttp(Map<String, String> environment, NodeRuntime runtime) {
@@ -203,6 +204,10 @@ public final class OutboundHttp implements AutoCloseable {
               .http1MaxHeaderSize(MAX_HEADER_BYTES)
               .http1MaxChunkSize(CHUNK_BYTES)
               .build();
+      if (closed) {
+        // A request that comes after the end fails as one does that it cuts off.
+        close();
+      }
     }
     return connections;
   }
@@ -230,6 +235,7 @@ public final class OutboundHttp implements AutoCloseable {
 
   @Override
   public synchronized void close() {
+    closed = true;
     if (connections != null) {
       var unused = connections.closeAsync();
     }

@@ -38,11 +38,11 @@ final class BatchTrial {
         || !isBatchable(resident.manifest())) {
       return 1;
     }
-    long giveUpNanos = clocks.elapsed().getAsLong() + BUDGET_NANOS;
+    LongSupplier work = clocks.workOn(resident.device());
+    long giveUpNanos = work.getAsLong() + BUDGET_NANOS;
     try {
       return BatchSizeSearch.mostRows(
-          rows -> time(resident, rows, clocks.workOn(resident.device())),
-          () -> clocks.elapsed().getAsLong() - giveUpNanos < 0);
+          rows -> time(resident, rows, work), () -> work.getAsLong() - giveUpNanos < 0);
     } catch (InferenceException e) {
       if (e.code() == Code.OUT_OF_MEMORY) {
         throw e;

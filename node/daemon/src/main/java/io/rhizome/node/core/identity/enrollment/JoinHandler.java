@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -41,9 +42,11 @@ public final class JoinHandler {
   private final PolicyStore store;
   private final Nonces nonces;
   private final NodeRuntime runtime;
+  private final Executor blocking;
   private final AtomicInteger joining = new AtomicInteger();
 
-  public JoinHandler(NodeId self, PolicyStore store, NodeRuntime runtime) {
+  public JoinHandler(NodeId self, PolicyStore store, NodeRuntime runtime, Executor blocking) {
+    this.blocking = blocking;
     this.self = self;
     this.store = store;
     this.runtime = runtime;
@@ -134,10 +137,9 @@ public final class JoinHandler {
               boolean conflict =
                   cause instanceof PolicyException refused && refused.code() == Code.CONFLICT;
               return conflict && left > 1
-                  ? CompletableFuture.supplyAsync(
-                          () -> attempt(joiner, statement, request, left - 1),
-                          runtime.delayed(PAUSE))
-                      .thenCompose(again -> again)
+                  ? CompletableFuture.runAsync(() -> {}, runtime.delayed(PAUSE))
+                      .thenComposeAsync(
+                          paused -> attempt(joiner, statement, request, left - 1), blocking)
                   : CompletableFuture.failedFuture(cause);
             });
   }

@@ -21,6 +21,7 @@ public final class Brokers implements AutoCloseable {
   private final NodeSecrets secrets;
   private final NodeRuntime runtime;
   private @Nullable EventLoopGroup loop;
+  private boolean closed;
 
   public Brokers(NodeSecrets secrets, NodeRuntime runtime) {
     this.secrets = secrets;
@@ -34,7 +35,10 @@ public final class Brokers implements AutoCloseable {
     return new BrokerConnection(broker, clientId, password, loop());
   }
 
-  private synchronized EventLoopGroup loop() {
+  private synchronized EventLoopGroup loop() throws IOException {
+    if (closed) {
+      throw new IOException("the node is stopping");
+    }
     if (loop == null) {
       loop =
           new MultiThreadIoEventLoopGroup(
@@ -45,6 +49,7 @@ public final class Brokers implements AutoCloseable {
 
   @Override
   public synchronized void close() {
+    closed = true;
     if (loop != null) {
       var unused = loop.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS);
     }

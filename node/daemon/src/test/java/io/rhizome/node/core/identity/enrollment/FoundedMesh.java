@@ -60,7 +60,8 @@ final class FoundedMesh {
     MeshRules rules =
         new MeshRules(founding.mesh(), founding, FoundedMesh::declared, wallMillis::get);
     store = new InMemoryPolicyStore(first.nodeId(), rules, wallMillis::get);
-    joinHandler = new JoinHandler(first.nodeId(), store, TestRuntimes.withNanos(nanos::get));
+    joinHandler =
+        new JoinHandler(first.nodeId(), store, TestRuntimes.withNanos(nanos::get), Runnable::run);
   }
 
   private static void declared(Change change) {}
