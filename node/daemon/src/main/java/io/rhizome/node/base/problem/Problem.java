@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * @param subject the name of the node, model, site or link that has the fault
  * @param site the site whose region is told; empty if the fault concerns the whole mesh
  * @param summary the fault, as a clause such as "model m has 1 of 3 copies"
- * @param remedy the operator's next step, such as "run `rhizome node resume`"
+ * @param remedy the operator's next step, such as "run `rhizome node resume --on n1`"
  * @param score the measure of the fault if its kind has one, such as a drift score; else 0
  */
 public record Problem(
@@ -26,6 +26,12 @@ public record Problem(
     String summary,
     String remedy,
     double score) {
+
+  /**
+   * Stands for the reporting node in the remedy of {@link ProblemKind#ofThisNode}. Any node prints
+   * that remedy, so a command that acts on one node must name it.
+   */
+  public static final String THIS_NODE = "{node}";
 
   /** The identity of a problem. */
   public record Key(String kind, String subject, String site) {}
@@ -54,10 +60,11 @@ public record Problem(
     return new Problem(kind, subject, site, severity, summary, remedy, other);
   }
 
-  /** Fills in the subject and site of a problem from {@link ProblemKind#ofThisNode}. */
+  /** Fills in the node and site of a problem from {@link ProblemKind#ofThisNode}. */
   public Problem reportedBy(String node, String siteOfNode) {
     return subject.isEmpty()
-        ? new Problem(kind, node, siteOfNode, severity, summary, remedy, score)
+        ? new Problem(
+            kind, node, siteOfNode, severity, summary, remedy.replace(THIS_NODE, node), score)
         : this;
   }
 

@@ -62,7 +62,8 @@ public final class AdminFeature implements Feature {
     return node.serving().isPaused()
         ? List.of(
             ProblemKind.NODE_PAUSED.ofThisNode(
-                "paused: other nodes serve its requests", "run `rhizome node resume`"))
+                "paused: other nodes serve its requests",
+                "run `rhizome node resume --on " + Problem.THIS_NODE + "`"))
         : List.of();
   }
 }

@@ -80,13 +80,15 @@ public final class SitePresence {
     }
     if (!isMinority()) {
       for (String site : absent) {
+        List<String> away =
+            owners.nodesAt(site).stream().map(ReportingNode::name).sorted().toList();
         problems.add(
             ProblemKind.SITE_ABSENT.of(
                 site,
                 site,
-                "no node of site %s is in reach: %s"
-                    .formatted(site, names(owners.nodesAt(site).stream().map(ReportingNode::name))),
-                "check the site's link and power; if it is gone for good, `rhizome node retire` its nodes"));
+                "no node of site %s is in reach: %s".formatted(site, names(away.stream())),
+                "check the site's link and power; if it is gone for good, retire each of its nodes, as in `rhizome node retire %s`"
+                    .formatted(away.get(0))));
       }
     }
     return problems;

@@ -10,15 +10,19 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class SitePresenceTest {
-  /** The alerts of a ship that has lost its only other site. */
-  private static List<String> alerts(String regionOfPort) {
+  /** The view of a ship that has lost its only other site. */
+  private static SitePresence ship(String regionOfPort) {
     List<ReportingNode> nodes =
         List.of(
             new ReportingNode(
                 NodeId.ofPublicKey(new byte[] {1}), "a", "ship", "eu", true, true, false),
             new ReportingNode(
                 NodeId.ofPublicKey(new byte[] {2}), "b", "port", regionOfPort, false, true, false));
-    SitePresence presence = new SitePresence(new ReportOwners(nodes, (site, other) -> false));
+    return new SitePresence(new ReportOwners(nodes, (site, other) -> false));
+  }
+
+  private static List<String> alerts(String regionOfPort) {
+    SitePresence presence = ship(regionOfPort);
     return presence.problems().stream()
         .filter(problem -> !presence.isSymptom(problem))
         .map(problem -> problem.kind() + " " + problem.subject())
@@ -29,5 +33,11 @@ final class SitePresenceTest {
   void aSideOfTwoSitesTellsEachRegionOnce() {
     assertThat(alerts("eu")).containsExactly("site-cut-off ship");
     assertThat(alerts("us")).containsExactly("site-cut-off ship", "site-absent port");
+  }
+
+  @Test
+  void theRemedyOfAnAbsentSiteIsACompleteCommand() {
+    assertThat(ship("us").problems())
+        .anyMatch(problem -> problem.remedy().endsWith("`rhizome node retire b`"));
   }
 }

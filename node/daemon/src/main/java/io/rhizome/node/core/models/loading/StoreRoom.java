@@ -118,7 +118,9 @@ public final class StoreRoom {
             why ->
                 ProblemKind.STORE_FULL.ofThisNode(
                     "the model store cannot make room: " + why,
-                    "unload the versions that you no longer need, and run `rhizome model gc --old-versions`"));
+                    "unload the versions that you no longer need, and run `rhizome model gc --old-versions --on "
+                        + Problem.THIS_NODE
+                        + "`"));
   }
 
   /** The reason why the store refused a model recently, unless it has taken one since. */
