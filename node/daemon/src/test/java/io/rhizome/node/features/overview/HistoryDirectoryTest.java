@@ -104,13 +104,25 @@ class HistoryDirectoryTest {
   @Test
   void keepsAWeek() throws IOException {
     History history = History.open(disk, History.MAX_BYTES);
-    add(history, MINUTE);
-    add(history, MINUTE + Minutes.KEPT);
+    for (long minute = MINUTE; minute <= MINUTE + Minutes.KEPT; minute += Minutes.PER_HOUR) {
+      add(history, minute);
+    }
     assertThat(history.firstMinute(SITE)).hasValue(MINUTE);
 
     add(history, MINUTE + Minutes.KEPT + Minutes.PER_HOUR);
 
-    assertThat(disk.sizes()).hasSize(2).doesNotContainKey(HOUR);
+    assertThat(disk.sizes()).hasSize(7 * 24 + 1).doesNotContainKey(HOUR);
+  }
+
+  @Test
+  void deletesNothingWhenTheClockJumpsAhead() throws IOException {
+    History history = History.open(disk, History.MAX_BYTES);
+    add(history, MINUTE);
+
+    add(history, MINUTE + 4L * Minutes.KEPT);
+    add(history, MINUTE + 1);
+
+    assertThat(minutesAfterRestart()).containsExactly(0L, 1L);
   }
 
   @Test

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The reports and events that one node keeps: its own, and those of the sites that it owns or
- * keeps. Holds a week, or less if that would exceed its bytes; the oldest hour goes first. Not
- * thread-safe.
+ * keeps. Holds a week of running time, or less if that would exceed its bytes; the oldest hour goes
+ * first. Not thread-safe.
  */
 public final class History {
   /** The bound on the files of a node. A busy site's week takes 10 to 50 MB. */
@@ -38,6 +38,9 @@ public final class History {
 
   /** Bounds the index of events to about 20 MB. */
   private static final int MAX_EVENTS = 100_000;
+
+  /** A week begins and ends within an hour, so it touches one more than it lasts. */
+  private static final int HOURS_OF_A_WEEK = Minutes.KEPT / Minutes.PER_HOUR + 1;
 
   private final HourFiles files;
   private final long maxBytes;
@@ -94,7 +97,10 @@ public final class History {
 
   /** Drops the hours beyond the bounds, and writes the new records. */
   public void flush(long nowMinute) {
-    dropBefore(Minutes.hourOf(nowMinute - Minutes.KEPT));
+    // The clock may have jumped ahead, so an hour goes only once a week of others has replaced it.
+    while (hours.size() > HOURS_OF_A_WEEK && hours.firstKey() < oldestHour(nowMinute)) {
+      dropBefore(hours.firstKey() + 1);
+    }
     while ((files.bytes() > maxBytes || eventIds.size() > MAX_EVENTS)
         && !hours.isEmpty()
         && hours.firstKey() < Minutes.hourOf(nowMinute)) {
@@ -103,6 +109,11 @@ public final class History {
     // A clock that was ahead must not leave the horizon in the future.
     horizonHour = Math.min(horizonHour, Minutes.hourOf(nowMinute));
     files.flush();
+  }
+
+  /** The hour in which the week before a minute begins. */
+  public static long oldestHour(long nowMinute) {
+    return Minutes.hourOf(nowMinute - Minutes.KEPT);
   }
 
   private void dropBefore(long hour) {
@@ -178,8 +189,8 @@ public final class History {
 
   /** Sums up what this history has received of a feed, so that a peer sends only the rest. */
   public HourDigests digests(FeedSource source, long nowMinute) {
-    HourDigests.Builder held = HourDigests.newBuilder().setHorizonHour(horizonHour);
-    long oldest = Math.max(horizonHour, Minutes.hourOf(nowMinute - Minutes.KEPT));
+    long oldest = Math.max(horizonHour, oldestHour(nowMinute));
+    HourDigests.Builder held = HourDigests.newBuilder().setHorizonHour(oldest);
     for (long hour = oldest; hour <= Minutes.hourOf(nowMinute); hour++) {
       HourIndex index = hours.get(hour);
       int digest = index == null ? 0 : index.digest(source, true);

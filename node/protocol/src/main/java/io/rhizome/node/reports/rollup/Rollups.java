@@ -63,6 +63,7 @@ public final class Rollups {
 
   private ReportOwners owners = new ReportOwners(List.of(), (site, other) -> false);
   private Map<FeedPlan.Key, Role> plan = Map.of();
+  private long tickMinute;
   private long waitingSinceMillis;
   private long waitingBytes;
   private Consumer<List<Report>> onNodeReports = reports -> {};
@@ -96,6 +97,7 @@ public final class Rollups {
     this.history = history;
     this.run = run;
     this.startMinute = Minutes.of(nowMillis);
+    this.tickMinute = startMinute;
     this.siteMinutes = new SiteMinutes(history, self.site());
   }
 
@@ -122,6 +124,11 @@ public final class Rollups {
   /** Merges and stores what has arrived, and returns the pulls that are due. Call every second. */
   public List<Pull> tick(long nowMillis, ReportOwners current) {
     follow(current);
+    if (Math.abs(Minutes.of(nowMillis) - tickMinute) > MAX_MINUTES_AHEAD) {
+      // The clock has jumped. Under the old time, the cursors may have passed refused records.
+      feeds.values().forEach(PulledFeed::reset);
+    }
+    tickMinute = Minutes.of(nowMillis);
     List<Pull> pulls = history.isFull() ? List.of() : beginPulls(nowMillis);
     mergeIfDue(nowMillis);
     history.flush(Minutes.of(nowMillis));
@@ -228,7 +235,7 @@ public final class Rollups {
       }
     }
     for (HistoryRecord record : page.getRecordsList()) {
-      if (History.minuteOf(record) > Minutes.of(nowMillis) + MAX_MINUTES_AHEAD) {
+      if (!isPlausible(History.minuteOf(record), Minutes.of(nowMillis))) {
         continue;
       }
       if (record.hasEvent()) {
@@ -240,6 +247,11 @@ public final class Rollups {
       }
     }
     mergeIfDue(nowMillis);
+  }
+
+  private static boolean isPlausible(long minute, long nowMinute) {
+    return Minutes.hourOf(minute) >= History.oldestHour(nowMinute)
+        && minute <= nowMinute + MAX_MINUTES_AHEAD;
   }
 
   /** Takes the failure of a pull. */
