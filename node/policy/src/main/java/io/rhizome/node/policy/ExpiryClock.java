@@ -22,7 +22,12 @@ public final class ExpiryClock {
    * @param stampMillis the newest record's timestamp
    */
   public static long nowMillis(long wallMillis, long stampMillis) {
-    return wallMillis >= EARLIEST_MILLIS ? wallMillis : Math.max(wallMillis, stampMillis);
+    return isSet(wallMillis) ? wallMillis : Math.max(wallMillis, stampMillis);
+  }
+
+  /** Returns false for the reading of a clock that was never set. */
+  public static boolean isSet(long wallMillis) {
+    return wallMillis >= EARLIEST_MILLIS;
   }
 
   /** Returns the timestamp of the most recently changed resource, or 0 if there is none. */

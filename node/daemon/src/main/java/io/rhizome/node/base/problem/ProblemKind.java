@@ -32,14 +32,16 @@ public enum ProblemKind {
 
   DISK_FULL(
       Severity.WARNING,
-      "less than 5 GiB and less than a tenth of the disk is free; critical below 100 MiB"),
+      "less than 5 GiB and less than a tenth of the disk is free; critical below 100 MiB. Also, the history cannot be written, as on a read-only disk"),
   LINK_CAP(Severity.WARNING, "a link has spent its monthly cap"),
   LINK_BROKEN(Severity.WARNING, "two nodes have reached each other only through a third for 30 s"),
   POWER_UNKNOWN(Severity.INFO, "the site has a power budget, and the node no sensor"),
   POLICY_OLD(Severity.WARNING, "the confirmation of the node's policy is two minutes late"),
   POLICY_INCOMPLETE(
       Severity.WARNING, "the node refuses requests, because it has no complete policy yet"),
-  CLOCK_WRONG(Severity.WARNING, "the node's clock differs from its site's"),
+  CLOCK_WRONG(
+      Severity.WARNING,
+      "a node's clock was never set, or differs from its peers' by more than two minutes"),
   JOBS_UNAVAILABLE(Severity.WARNING, "the site's job store is not open"),
   TRACES_WAITING(
       Severity.WARNING,

@@ -217,23 +217,12 @@ public final class JobsFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
-    List<Problem> problems = new ArrayList<>();
-    if (enabled) {
-      clock
-          .warning()
-          .ifPresent(
-              fault ->
-                  problems.add(
-                      ProblemKind.CLOCK_WRONG.ofThisNode(fault, "NTP keeps clocks right")));
-      site.warning()
-          .ifPresent(
-              fault ->
-                  problems.add(
-                      ProblemKind.JOBS_UNAVAILABLE.ofThisNode(
-                          fault,
-                          "jobs wait until a majority of the site's nodes can reach each other")));
-    }
-    return problems;
+    return site.warning().filter(fault -> enabled).stream()
+        .map(
+            fault ->
+                ProblemKind.JOBS_UNAVAILABLE.ofThisNode(
+                    fault, "jobs wait until a majority of the site's nodes can reach each other"))
+        .toList();
   }
 
   @Override

@@ -18,8 +18,10 @@ import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Rolls up this node's reports and events with those of its peers, and answers for the mesh. */
 public final class OverviewFeature implements Feature {
@@ -110,7 +112,12 @@ public final class OverviewFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
-    return driver.diskFailure().stream()
+    return Stream.concat(diskProblem().stream(), driver.clockProblems().stream()).toList();
+  }
+
+  private Optional<Problem> diskProblem() {
+    return driver
+        .diskFailure()
         .map(
             failure ->
                 ProblemKind.DISK_FULL.of(
@@ -118,8 +125,7 @@ public final class OverviewFeature implements Feature {
                     self.site(),
                     "node %s cannot keep its history on disk: %s"
                         .formatted(self.name(), failure.getMessage()),
-                    "free space on the disk of %s, or mend its permissions".formatted(directory)))
-        .toList();
+                    "free space on the disk of %s, or make it writable".formatted(directory)));
   }
 
   @Override

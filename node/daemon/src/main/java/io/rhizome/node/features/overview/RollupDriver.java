@@ -8,6 +8,7 @@ import io.rhizome.mesh.v1.HistoryRecord;
 import io.rhizome.mesh.v1.PullRequest;
 import io.rhizome.mesh.v1.RollupServiceGrpc;
 import io.rhizome.node.base.events.PendingEvents;
+import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.mesh.PeerCalls;
@@ -54,6 +55,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
   private final NodeId self;
   private final MemberEvents members;
   private final NodeRuntime runtime;
+  private final PeerClocks clocks;
   private @Nullable Opened opened;
   private volatile @Nullable IOException diskFailure;
 
@@ -77,6 +79,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
     this.peers = peers;
     this.self = view.self().id();
     this.members = new MemberEvents(self);
+    this.clocks = new PeerClocks(view.self());
   }
 
   void watchNodes(Consumer<List<Report>> watcher) {
@@ -174,7 +177,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
             : peers.call(
                 pull.peer(),
                 RollupServiceGrpc.getPullMethod(),
-                pull.request(),
+                pull.request().toBuilder().setWallMillis(runtime.wallMillis()).build(),
                 PeerCalls.within(PULL_TIMEOUT));
     var unused =
         call.whenComplete(
@@ -182,6 +185,9 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
                 thread.execute(
                     () -> {
                       if (failure == null) {
+                        if (page.hasWallMillis()) {
+                          compareClock(pull.peer(), page.getWallMillis());
+                        }
                         rollups.onPage(pull, page, runtime.wallMillis());
                       } else {
                         log.debug(
@@ -194,6 +200,9 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
   }
 
   CompletableFuture<FeedPage> answer(NodeId caller, PullRequest request) {
+    if (request.hasWallMillis()) {
+      compareClock(caller, request.getWallMillis());
+    }
     return submit(
         () -> {
           FeedPage.Builder page = opened().rollups().onPull(caller, request).toBuilder();
@@ -202,8 +211,17 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
                 .filter(HistoryRecord.Builder::getOfNode)
                 .forEach(record -> record.getReportBuilder().clearDriftSamples());
           }
-          return page.build();
+          return page.setWallMillis(runtime.wallMillis()).build();
         });
+  }
+
+  private void compareClock(NodeId peer, long peerMillis) {
+    clocks.onReading(peer, peerMillis, runtime.wallMillis(), runtime.nanos());
+  }
+
+  /** The wrong clocks that the pulls have shown. */
+  List<Problem> clockProblems() {
+    return clocks.problems(view.get(), runtime.wallMillis(), runtime.nanos());
   }
 
   /**

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.overview;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.policy.ExpiryClock;
+import io.rhizome.node.reports.ReportOwners;
+import io.rhizome.node.reports.ReportingNode;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Compares this node's wall clock with those of the peers with which it exchanges reports.
+ *
+ * <p>Reports are filed by the minute, so nobody reads the problems that a node with a wrong clock
+ * reports. Its peers therefore report that clock. A node takes its own clock for the wrong one if
+ * most of the compared clocks, itself included, differ from it. Thread-safe; does not block.
+ */
+final class PeerClocks {
+  /** Far more than a call takes. Beyond this, a node's reports miss the minutes that are read. */
+  private static final Duration TOLERANCE = Duration.ofMinutes(2);
+
+  /** A reading counts until the next is overdue: after one minute, or three on a metered link. */
+  private static final Duration LIFETIME = Duration.ofSeconds(90);
+
+  private static final Duration METERED_LIFETIME = Duration.ofSeconds(210);
+
+  /** A site with a wrong time server must not hide other problems. */
+  private static final int MAX_PROBLEMS = 3;
+
+  private static final String REMEDY = "set the clock that is wrong; NTP keeps it right";
+
+  private final ReportingNode self;
+  private final SortedMap<NodeId, Reading> readings = new TreeMap<>();
+
+  /** The two clocks at one moment. */
+  private record Reading(Instant peer, Instant own, long atNanos) {
+    boolean differs() {
+      return Duration.between(own, peer).abs().compareTo(TOLERANCE) > 0;
+    }
+  }
+
+  PeerClocks(ReportingNode self) {
+    this.self = self;
+  }
+
+  /** Takes the time that a peer has just sent, and this node's own. */
+  synchronized void onReading(NodeId peer, long peerMillis, long ownMillis, long nowNanos) {
+    if (!peer.equals(self.id())) {
+      readings.put(
+          peer,
+          new Reading(Instant.ofEpochMilli(peerMillis), Instant.ofEpochMilli(ownMillis), nowNanos));
+    }
+  }
+
+  synchronized List<Problem> problems(ReportOwners owners, long ownMillis, long nowNanos) {
+    readings
+        .entrySet()
+        .removeIf(entry -> !counts(entry.getKey(), entry.getValue(), owners, nowNanos));
+    if (!ExpiryClock.isSet(ownMillis)) {
+      return List.of(
+          ProblemKind.CLOCK_WRONG.ofThisNode(
+              "the clock of node %s says %s"
+                  .formatted(self.name(), toSecond(Instant.ofEpochMilli(ownMillis))),
+              "set it; NTP keeps it right"));
+    }
+    List<Problem> ofPeers = new ArrayList<>();
+    List<Problem> ofSelf = new ArrayList<>();
+    readings.forEach(
+        (id, reading) -> {
+          if (reading.differs()) {
+            ReportingNode peer = owners.node(id).orElseThrow();
+            ofPeers.add(describe(peer, reading.peer(), self, reading.own()));
+            ofSelf.add(describe(self, reading.own(), peer, reading.peer()));
+          }
+        });
+    boolean outvoted = 2 * ofSelf.size() > readings.size() + 1;
+    return outvoted ? List.of(ofSelf.get(0)) : ofPeers.stream().limit(MAX_PROBLEMS).toList();
+  }
+
+  private boolean counts(NodeId id, Reading reading, ReportOwners owners, long nowNanos) {
+    return owners
+        .node(id)
+        .filter(ReportingNode::present)
+        .map(peer -> owners.isMetered(self.site(), peer.site()) ? METERED_LIFETIME : LIFETIME)
+        .filter(lifetime -> nowNanos - reading.atNanos() < lifetime.toNanos())
+        .isPresent();
+  }
+
+  private static Problem describe(
+      ReportingNode wrong, Instant wrongTime, ReportingNode other, Instant otherTime) {
+    return ProblemKind.CLOCK_WRONG.of(
+        wrong.name(),
+        wrong.site(),
+        "the clock of node %s said %s when that of node %s said %s"
+            .formatted(wrong.name(), toSecond(wrongTime), other.name(), toSecond(otherTime)),
+        REMEDY);
+  }
+
+  private static Instant toSecond(Instant time) {
+    return time.truncatedTo(ChronoUnit.SECONDS);
+  }
+}
