@@ -3,10 +3,15 @@ package io.rhizome.storm;
 
 import io.rhizome.storm.activities.Alerts;
 import io.rhizome.storm.activities.Chats;
+import io.rhizome.storm.activities.Events;
+import io.rhizome.storm.activities.Logs;
 import io.rhizome.storm.activities.Members;
 import io.rhizome.storm.activities.Pipelines;
+import io.rhizome.storm.activities.Problems;
 import io.rhizome.storm.activities.Pushes;
+import io.rhizome.storm.activities.Remedies;
 import io.rhizome.storm.activities.Serving;
+import io.rhizome.storm.activities.Views;
 import io.rhizome.storm.faults.AddressFaults;
 import io.rhizome.storm.faults.ClockFaults;
 import io.rhizome.storm.faults.DiskFaults;
@@ -47,6 +52,11 @@ public final class Storm implements Scenario {
     all.put("chats", Chats::new);
     all.put("pipelines", Pipelines::new);
     all.put("alerts", Alerts::new);
+    all.put("problems", Problems::new);
+    all.put("remedies", Remedies::new);
+    all.put("views", Views::new);
+    all.put("events", Events::new);
+    all.put("logs", Logs::new);
     return all;
   }
 

@@ -22,6 +22,8 @@ public final class Program {
   /** The exit status of a program that was killed, or that halted itself. */
   public static final int KILLED = 137;
 
+  private static final int WRONG_USAGE = 2;
+
   /** Starts the command with these arguments. */
   public Program(World world, Host host, List<String> words) {
     line = "rhizome " + String.join(" ", words).replace(world.directory() + "/", "");
@@ -60,6 +62,15 @@ public final class Program {
 
   public boolean succeeded() {
     return end.getNow(KILLED) == 0;
+  }
+
+  public boolean isRunning() {
+    return !end.isDone();
+  }
+
+  /** Whether the command did not understand its arguments. */
+  public boolean wasMisused() {
+    return end.getNow(KILLED) == WRONG_USAGE;
   }
 
   /** The standard output so far. */
