@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Sends requests for the three models, and judges each answer. Thread-safe. */
 final class ModelClients {
   private static final String DATA = "data: ";
+  private static final String CHAT_PATH = "/v1/chat/completions";
 
   private final StormMesh mesh;
   private final History history;
@@ -18,11 +19,24 @@ final class ModelClients {
     this.history = history;
   }
 
+  /**
+   * Sends a tensor and a chat that are not judged, since a node's first requests load classes and
+   * open connections. Returns true if both were answered.
+   */
+  boolean warmUp(String entry) throws IOException, InterruptedException {
+    NodeCalls node = mesh.at(entry);
+    return node.post(inferPath(Layout.PINNED_MODEL), Answers.tensorRequest(1)).isOk()
+        && node.post(CHAT_PATH, Answers.chatRequest(1, true)).isOk();
+  }
+
+  private static String inferPath(String model) {
+    return "/v2/models/" + model + "/infer";
+  }
+
   void infer(String entry, String model) throws IOException, InterruptedException {
     int input = Answers.input(numbers.incrementAndGet());
     long beginMillis = history.nowMillis();
-    NodeCalls.Reply reply =
-        mesh.at(entry).post("/v2/models/" + model + "/infer", Answers.tensorRequest(input));
+    NodeCalls.Reply reply = mesh.at(entry).post(inferPath(model), Answers.tensorRequest(input));
     JsonNode answer = reply.json();
     Event.Outcome outcome = Event.Outcome.FAILED;
     if (reply.isOk()) {
@@ -35,8 +49,7 @@ final class ModelClients {
   void chat(String entry) throws IOException, InterruptedException {
     int tokens = 4 + numbers.incrementAndGet() % 12;
     long beginMillis = history.nowMillis();
-    NodeCalls.Reply reply =
-        mesh.at(entry).post("/v1/chat/completions", Answers.chatRequest(tokens, true));
+    NodeCalls.Reply reply = mesh.at(entry).post(CHAT_PATH, Answers.chatRequest(tokens, true));
     String detail = tokens + " tokens: " + reply.describe();
     record(entry, Layout.CHAT_MODEL, beginMillis, judge(reply, tokens), reply.servedBy(), detail);
   }

@@ -9,12 +9,16 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 
 /**
  * The clients and operators of a run. Each waits for its answer and then pauses, so a slow machine
  * gets fewer requests instead of a backlog.
  */
 final class Workload implements AutoCloseable {
+  /** The job store takes minutes to open on a busy machine. */
+  private static final Duration START_LIMIT = Duration.ofMinutes(10);
+
   private final Load readers = new Load();
   private final Load writers = new Load();
   private final StormMesh mesh;
@@ -40,11 +44,19 @@ final class Workload implements AutoCloseable {
     logs = new LogWatch(mesh, history);
   }
 
-  /** Installs what the clients use, starts them, and waits until the job store is open. */
+  /**
+   * Installs what the clients use, and starts them. The job store opens first, because its threads
+   * yield to all others.
+   */
   void start() throws IOException, InterruptedException {
     repeat(readers, 2, number -> logs.scan());
     deployment.install();
+    repeat(writers, 15, number -> jobs.submitAnywhere());
     ModelClients models = new ModelClients(mesh, history);
+    for (String host : Layout.HOSTS) {
+      await("the first answers at " + host, () -> models.warmUp(host));
+    }
+    await("the first job", () -> jobs.acceptedJobs() > 0);
     for (String host : Layout.HOSTS) {
       repeat(readers, 2, number -> models.infer(host, Layout.PINNED_MODEL));
       if (!host.equals(Layout.BEHIND_NAT)) {
@@ -58,9 +70,13 @@ final class Workload implements AutoCloseable {
       repeat(writers, 5, number -> policy.write(writer, number));
     }
     repeat(writers, 20, policy::createAndRevokeKey);
-    repeat(writers, 15, number -> jobs.submitAnywhere());
     repeat(writers, 3, pipeline::publish);
-    ThreeSites.require("the first job", () -> jobs.acceptedJobs() > 0);
+  }
+
+  private static void await(String state, Callable<Boolean> condition) {
+    if (Double.isNaN(ThreeSites.secondsUntil(START_LIMIT, condition))) {
+      throw new IllegalStateException("waited " + START_LIMIT.toSeconds() + " s for " + state);
+    }
   }
 
   private void repeat(Load load, int pauseSeconds, Operation operation) {
