@@ -11,7 +11,8 @@ enum FaultKind {
   PAUSE(Target.NODE, Layout.NEW_FOUNDERS),
   FULL_DISK(Target.NODE, Layout.NEW_FOUNDERS),
   READ_ONLY_DISK(Target.NODE, Layout.NEW_FOUNDERS),
-  WRONG_CLOCK(Target.NODE, Layout.NEW_FOUNDERS),
+  /** Peers report a wrong clock, and those of b1 may all run the last release, which does not. */
+  WRONG_CLOCK(Target.NODE, List.of("a1", "a2", "c1")),
   STOP_LEADER(Target.ANY_NODE, Layout.FOUNDERS),
   KILL_ALL(Target.ANY_NODE, Layout.FOUNDERS),
   CUT_SITE(Target.SURROUNDINGS, List.of("a1", "b1", "c1", "d1")),

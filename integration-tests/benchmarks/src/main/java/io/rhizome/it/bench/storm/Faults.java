@@ -149,14 +149,14 @@ final class Faults {
 
   /** Runs the command in a problem's remedy, as it is printed, at the node that has the problem. */
   private void runRemedy(Symptom symptom) throws IOException, InterruptedException {
-    NodeCalls node = mesh.at(symptom.host());
-    JsonNode problems = node.admin("problems");
+    JsonNode problems = mesh.at(symptom.host()).admin("problems");
     String remedy = symptom.findIn(problems).map(one -> one.path("remedy").asText()).orElse("");
     Matcher command = PRINTED_COMMAND.matcher(remedy);
     if (!command.find()) {
       throw new IllegalStateException("no remedy has a command for " + symptom + ": " + problems);
     }
-    node.operate(command.group(1).split(" ", -1)).orThrow();
+    // A process on the host, because a command with --on may call another node.
+    mesh.node(symptom.host()).operate(command.group(1).split(" ", -1));
   }
 
   private Active fillDisk(String host) throws IOException, InterruptedException {
@@ -186,13 +186,10 @@ final class Faults {
     return new Active(host, Impact.on(Impact.Effect.DISK, host), naming(host, "disk-full"), repair);
   }
 
-  /** A node finds a plausible clock wrong only by comparing it with others of its job site. */
   private Active setClockWrong(StormPlan.Strike strike) throws IOException {
     String host = strike.host();
     Duration offset =
-        Layout.siteOf(host).equals(Layout.JOB_SITE)
-            ? strike.choose(List.of(Duration.ofDays(1), Duration.ofDays(-1)))
-            : WallClock.offsetTo1970();
+        strike.choose(List.of(Duration.ofDays(1), Duration.ofDays(-1), WallClock.offsetTo1970()));
     mesh.clock(host).setOffset(offset);
     return new Active(
         host + " by " + offset.toDays() + " days",
