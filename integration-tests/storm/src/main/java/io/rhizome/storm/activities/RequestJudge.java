@@ -11,15 +11,15 @@ import io.rhizome.storm.world.MeshNode;
 import io.rhizome.storm.world.World;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
 /**
- * Judges each request of {@link Serving} when it ends. A node counts as a holder if it had the
- * model loaded a while before the request, and still has after it.
+ * Judges each request of {@link Serving} when it ends. A node counts as a holder if the model is
+ * pinned there, or if it gave answers for a while before the request and has the model loaded after
+ * it.
  */
 final class RequestJudge {
   /** The time in which an error that was made at the deadline reaches the client. */
@@ -32,11 +32,31 @@ final class RequestJudge {
   private final World world;
   private final Map<String, List<LinearModel>> versions;
 
-  /** For each model, the time since which each node is known to hold it. */
-  private final Map<String, Map<MeshNode, Duration>> holders = new HashMap<>();
+  /** For each model, the time in which each node is known to hold it. */
+  private final Map<String, Map<MeshNode, Tenure>> holders = new HashMap<>();
 
   /** The time of each entry's first answer. Until then, a new node may lack policy and peers. */
   private final Map<MeshNode, Duration> entries = new HashMap<>();
+
+  /** The times of the first and the last of a holder's answers, with no long gap between any. */
+  private record Tenure(Duration first, Duration last) {
+    static final Tenure PINNED = new Tenure(Duration.ofDays(-1), Duration.ofDays(365));
+
+    /** Placement may unload a copy and load it again in a longer time. */
+    private static final Duration MAX_GAP = Duration.ofSeconds(30);
+
+    Tenure extend(Tenure next) {
+      if (equals(PINNED)) {
+        return this;
+      }
+      return last.plus(MAX_GAP).compareTo(next.first) < 0 ? next : new Tenure(first, next.last);
+    }
+
+    boolean covers(Duration time) {
+      return first.plus(Stage.GRACE).compareTo(time) <= 0
+          && last.plus(MAX_GAP).compareTo(time) >= 0;
+    }
+  }
 
   /** Creates a judge that knows the versions of each model, from version 1 on. */
   RequestJudge(Stage stage, Map<String, List<LinearModel>> versions) {
@@ -45,9 +65,9 @@ final class RequestJudge {
     world = stage.world();
   }
 
-  /** Records a node that has had a model since before the storm. */
-  void addHolder(String model, MeshNode node) {
-    holdersOf(model).put(node, Duration.ZERO.minus(Stage.GRACE));
+  /** Records a node that must have a model loaded whenever it is up. */
+  void addPinnedHolder(String model, MeshNode node) {
+    holdersOf(model).put(node, Tenure.PINNED);
   }
 
   /** Records an entry that has worked since before the storm. */
@@ -64,7 +84,7 @@ final class RequestJudge {
     if (request.succeeded()) {
       judgeAnswer(request, reach);
     } else if (reach.wasUp(request.entry())
-        && isEstablished(entries, request.entry(), request)
+        && hadEstablishedEntry(request)
         && Zone.allows(request.model(), request.entry())) {
       judgeFailure(request, reach, took);
     }
@@ -84,7 +104,8 @@ final class RequestJudge {
         world.violation("a request stays in its zone", request.toString());
       }
       if (served) {
-        holdersOf(request.model()).putIfAbsent(node, world.now());
+        holdersOf(request.model())
+            .merge(node, new Tenure(world.now(), world.now()), Tenure::extend);
         if (!reach.wasDirect(request.entry(), node)
             && reach.wasRelayed(request.entry(), node, relay -> true)) {
           world.reached("a request is answered although the direct path failed");
@@ -104,18 +125,17 @@ final class RequestJudge {
       return;
     }
     MeshNode entry = request.entry();
-    Map<MeshNode, Duration> known = holdersOf(request.model());
-    for (MeshNode holder : List.copyOf(known.keySet())) {
-      if (isEstablished(known, holder, request)
-          && (reach.wasDirect(entry, holder)
-              || reach.wasRelayed(entry, holder, relay -> Zone.allows(request.model(), relay)))) {
-        if (hasLoaded(holder, request.model())) {
-          world.violation(
-              "no request fails while its entry can reach a holder",
-              request + "; " + holder + " was in reach during " + reach);
-          return;
-        }
-        known.remove(holder);
+    for (MeshNode node : stage.members()) {
+      Tenure tenure = holdersOf(request.model()).get(node);
+      if (tenure != null
+          && tenure.covers(request.start())
+          && (reach.wasDirect(entry, node)
+              || reach.wasRelayed(entry, node, relay -> Zone.allows(request.model(), relay)))
+          && (tenure.equals(Tenure.PINNED) || hasLoaded(node, request.model()))) {
+        world.violation(
+            "no request fails while its entry can reach a holder",
+            request + "; " + node + " was in reach during " + reach);
+        return;
       }
     }
     world.reached("a request fails with no holder in reach");
@@ -130,10 +150,9 @@ final class RequestJudge {
         && reach.countNewOutages(Inference.DEADLINE) >= (reach.wasThin() ? 1 : 2);
   }
 
-  private static boolean isEstablished(
-      Map<MeshNode, Duration> since, MeshNode node, Inference request) {
-    Duration time = since.get(node);
-    return time != null && time.plus(Stage.GRACE).compareTo(request.start()) <= 0;
+  private boolean hadEstablishedEntry(Inference request) {
+    Duration first = entries.get(request.entry());
+    return first != null && first.plus(Stage.GRACE).compareTo(request.start()) <= 0;
   }
 
   /** Asks a node itself whether it has a version of a model loaded. */
@@ -142,7 +161,7 @@ final class RequestJudge {
         .anyMatch(copy -> copy.node().equals(node.name()));
   }
 
-  private Map<MeshNode, Duration> holdersOf(String model) {
-    return holders.computeIfAbsent(model, any -> new LinkedHashMap<>());
+  private Map<MeshNode, Tenure> holdersOf(String model) {
+    return holders.computeIfAbsent(model, any -> new HashMap<>());
   }
 }

@@ -21,17 +21,27 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends requests to all nodes, for three models: one is pinned, one is placed and gets an {@link
- * Upgrade}, and one is placed within a {@link Zone}. {@link RequestJudge} checks each request. In
- * the end every node answers, and each placed model has the wanted copies.
+ * Sends requests to all nodes, for four models: one is pinned at two nodes, one at a single node,
+ * one is placed and gets an {@link Upgrade}, and one is placed within a {@link Zone}. {@link
+ * RequestJudge} checks each request. In the end every node answers, and each placed model has the
+ * wanted copies.
  */
 public final class Serving implements Activity {
   private static final LinearModel RESIDENT = new LinearModel(Zone.PREFIX + "placed", 3, 0);
+
+  /** No second holder hides a failure of the path to this model. */
+  private static final LinearModel LONE = new LinearModel("lone", 6, 0);
+
   private static final List<String> PLACED = List.of(Upgrade.OLD.name(), RESIDENT.name());
 
-  /** The upgraded model gets half of the requests, because its trials need them. */
+  /** The upgraded model gets the most requests, because its trials need them. */
   private static final List<String> REQUESTED =
-      List.of(PlainModel.MODEL.name(), RESIDENT.name(), Upgrade.OLD.name(), Upgrade.OLD.name());
+      List.of(
+          PlainModel.MODEL.name(),
+          LONE.name(),
+          RESIDENT.name(),
+          Upgrade.OLD.name(),
+          Upgrade.OLD.name());
 
   private static final int MIN_COPIES = 2;
   private static final int MAX_COPIES = 3;
@@ -54,6 +64,7 @@ public final class Serving implements Activity {
             stage,
             Map.of(
                 PlainModel.MODEL.name(), List.of(PlainModel.MODEL),
+                LONE.name(), List.of(LONE),
                 RESIDENT.name(), List.of(RESIDENT),
                 Upgrade.OLD.name(), List.of(Upgrade.OLD, Upgrade.NEW)));
   }
@@ -63,13 +74,23 @@ public final class Serving implements Activity {
     Zone.apply(stage);
     PlainModel.provide(stage);
     List<MeshNode> lasting = PlainModel.holders(stage);
+    confine(LONE, lasting.get(0));
     place(Upgrade.OLD, lasting.get(0));
     place(RESIDENT, lasting.get(1));
     if (!world.await(SET_UP_LIMIT, () -> findWrongCopies().isEmpty())) {
       world.violation("placement makes the wanted copies", findWrongCopies().toString());
     }
-    lasting.forEach(node -> judge.addHolder(PlainModel.MODEL.name(), node));
+    lasting.forEach(node -> judge.addPinnedHolder(PlainModel.MODEL.name(), node));
+    judge.addPinnedHolder(LONE.name(), lasting.get(0));
     stage.members().forEach(judge::addEntry);
+  }
+
+  /** Pins a model at one node, and lets placement make no other copy. */
+  private void confine(LinearModel model, MeshNode node) throws IOException {
+    String placement =
+        "{kind: Placement, name: %1$s, spec: {model: %1$s, nodes: 'name = \"%2$s\"'}}";
+    stage.mesh().apply(node, placement.formatted(model.name(), node.name())).orThrow();
+    model.push(stage, node).orThrow();
   }
 
   /** Leaves a model to placement. Its files stay on a node that never leaves the mesh. */
@@ -121,7 +142,7 @@ public final class Serving implements Activity {
     List<String> unmet = new ArrayList<>(upgrade.unmet());
     unmet.addAll(findWrongCopies());
     for (MeshNode entry : stage.members()) {
-      for (LinearModel model : List.of(PlainModel.MODEL, RESIDENT, upgrade.winner())) {
+      for (LinearModel model : List.of(PlainModel.MODEL, LONE, RESIDENT, upgrade.winner())) {
         Inference request = Inference.overRest(stage, entry, model.name());
         if (Zone.allows(model.name(), entry)
             ? !request.wasAnsweredBy(model)
