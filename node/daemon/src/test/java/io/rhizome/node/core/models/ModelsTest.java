@@ -258,6 +258,21 @@ class ModelsTest {
   }
 
   @Test
+  void theProblemOfAFullStoreEndsWhenTheRefusedModelWouldFit() throws Exception {
+    fillTheStore();
+    models
+        .room()
+        .setPolicy(byHand -> byHand ? List.of(digits.id()) : List.of(), old -> false, old -> {});
+    SignedManifest third = signed("digits", 3, "best");
+    assertThat(failure(models.importModel(third, List.of())).code()).isEqualTo(Code.FULL);
+    assertThat(models.room().problem().map(Problem::kind)).contains("store-full");
+
+    done(models.room().deleteOldVersions(false));
+
+    assertThat(models.room().problem()).isEmpty();
+  }
+
+  @Test
   void onlyAnAcceptedPushDeletesAnOldVersion() throws Exception {
     fillTheStore();
     SignedManifest other = signed("other", 1, "broken");

@@ -59,7 +59,7 @@ public final class StoreRoom {
   private volatile Consumer<Manifest> onDeleted = manifest -> {};
   private volatile @Nullable Refusal refusal;
 
-  private record Refusal(String message, long nanos) {}
+  private record Refusal(SignedManifest model, long promisedBytes, long nanos) {}
 
   private record Deletion(Manifest deleted, Digest roomFor) {}
 
@@ -123,11 +123,12 @@ public final class StoreRoom {
                         + "`"));
   }
 
-  /** The reason why the store refused a model recently, unless it has taken one since. */
+  /** The reason why the store refused a model recently, unless that model would fit by now. */
   private Optional<String> recentRefusal() {
     return Optional.ofNullable(refusal)
         .filter(last -> nanoClock.getAsLong() - last.nanos() < REFUSAL_LIFE.toNanos())
-        .map(Refusal::message);
+        .flatMap(last -> shortage(last.model(), last.promisedBytes(), List.of()))
+        .map(ModelException::getMessage);
   }
 
   /** Deletes all old versions for an operator, and returns them. A dry run only returns them. */
@@ -226,8 +227,9 @@ public final class StoreRoom {
       }
     }
     refusal =
-        left.map(error -> new Refusal(String.valueOf(error.getMessage()), nanoClock.getAsLong()))
-            .orElse(null);
+        left.isPresent()
+            ? new Refusal(model, Math.max(0, promisedBytes), nanoClock.getAsLong())
+            : null;
     if (left.isPresent()) {
       throw withRemedy(left.get());
     }
