@@ -58,7 +58,11 @@ public final class Pushes implements Activity {
 
   @Override
   public Map<String, Fault> faults() {
-    return Map.of("power-after-push", (any, random) -> cutPowerAfterPush(random));
+    return Map.of(
+        "power-after-push",
+        (any, random) -> cutPowerAfterPush(random),
+        "tight-disk",
+        new TightDisk());
   }
 
   @Override

@@ -62,7 +62,12 @@ public final class VirtualDisk {
 
   /** Lets another program take all free space. What the host then deletes is free again. */
   public void fill() {
-    limitBytes = usedBytes();
+    fillUpTo(0);
+  }
+
+  /** Lets another program take all free space but so many bytes. */
+  public void fillUpTo(long freeBytes) {
+    limitBytes = usedBytes() + freeBytes;
   }
 
   public void makeRoom() {

@@ -36,9 +36,9 @@ public record LinearModel(String name, long factor, int paddingBytes) {
     return Files.exists(blob) && Arrays.equals(Files.readAllBytes(blob), bytes());
   }
 
-  /** Whether a node's store has the file, or has begun to download it. */
+  /** Whether a node's store has the file, or a part of it. */
   boolean hasArrivedAt(MeshNode node) {
-    return Files.exists(inStore(node, "blobs")) || Files.exists(inStore(node, "incoming"));
+    return Files.exists(inStore(node, "blobs")) || inStore(node, "incoming").toFile().length() > 0;
   }
 
   private Path inStore(MeshNode node, String directory) {
