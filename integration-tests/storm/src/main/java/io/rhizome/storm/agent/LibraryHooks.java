@@ -13,9 +13,14 @@ import io.rhizome.storm.jvm.ThreadHooks;
 import io.rhizome.storm.jvm.VirtualProcess;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Gives each process its own instance of the threads that libraries keep in static fields. Shared,
@@ -90,11 +95,31 @@ public final class LibraryHooks {
       })
   public static void bindNoMetrics() {}
 
+  /** A process that is killed while it replaces a file must not keep its successor from it. */
+  @Hook(kind = FIELD, of = "io/rhizome/store/DurableFiles.IN_USE")
+  public static Set<?> filesInUse() {
+    return (Set<?>) VirtualProcess.current().own("files-in-use", TreeSet::new);
+  }
+
+  @Hook(kind = FIELD, of = "io/rhizome/store/DurableFiles.LOCK")
+  public static Lock filesLock() {
+    return (Lock) VirtualProcess.current().own("files-lock", ReentrantLock::new);
+  }
+
+  @Hook(kind = FIELD, of = "io/rhizome/store/DurableFiles.RELEASED")
+  public static Condition fileReleased() {
+    return (Condition) VirtualProcess.current().own("file-released", filesLock()::newCondition);
+  }
+
   /** Storms run no TorchScript, whose libraries take seconds to unpack. */
   @Hook(kind = BODY, of = "io/rhizome/node/executor/backend/TorchBackend.isInstalled()Z")
   public static boolean hasTorch() {
     return false;
   }
+
+  /** All nodes share ONNX Runtime, so the shutdown hook of its first user must not close it. */
+  @Hook(kind = BODY, of = "ai/onnxruntime/OrtEnvironment$OrtEnvCloser.run()V")
+  public static void keepOnnxRuntime() {}
 
   /** ONNX Runtime computes the real answers. This gives a run its duration. */
   @Hook(
