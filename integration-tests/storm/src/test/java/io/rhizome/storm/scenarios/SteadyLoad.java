@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.scenarios;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.storm.world.World;
+import java.time.Duration;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+
+/** A client that keeps classifying digits without retries. A failed request is a violation. */
+final class SteadyLoad implements AutoCloseable {
+  /** Little more than a round trip between two sites, so a kill mostly hits a request in flight. */
+  private static final Duration PERIOD = Duration.ofMillis(50);
+
+  private final World world;
+  private final SortedSet<Integer> servers = new TreeSet<>();
+  private final CompletableFuture<Void> client;
+  private int answers;
+  private boolean closed;
+
+  SteadyLoad(World world, Digits digits, int entry) {
+    this.world = world;
+    client = world.spawn("client", () -> send(digits, entry));
+  }
+
+  private void send(Digits digits, int entry) {
+    while (!closed) {
+      Duration next = world.now().plus(PERIOD);
+      servers.add(digits.classify(entry, answers));
+      answers++;
+      if (world.now().compareTo(next) < 0) {
+        world.pass(next.minus(world.now()));
+      }
+    }
+  }
+
+  /** The nodes that have served a request so far. */
+  SortedSet<Integer> servers() {
+    return servers;
+  }
+
+  void awaitAnswers(int more) {
+    int goal = answers + more;
+    world.await(ScriptedMesh.LIMIT, () -> answers >= goal || client.isDone());
+    assertThat(answers).as("answers").isGreaterThanOrEqualTo(goal);
+  }
+
+  /** Stops the client, and waits for its last answer. */
+  @Override
+  public void close() {
+    closed = true;
+    client.join();
+  }
+}
