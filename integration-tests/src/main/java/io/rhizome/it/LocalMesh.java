@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it;
 
-import io.rhizome.v1.ListNodesRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,22 +46,9 @@ public final class LocalMesh implements AutoCloseable {
    */
   public static LocalMesh create(Checkout checkout, int nodes, List<String> sites, PortPlan ports)
       throws IOException, InterruptedException {
-    return create(checkout, nodes, sites, ports, List.of("--no-default-placement"));
-  }
-
-  /** Creates a mesh as users get it, with the default Placement. */
-  public static LocalMesh withDefaultPlacement(
-      Checkout checkout, int nodes, List<String> sites, PortPlan ports)
-      throws IOException, InterruptedException {
-    return create(checkout, nodes, sites, ports, List.of());
-  }
-
-  private static LocalMesh create(
-      Checkout checkout, int nodes, List<String> sites, PortPlan ports, List<String> options)
-      throws IOException, InterruptedException {
     LocalMesh mesh = new LocalMesh(checkout, Files.createTempDirectory("rhizome-mesh-"), ports);
     try {
-      mesh.init(nodes, sites, options);
+      mesh.init(nodes, sites);
       return mesh;
     } catch (Throwable e) {
       mesh.close();
@@ -99,10 +85,9 @@ public final class LocalMesh implements AutoCloseable {
     }
   }
 
-  private void init(int count, List<String> sites, List<String> options)
-      throws IOException, InterruptedException {
+  private void init(int count, List<String> sites) throws IOException, InterruptedException {
     List<String> words = new ArrayList<>(List.of("init", "--nodes", String.valueOf(count)));
-    words.addAll(options);
+    words.add("--no-default-placement");
     words.addAll(List.of("--api-port", String.valueOf(ports.api())));
     words.addAll(List.of("--http-port", String.valueOf(ports.http())));
     words.addAll(List.of("--mesh-port", String.valueOf(ports.mesh())));
@@ -323,27 +308,6 @@ public final class LocalMesh implements AutoCloseable {
   /** Waits until every node knows of exactly {@code holders} nodes that serve the model. */
   public void awaitHolders(String model, int holders) {
     MeshConvergence.awaitHolders(clients, model, holders);
-  }
-
-  /** The numbers of the living nodes that have a version in a state, as node i knows them. */
-  public List<Integer> copies(int i, String model, long version, String state) {
-    return client(i)
-        .admin(STOP_LIMIT)
-        .listNodes(ListNodesRequest.getDefaultInstance())
-        .getNodesList()
-        .stream()
-        .filter(node -> node.getStatus().equals("ALIVE"))
-        .filter(
-            node ->
-                node.getModelsList().stream()
-                    .anyMatch(
-                        held ->
-                            held.getName().equals(model)
-                                && held.getVersion() == version
-                                && held.getState().equals(state)))
-        .map(node -> Integer.valueOf(node.getLabelsOrThrow("name").substring("node-".length())))
-        .sorted()
-        .toList();
   }
 
   /** Returns the last log lines of all nodes, for failure reports. */

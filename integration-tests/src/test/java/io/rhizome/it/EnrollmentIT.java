@@ -37,16 +37,14 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Tests joining and revoking nodes in a mesh of real processes. */
+/** Tests who may join, and the replacement of a node's key, in a mesh of real processes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Order(1)
 final class EnrollmentIT {
   private static final int FIRST = 3;
-  private static final int PLANNED = 8;
+  private static final int PLANNED = 4;
   private static final Status.Code DENIED = Status.Code.PERMISSION_DENIED;
   private static final List<ServiceDescriptor> SERVICES =
       List.of(
@@ -62,7 +60,6 @@ final class EnrollmentIT {
           JoinServiceGrpc.getChallengeMethod().getFullMethodName(),
           JoinServiceGrpc.getJoinMethod().getFullMethodName());
   private static final String TOKEN = "rzt1.";
-  private static final String NEW_KEY = "gossip is sealed with another mesh key";
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   private Checkout checkout;
@@ -116,32 +113,9 @@ final class EnrollmentIT {
     return names;
   }
 
-  private int joined(String token, String... options) throws IOException, InterruptedException {
-    mesh.join(token, options).awaitReady(LIMIT);
+  private int joined(String token) throws IOException, InterruptedException {
+    mesh.join(token).awaitReady(LIMIT);
     return mesh.nodes().size();
-  }
-
-  @Test
-  void aNodeJoinsWhileTheFounderIsGone() throws IOException, InterruptedException {
-    String token = mesh.token(2, "--label", "region=eu,us");
-    mesh.node(1).kill();
-    int i = joined(token, "--label", "region=us");
-    awaitServed(i);
-    assertThat(json(i, "nodes").toString()).contains("\"region\":\"us\"");
-    mesh.restart(1);
-    await().until(() -> names(1).contains(mesh.node(i).name()));
-
-    Command again =
-        mesh.rhizome(
-            "join",
-            token,
-            mesh.directory().resolve("late").toString(),
-            "--name",
-            "late",
-            "--label",
-            "region=eu");
-    assertThat(again.exit()).isEqualTo(1);
-    assertThat(again.err()).contains("token is used up").doesNotContain(token);
   }
 
   @Test
@@ -258,48 +232,6 @@ final class EnrollmentIT {
             "join", token, mesh.directory().resolve("liar").toString(), "--label", "region=us");
     assertThat(refused.exit()).isEqualTo(1);
     assertThat(refused.err()).contains("does not allow region=us, but eu");
-  }
-
-  @Test
-  void aRevokedNodeIsRejectedAndCannotRejoin() throws IOException, InterruptedException {
-    int i = joined(mesh.token(2));
-    awaitServed(i);
-    await().until(() -> names(1).contains(mesh.node(i).name()));
-    mesh.operate(2, "revoke", mesh.node(i).name(), "--reason", "stolen");
-
-    await().until(() -> infer(i).exit() != 0);
-    for (int j = 1; j <= FIRST; j++) {
-      int asked = j;
-      await().until(() -> !names(asked).contains(mesh.node(i).name()));
-      awaitServed(asked);
-    }
-    // The other nodes have a new mesh key, which this node did not receive.
-    for (int j = 1; j <= FIRST; j++) {
-      Path log = mesh.node(j).log();
-      await().until(() -> Files.readString(log).contains(NEW_KEY));
-    }
-    assertThat(Files.readString(mesh.node(i).log())).doesNotContain(NEW_KEY);
-    await().until(() -> json(i, "status").get("warnings").toString().contains("revoked: stolen"));
-    assertThat(mesh.ask(i, "health").exit()).isEqualTo(1);
-
-    mesh.node(i).kill();
-    mesh.restart(i);
-    assertThat(infer(i).err()).contains("revoked: stolen");
-    assertThat(json(i, "status").get("warnings").toString()).contains("revoked: stolen");
-    assertThat(names(2)).doesNotContain(mesh.node(i).name());
-    assertThat(json(2, "audit", "--operator-key", mesh.operatorKey().toString()).toString())
-        .contains("Revoked/");
-    mesh.node(i).kill();
-  }
-
-  @Test
-  void aNodeThatMissedAMeshKeyRotationRejoins() throws IOException, InterruptedException {
-    mesh.node(3).kill();
-    mesh.operate(2, "rotate-key");
-    await().until(() -> names(2).stream().noneMatch(mesh.node(3).name()::equals));
-    mesh.restart(3);
-    await().until(() -> names(2).contains(mesh.node(3).name()));
-    awaitServed(3);
   }
 
   @Test

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.v1.PolicyServiceGrpc;
 import io.rhizome.v1.PolicyStatusRequest;
@@ -37,11 +36,6 @@ final class MeshPolicy {
 
   MeshPolicy(LocalMesh mesh) {
     this.mesh = mesh;
-  }
-
-  /** Returns the output of {@code rhizome policy status --json} for a node. */
-  JsonNode status(int asked) throws IOException, InterruptedException {
-    return mesh.ask(asked, "policy", "status", "--json").orThrow().json();
   }
 
   /** Returns the local policy status of node i, or empty if it does not respond. */
@@ -106,7 +100,7 @@ final class MeshPolicy {
   }
 
   /** A file with a site of that name, in region eu. */
-  Path file(String site) throws IOException {
+  private Path file(String site) throws IOException {
     Path file = mesh.directory().resolve(site + ".yaml");
     return Files.writeString(
         file, "kind: Site\nname: %s\nspec:\n  tier: edge\n  region: eu\n".formatted(site));

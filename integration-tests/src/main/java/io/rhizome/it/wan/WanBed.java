@@ -130,12 +130,6 @@ public final class WanBed implements AutoCloseable {
     }
   }
 
-  /** Like {@link #cut}, for TCP between two sites, as a firewall does that lets datagrams pass. */
-  public void cutTcp(WanHost a, WanHost b) throws IOException, InterruptedException {
-    String both = "{ " + a.publicAddress() + ", " + b.publicAddress() + " }";
-    drop("ip saddr " + both + " ip daddr " + both + " ip protocol tcp");
-  }
-
   /**
    * Drops the data that a TCP port sends to other sites, until {@link #heal}. The port still
    * accepts connections and data.
@@ -148,7 +142,7 @@ public final class WanBed implements AutoCloseable {
     core.configure("nft add rule ip faults forward " + match + " drop");
   }
 
-  /** Undoes {@link #cut}, {@link #cutOneWay}, {@link #cutTcp} and {@link #silence}. */
+  /** Undoes {@link #cut}, {@link #cutOneWay} and {@link #silence}. */
   public void heal() throws IOException, InterruptedException {
     core.configure("nft flush chain ip faults forward");
     for (WanHost host : filteringHosts) {
