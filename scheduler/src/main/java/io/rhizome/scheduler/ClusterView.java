@@ -48,6 +48,14 @@ public interface ClusterView {
   }
 
   /**
+   * Returns the nodes that may lead around a broken link to a node, best first. Unlike the relay
+   * that the node's reachability names, they are not known to reach it.
+   */
+  default List<NodeId> detours(NodeId id) {
+    return List.of();
+  }
+
+  /**
    * Returns the prefill of the request that is being routed, at each holder. Empty if the request
    * has no prompt, or if the view belongs to no request.
    */

@@ -118,7 +118,7 @@ final class Eligibility {
       return forbidden;
     }
     if (node.reachability() instanceof Reachability.Via via) {
-      String relay = objectionToRelay(via.relay());
+      String relay = objectionToRelay(chooseRelay(node.id(), via));
       if (relay != null) {
         return relay;
       }
@@ -166,6 +166,17 @@ final class Eligibility {
       noteFull(estimate.queueNanos());
     }
     return slow;
+  }
+
+  /** Returns the relay that is known to reach a holder, or another if the request cannot use it. */
+  NodeId chooseRelay(NodeId holder, Reachability.Via via) {
+    if (objectionToRelay(via.relay()) == null) {
+      return via.relay();
+    }
+    return view.detours(holder).stream()
+        .filter(other -> objectionToRelay(other) == null)
+        .findFirst()
+        .orElse(via.relay());
   }
 
   private @Nullable String objectionToRelay(NodeId id) {

@@ -56,6 +56,11 @@ record PromptView(ClusterView view, Supplier<Map<NodeId, Prefill>> known) implem
   }
 
   @Override
+  public List<NodeId> detours(NodeId id) {
+    return view.detours(id);
+  }
+
+  @Override
   public RouteRules rules(Request request) {
     return view.rules(request);
   }

@@ -249,7 +249,7 @@ public final class PolicyRouting implements Routing {
     return rules(Request.entering(model, 0, 0)).closedFor("").objectionToPass(place(relay));
   }
 
-  @Override
+  /** True if every route that lets data be on a member also lets it pass through a relay. */
   public boolean mayCarry(Member member, Member relay) {
     Place there = place(member);
     Place passed = place(relay);

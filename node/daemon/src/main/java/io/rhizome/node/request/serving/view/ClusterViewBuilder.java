@@ -205,34 +205,19 @@ public final class ClusterViewBuilder {
 
     private NodeView peer(Member member) {
       boolean suspect = member.status() == Member.Status.SUSPECT;
+      // A connection through a relay replaces forwarding by it.
       Reachability path =
-          member.reachability() instanceof Reachability.Via via
-              ? indirectPath(member, via)
+          member.reachability() instanceof Reachability.Via && !relays(member.id()).isEmpty()
+              ? Reachability.DIRECT
               : member.reachability();
       return peerStats.learnt(
           nowNanos, NodeView.unheard(member.id(), suspect, path, member.rttNanos(), place(member)));
     }
 
-    private Reachability indirectPath(Member member, Reachability.Via via) {
-      if (!relays(member.id()).isEmpty()) {
-        return Reachability.DIRECT; // A connection through a relay replaces forwarding by it.
-      }
-      // Gossip knows no routes, so its helper may be in a zone that they exclude.
-      return mayCarry(member, via.relay())
-          ? via
-          : PeerPaths.detours(index.members, member).stream()
-              .filter(relay -> mayCarry(member, relay))
-              .findFirst()
-              .map(Reachability.Via::new)
-              .orElse(via);
-    }
-
-    private boolean mayCarry(Member member, NodeId relay) {
-      return index
-          .members
-          .member(relay)
-          .filter(other -> routing.mayCarry(member, other))
-          .isPresent();
+    @Override
+    public List<NodeId> detours(NodeId id) {
+      Member member = index.members.members().get(id);
+      return member == null ? List.of() : PeerPaths.detours(index.members, member);
     }
 
     @Override

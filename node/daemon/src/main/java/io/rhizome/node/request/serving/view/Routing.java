@@ -30,9 +30,4 @@ public interface Routing {
 
   /** Returns a member's location, with the price of traffic from the site of {@code from}. */
   Place place(Member member, Member from);
-
-  /** True if every route that lets data be on a member also lets it pass through a relay. */
-  default boolean mayCarry(Member member, Member relay) {
-    return true;
-  }
 }
