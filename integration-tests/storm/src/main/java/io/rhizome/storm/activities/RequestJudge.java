@@ -116,7 +116,9 @@ final class RequestJudge {
 
   private void judgeFailure(Inference request, Reach reach, Duration took) {
     world.journal().note("FAILED " + request);
-    if (!UNAVAILABLE.contains(request.answer().status())) {
+    int status = request.answer().status();
+    boolean mayLackRelayInZone = status == 403 && request.model().startsWith(Zone.PREFIX);
+    if (!UNAVAILABLE.contains(status) && !mayLackRelayInZone) {
       world.violation("a request fails with a true reason", request + " during " + reach);
       return;
     }
