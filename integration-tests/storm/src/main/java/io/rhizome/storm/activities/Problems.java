@@ -65,7 +65,7 @@ public final class Problems implements Activity {
     }
     ListedProblems listed = ListedProblems.at(stage.mesh(), node).orElse(null);
     for (Outage outage : due) {
-      if (listed != null && !outage.isOver() && isDue(outage, node)) {
+      if (listed != null && isDue(outage, node)) {
         judge(outage, node, listed);
       }
     }
@@ -75,6 +75,7 @@ public final class Problems implements Activity {
   private boolean isDue(Outage outage, MeshNode asked) {
     Duration since = world.now().minus(symptom(outage).bound());
     return !outage.subjects().isEmpty()
+        && !outage.isEnding()
         && outage.start().compareTo(since) <= 0
         && !concernsRemovedNode(outage)
         && stage.wasReachable(asked, asked, since.plus(Stage.GRACE));

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
@@ -36,6 +37,9 @@ public final class Remedies implements Activity {
   /** The commands that change nothing. */
   private static final Pattern INSPECTS = Pattern.compile("(\\w+ )?status\\b.*|pipeline tail .*");
 
+  /** A node's name or short id. A command is tried for only one node. */
+  private static final Pattern NODE = Pattern.compile("node-\\d+|\\b[a-z2-7]{8}$");
+
   /** A port of the storm's own virtual host, on which nothing listens. */
   private static final String NO_NODE = "127.0.0.1:1";
 
@@ -50,7 +54,7 @@ public final class Remedies implements Activity {
   /** The outcome of one attempt to mend a problem. */
   private enum Outcome {
     MENDED,
-    /** The command refused, because models or results would be lost. */
+    /** The command refused, because models, results or the majority would be lost. */
     REFUSED,
     FAILED
   }
@@ -79,14 +83,17 @@ public final class Remedies implements Activity {
             "pause",
             node + " is paused",
             () -> {
-              command.await(Mesh.COMMAND_LIMIT).orThrow();
-              mendSoon("node-paused", node);
+              if (command.await(Mesh.COMMAND_LIMIT).succeeded()) {
+                mendSoon("node-paused", node, () -> stage.members().contains(node));
+              } else if (stage.members().contains(node)) {
+                command.orThrow();
+              }
             })
         .stops(List.of(node))
         .namedBy(List.of(node.name()));
   }
 
-  /** A machine is gone for good. It is repaired after all if its retirement would lose data. */
+  /** A machine is gone for good. It is repaired after all if its retirement is refused. */
   private Outage lose(MeshNode node) {
     stage.remove(node);
     node.host().powerOff();
@@ -94,7 +101,7 @@ public final class Remedies implements Activity {
             "process",
             node + " is lost",
             () -> {
-              if (mendSoon("node-absent", node) != Outcome.MENDED) {
+              if (mendSoon("node-absent", node, () -> true) != Outcome.MENDED) {
                 stage.keep(node);
                 ProcessFaults.restart(stage, List.of(node));
               }
@@ -102,10 +109,13 @@ public final class Remedies implements Activity {
         .stops(List.of(node));
   }
 
-  /** Tries to mend a problem until other faults let that succeed. */
-  private Outcome mendSoon(String kind, MeshNode subject) {
+  /** Tries to mend a problem until other faults let that succeed, or it is not wanted. */
+  private Outcome mendSoon(String kind, MeshNode subject, BooleanSupplier wanted) {
     Duration lastStorm = world.now();
     while (world.now().minus(lastStorm).compareTo(CALM_LIMIT) < 0) {
+      if (!wanted.getAsBoolean()) {
+        return Outcome.FAILED;
+      }
       Outcome outcome =
           Stage.pick(stage.running(), random)
               .map(via -> mend(kind, subject, via))
@@ -128,8 +138,8 @@ public final class Remedies implements Activity {
       return over ? Outcome.MENDED : Outcome.FAILED;
     }
     Program command = stage.mesh().operate(via, line.split(" ", -1));
-    if (!command.succeeded() && command.err().contains("accept the loss")) {
-      world.reached("a remedy refuses to lose data");
+    if (!command.succeeded() && isRefusal(command)) {
+      world.reached("a retirement is refused, and the node is started");
       return Outcome.REFUSED;
     }
     if (command.succeeded()) {
@@ -142,6 +152,13 @@ public final class Remedies implements Activity {
       world.violation(PROMISE, kind + " of " + subject + " is still listed after " + command);
     }
     return command.succeeded() ? Outcome.MENDED : Outcome.FAILED;
+  }
+
+  /** A second node that is gone for good may have been a voter too. */
+  private boolean isRefusal(Program command) {
+    boolean twoAreGone = stage.mesh().nodes().size() - stage.members().size() > 1;
+    return command.err().contains("accept the loss")
+        || (twoAreGone && command.err().contains("no majority"));
   }
 
   /** Whether there was any fault since a time, besides the one that is being mended. */
@@ -186,18 +203,14 @@ public final class Remedies implements Activity {
   }
 
   private void tryNewCommands(MeshNode via) {
-    ListedProblems.at(stage.mesh(), via).stream()
-        .flatMap(listed -> listed.problems().stream())
-        .forEach(
-            problem -> {
-              for (String line : problem.commands()) {
-                if (tried.add(
-                    problem.kind() + " " + line.replaceAll("node-\\d+|\\b[a-z2-7]{8}$", "NODE"))) {
-                  world.reached("a remedy is tried: " + problem.kind());
-                  tryCommand(line, via);
-                }
-              }
-            });
+    for (ListedProblems.Entry problem : problemsAt(via)) {
+      for (String line : problem.commands()) {
+        if (tried.add(problem.kind() + " " + NODE.matcher(line).replaceAll("NODE"))) {
+          world.reached("a remedy is tried: " + problem.kind());
+          tryCommand(line, via);
+        }
+      }
+    }
   }
 
   private void tryCommand(String line, MeshNode via) {
@@ -228,7 +241,7 @@ public final class Remedies implements Activity {
     command.process().kill();
   }
 
-  /** Certifies the nodes that have moved, as their problems ask. */
+  /** Certifies the nodes that have moved, and accepts the verdict of a reverted rollout. */
   @Override
   public List<String> unmet() {
     List<String> unmet = new ArrayList<>();
@@ -238,7 +251,19 @@ public final class Remedies implements Activity {
         unmet.add(node + " lacked a certificate: " + mend("certificate-address", node, via));
       }
     }
+    for (ListedProblems.Entry problem : problemsAt(via)) {
+      for (String line : problem.commands()) {
+        if (problem.kind().equals("rollout-reverted") && line.startsWith("rollout revert ")) {
+          world.reached("a remedy accepts a rollout's verdict");
+          unmet.add("a verdict was open: " + stage.mesh().operate(via, line.split(" ", -1)));
+        }
+      }
+    }
     return unmet;
+  }
+
+  private List<ListedProblems.Entry> problemsAt(MeshNode node) {
+    return ListedProblems.at(stage.mesh(), node).map(ListedProblems::problems).orElse(List.of());
   }
 
   private boolean hasMoved(MeshNode node) {

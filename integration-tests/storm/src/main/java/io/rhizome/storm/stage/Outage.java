@@ -22,6 +22,7 @@ public final class Outage {
   private final Set<List<MeshNode>> cut = new LinkedHashSet<>();
   private final List<String> subjects = new ArrayList<>();
   private Duration start = Duration.ZERO;
+  private boolean curing;
   private @Nullable Duration end;
 
   /**
@@ -96,6 +97,11 @@ public final class Outage {
     return start;
   }
 
+  /** Whether the cure has begun. The mesh may see the fault's end before the cure returns. */
+  public boolean isEnding() {
+    return curing;
+  }
+
   public boolean isOver() {
     return end != null;
   }
@@ -113,6 +119,7 @@ public final class Outage {
   /** Cures the fault. */
   public void end(World world) throws Exception {
     world.journal().note("CURE " + text);
+    curing = true;
     try {
       cure.run();
     } finally {
