@@ -41,6 +41,7 @@ import java.util.function.Function;
 public final class Storm implements Scenario {
   private static final List<String> SITES = List.of("a", "a", "b", "b", "c", "c");
   private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(6);
+  private static final Duration END_LIMIT = Duration.ofMinutes(20);
   private static final Duration CHECK_PAUSE = Duration.ofSeconds(10);
 
   /** The activities by name. They are set up in this order. */
@@ -90,7 +91,10 @@ public final class Storm implements Scenario {
     world.pass(Duration.ofMinutes(Long.parseLong(world.option("minutes").orElseThrow())));
     world.journal().note("CALM");
     stage.calm();
-    running.forEach(CompletableFuture::join);
+    if (!world.await(END_LIMIT, () -> running.stream().allMatch(CompletableFuture::isDone))) {
+      throw new IllegalStateException(
+          "an activity or a fault has not ended " + END_LIMIT + " after the storm");
+    }
     awaitRecovery(world, activities);
   }
 

@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -31,6 +32,9 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     showDefaultValues = true)
 public final class Storms implements Callable<Integer> {
+  /** The most failed runs whose directories stay. The others can be replayed. */
+  private static final int MAX_FAILED_KEPT = 10;
+
   @Option(names = "--seed", description = "The first seed.")
   long first = 1;
 
@@ -74,6 +78,7 @@ public final class Storms implements Callable<Integer> {
 
   private final SortedMap<String, Integer> reached = new TreeMap<>();
   private final PrintWriter out;
+  private final AtomicInteger failedRuns = new AtomicInteger();
   private int violations;
   private long virtualSeconds;
   private long realNanos;
@@ -141,7 +146,7 @@ public final class Storms implements Callable<Integer> {
     }
     WorldJvm.Result result =
         WorldJvm.play(Storm.class, seed, coverage == null ? null : coverage.file(), options);
-    if (result.passed() && !keep && !trace) {
+    if (result.passed() ? !keep && !trace : failedRuns.incrementAndGet() > MAX_FAILED_KEPT) {
       result.delete();
     }
     return result;

@@ -110,7 +110,7 @@ public final class WorldJvm {
     }
 
     public boolean passed() {
-      return status == 0;
+      return status == 0 && !history().isEmpty();
     }
 
     /** The lines that say what went wrong. */

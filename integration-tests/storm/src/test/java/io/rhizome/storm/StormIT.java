@@ -38,7 +38,7 @@ final class StormIT {
     List<String> histories = new ArrayList<>();
     for (long seed : List.of(1, 1, 2)) {
       WorldJvm.Result result = WorldJvm.play(WorldChecks.class, seed, null, List.of());
-      assertThat(result.status()).as(result.failures()).isZero();
+      assertThat(result.passed()).as(result.failures()).isTrue();
       histories.add(result.history());
       result.delete();
     }

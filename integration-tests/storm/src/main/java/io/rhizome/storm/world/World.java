@@ -158,7 +158,7 @@ public final class World {
   private void guarded(Work work) {
     try {
       work.run();
-    } catch (Exception | AssertionError | LinkageError e) {
+    } catch (Exception | AssertionError | LinkageError | VirtualMachineError e) {
       violation("the scenario runs", Journal.trace(e));
     }
   }
