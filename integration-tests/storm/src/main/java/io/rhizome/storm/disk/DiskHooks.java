@@ -67,7 +67,14 @@ public final class DiskHooks {
   private static boolean creating;
   private static boolean unwatched;
 
-  private record Opened(Path path, DiskFile file) {}
+  private record Opened(Path path, DiskFile file, boolean syncsWrites) {
+    void beforeWrite(long size, long position, long length) throws IOException {
+      file.beforeWrite(path, size, position, length);
+      if (syncsWrites) {
+        file.sync();
+      }
+    }
+  }
 
   private DiskHooks() {}
 
@@ -95,7 +102,9 @@ public final class DiskHooks {
       throws IOException {
     VirtualDisk disk = writes(options) ? VirtualDisk.of(path) : null;
     if (disk != null && Files.exists(path)) {
-      watch((Closeable) channel, new Opened(path, disk.file(path, creating)), channel);
+      boolean syncs =
+          options.contains(StandardOpenOption.DSYNC) || options.contains(StandardOpenOption.SYNC);
+      watch((Closeable) channel, new Opened(path, disk.file(path, creating), syncs), channel);
     }
     return channel;
   }
@@ -123,7 +132,8 @@ public final class DiskHooks {
       throws IOException {
     VirtualDisk disk = mode.equals("r") || unwatched ? null : VirtualDisk.of(name.toPath());
     if (disk != null) {
-      Opened opened = new Opened(name.toPath(), disk.file(name.toPath(), creating));
+      Opened opened =
+          new Opened(name.toPath(), disk.file(name.toPath(), creating), !mode.equals("rw"));
       watch(file, opened, file, file.getFD(), file.getChannel());
     }
   }
@@ -191,7 +201,7 @@ public final class DiskHooks {
   private static void writeFile(RandomAccessFile file, int length) throws IOException {
     Opened opened = OPENED.get(file);
     if (opened != null) {
-      opened.file.beforeWrite(opened.path, file.length(), file.getFilePointer(), length);
+      opened.beforeWrite(file.length(), file.getFilePointer(), length);
     }
   }
 
@@ -201,7 +211,7 @@ public final class DiskHooks {
     Opened opened = OPENED.get(channel);
     if (opened != null) {
       long at = position < 0 ? channel.position() : position;
-      opened.file.beforeWrite(opened.path, channel.size(), at, length);
+      opened.beforeWrite(channel.size(), at, length);
     }
   }
 
