@@ -21,6 +21,8 @@ import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A bounded first-in, first-out queue of byte records in a directory of its own.
@@ -29,10 +31,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>A batch is on disk when {@link #append} returns, unless the queue is one that drops
  *       records. A crash during the call keeps the first records of the batch or none, and never a
  *       part of one.
- *   <li>A record is read until it is acknowledged. A crash may undo the last acknowledgement, so
- *       delivery is at least once.
+ *   <li>A record is read until it is acknowledged. A restart may undo the last acknowledgement, and
+ *       those that the disk did not take, so delivery is at least once.
  *   <li>Appends leave the {@link DiskReserve} free, but for {@value #RESERVE_USE_BYTES} bytes.
- *       Reading and acknowledging work on a full disk too.
+ *       Reading and acknowledging work on a full or read-only disk too.
  *   <li>Each record that is lost is counted.
  * </ul>
  *
@@ -41,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  * than the bound.
  */
 public final class DiskQueue {
+  private static final Logger log = LoggerFactory.getLogger(DiskQueue.class);
+
   /** The bound is split into this many files. A full queue drops one file at a time. */
   private static final int SEGMENTS = 16;
 
@@ -335,7 +339,17 @@ public final class DiskQueue {
       return;
     }
     try {
-      writeCursor(sequence + 1);
+      saveProgress(sequence + 1);
+    } catch (IOException e) {
+      // The disk has its own problem. The next acknowledgement covers this one.
+      log.debug("a restart would repeat records of {}: {}", directory, e.toString());
+    }
+  }
+
+  /** Moves the cursor, and deletes the files before it. */
+  private void saveProgress(long cursor) throws IOException {
+    try {
+      writeCursor(cursor);
     } finally {
       // The last file stays unless it is full: creating a file costs a further forced write.
       while (!segments.isEmpty()

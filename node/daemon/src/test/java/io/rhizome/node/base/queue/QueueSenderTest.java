@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.base.outbound.HttpAnswer;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class QueueSenderTest {
   private final List<String> arrived = new ArrayList<>();
   private final List<String> givenUp = new ArrayList<>();
+  private final Path directory;
   private final DiskQueue queue;
   private final QueueSender sender;
   private Function<List<String>, HttpAnswer> receiver = QueueSenderTest::refuseBad;
@@ -30,6 +32,7 @@ class QueueSenderTest {
   private long nowNanos;
 
   QueueSenderTest(@TempDir Path directory) throws IOException {
+    this.directory = directory;
     queue = DiskQueue.open(directory, 1 << 20, DiskQueue.WhenFull.REFUSE);
     Outlet outlet =
         new Outlet() {
@@ -91,6 +94,17 @@ class QueueSenderTest {
     run(6);
     assertThat(arrived).isEqualTo(numbered("r", 20));
     assertThat(givenUp).isEmpty();
+    assertThat(sender.failure(Duration.ZERO)).isEmpty();
+  }
+
+  @Test
+  void aDiskThatTakesNoCursorNeitherSlowsTheDeliveryNorBlamesTheReceiver() throws Exception {
+    append(numbered("r", 20));
+    Files.delete(directory.resolve("cursor"));
+    Files.createDirectory(directory.resolve("cursor"));
+    run(1);
+
+    assertThat(arrived).isEqualTo(numbered("r", 20));
     assertThat(sender.failure(Duration.ZERO)).isEmpty();
   }
 
