@@ -224,11 +224,20 @@ final class AlertRounds {
               name,
               new BackgroundTask(
                   ports.deliveries(),
-                  () -> ports.policy().get().receiver(name).ifPresent(outbox::deliver)));
+                  () -> ports.policy().get().receiver(name).ifPresent(to -> deliver(outbox, to))));
         } catch (IOException e) {
           log.error("the queue of receiver {} cannot be opened: {}", name, e.toString());
         }
       }
+    }
+  }
+
+  /** Tells the heirs at once what was sent, because this node may be gone before the next round. */
+  private void deliver(AlertOutbox outbox, AlertReceiver receiver) {
+    long sentBefore = outbox.sent.sum();
+    outbox.deliver(receiver);
+    if (outbox.sent.sum() > sentBefore) {
+      exchange.share(new AlertOwners(ports.reports().owners()), ports.wallMillis().getAsLong());
     }
   }
 

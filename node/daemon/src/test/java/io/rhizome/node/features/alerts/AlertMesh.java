@@ -91,6 +91,9 @@ final class AlertMesh {
   /** Tests whether a node reaches a receiver. */
   BiPredicate<String, String> reaches = (node, receiver) -> true;
 
+  /** The deliveries that a round has started. They end after it, as on a real node. */
+  private final List<Runnable> deliveries = new ArrayList<>();
+
   private final Path directory;
   private final Map<String, AlertRounds> nodes = new TreeMap<>();
   private final Map<String, ProblemTimer> timers = new HashMap<>();
@@ -121,7 +124,7 @@ final class AlertMesh {
                 (kind, subject, site, text, occurrence) -> events.add(text),
                 (peer, request) -> ask(name, peer, request),
                 (receiver, notices) -> receive(name, receiver, notices),
-                Runnable::run,
+                deliveries::add,
                 () -> nowMillis + clockErrorMillis.getOrDefault(name, 0L))));
   }
 
@@ -152,7 +155,11 @@ final class AlertMesh {
   private void runRound(String name, AlertRounds node) {
     try {
       node.runRound();
+      while (!deliveries.isEmpty()) {
+        deliveries.remove(0).run();
+      }
     } catch (Crash e) {
+      deliveries.clear();
       dead.add(name);
     }
   }

@@ -85,9 +85,11 @@ class AlertResolutionTest {
   }
 
   @Test
-  void anHeirResolvesAnAlertThatOnlyARetiredOwnerKnew() {
+  void anHeirResolvesAnAlertThatAnOwnerSentInItsLastRound() {
     mesh.local.put(first, CAP);
-    mesh.run(40);
+    for (int round = 0; round < 20 && mesh.told.isEmpty(); round++) {
+      mesh.run(2);
+    }
     mesh.retire(first);
     mesh.run(300);
 
