@@ -29,9 +29,9 @@ final class AlertOwnerRestarts implements Fault {
   /** The first owner returns after the second has sent its copy, and before it resolves that. */
   private static final Duration RETURN_DELAY = Duration.ofSeconds(20);
 
-  private final Function<MeshNode, Optional<String>> sender;
+  private final Function<String, Optional<String>> sender;
 
-  /** The hosts that have logged the alert of the absent node. */
+  /** The hosts that have logged the alert of the absent site. */
   private final Set<Host> owners = new HashSet<>();
 
   private String subject = "";
@@ -39,15 +39,15 @@ final class AlertOwnerRestarts implements Fault {
   /**
    * Creates the fault.
    *
-   * @param sender gives the node that reported a node's absence, while that alert is open
+   * @param sender gives the node that reported a site's absence, while that alert is open
    */
-  AlertOwnerRestarts(World world, Function<MeshNode, Optional<String>> sender) {
+  AlertOwnerRestarts(World world, Function<String, Optional<String>> sender) {
     this.sender = sender;
     world
         .journal()
         .onLog(
             event -> {
-              if (event.getFormattedMessage().contains("fired: node-absent " + subject + " ")) {
+              if (event.getFormattedMessage().contains("fired: site-absent " + subject + " ")) {
                 owners.add(Host.current());
               }
             });
@@ -57,16 +57,20 @@ final class AlertOwnerRestarts implements Fault {
   @Override
   public Optional<Outage> strike(Stage stage, Random random) throws Exception {
     World world = stage.world();
-    MeshNode absent = Stage.pick(stage.untouched(), random).orElse(null);
-    if (absent == null || sender.apply(absent).isPresent()) {
+    // An absent node would leave only one owner in a region of two.
+    String site = Stage.pick(stage.mesh().sites(), random).orElseThrow();
+    List<MeshNode> absent = stage.at(site);
+    if (absent.isEmpty()
+        || !stage.untouched().containsAll(absent)
+        || sender.apply(site).isPresent()) {
       return Optional.empty();
     }
-    subject = absent.name();
+    subject = site;
     owners.clear();
-    Outage cause = stage.record(turnOff(stage, absent, random));
-    world.await(NOTICE_LIMIT, () -> sender.apply(absent).isPresent() || !stage.isStormy());
+    Outage cause = stage.record(ProcessFaults.cutPower(stage, absent, random));
+    world.await(NOTICE_LIMIT, () -> sender.apply(site).isPresent() || !stage.isStormy());
     world.await(OWNERS_DIFFER, () -> owners.size() > 1);
-    String firstName = sender.apply(absent).orElse("");
+    String firstName = sender.apply(site).orElse("");
     MeshNode second =
         stage.untouched().stream()
             .filter(node -> owners.contains(node.host()) && !node.name().equals(firstName))
@@ -78,7 +82,7 @@ final class AlertOwnerRestarts implements Fault {
     }
     Outage ofSecond = stage.record(turnOff(stage, second, random));
     cause.end(world);
-    world.await(NOTICE_LIMIT, () -> sender.apply(absent).isEmpty() || !stage.isStormy());
+    world.await(NOTICE_LIMIT, () -> sender.apply(site).isEmpty() || !stage.isStormy());
     MeshNode first =
         stage.untouched().stream()
             .filter(node -> node.name().equals(firstName))

@@ -66,7 +66,7 @@ public final class Alerts implements Activity {
   /** An outage that has kept a node away for so long that an alert is due. */
   private record Absence(MeshNode node, Outage outage) {}
 
-  private record Notice(JsonNode alert, String sender, Duration arrival) {
+  private record Notice(JsonNode alert, String sender, Duration arrival, boolean sentWhileLeaving) {
     boolean isFiring() {
       return alert.path("status").asText().equals("firing");
     }
@@ -133,8 +133,9 @@ public final class Alerts implements Activity {
   }
 
   private void onMessage(JsonNode message) {
-    Notice notice =
-        new Notice(message.at("/alerts/0"), message.path("sender").asText(), world.now());
+    String sender = message.path("sender").asText();
+    boolean leaving = !stage.members().contains(node(sender));
+    Notice notice = new Notice(message.at("/alerts/0"), sender, world.now(), leaving);
     world.journal().note("gets from " + notice.sender() + ": " + message.path("text").asText());
     Notice last = latest.put(notice.alert().path("fingerprint").asText(), notice);
     if (notice.isFiring()) {
@@ -156,12 +157,38 @@ public final class Alerts implements Activity {
     MeshNode sender = node(firing.sender());
     if (stage.wasReachable(sender, node(end.sender()), end.arrival())
         && !mayHoldAgain(firing, end.arrival())
-        && stage.outagesSince(Duration.ZERO).stream()
-            .noneMatch(one -> one.kind().equals("clock"))) {
+        && !mayHaveWrongTimes(end, firing)) {
       world.violation("no alert fires after its end", firing + " follows " + end);
     } else {
       world.reached("a fault reopens an alert");
     }
+  }
+
+  /** Whether one of the senders had a wrong clock, since the cause of the alert's end. */
+  private boolean mayHaveWrongTimes(Notice end, Notice firing) {
+    return stage.outagesSince(end.arrival().minus(REPORT_DELAY)).stream()
+        .filter(outage -> outage.kind().equals("clock"))
+        .flatMap(outage -> outage.victims().stream())
+        .anyMatch(node -> List.of(end.sender(), firing.sender()).contains(node.name()));
+  }
+
+  /**
+   * A sender tells its heirs of a notice after the receiver has taken it. If it cannot, because it
+   * is revoked or out of reach, and never returns, no node knows that a resolution is due.
+   */
+  private boolean isKnownToNoMember(Notice notice) {
+    MeshNode sender = node(notice.sender());
+    Duration from = notice.arrival().minus(Stage.GRACE);
+    Duration to = notice.arrival().plusSeconds(1);
+    return !stage.members().contains(sender)
+        && (notice.sentWhileLeaving()
+            || stage.outagesSince(from).stream()
+                .filter(outage -> outage.overlaps(from, to))
+                .anyMatch(
+                    outage ->
+                        outage.isDown(sender)
+                            || mesh.nodes().stream()
+                                .anyMatch(node -> outage.separates(sender, node))));
   }
 
   private boolean mayHoldAgain(Notice firing, Duration since) {
@@ -170,10 +197,10 @@ public final class Alerts implements Activity {
         : !stage.outagesSince(since.minus(REPORT_DELAY)).isEmpty();
   }
 
-  private Optional<String> senderOfAbsence(MeshNode node) {
+  private Optional<String> senderOfAbsence(String site) {
     return latest.values().stream()
-        .filter(notice -> notice.isFiring() && notice.label("kind").equals("node-absent"))
-        .filter(notice -> notice.coversAbsenceOf(node))
+        .filter(notice -> notice.isFiring() && notice.label("kind").equals("site-absent"))
+        .filter(notice -> notice.label("subject").equals(site))
         .map(Notice::sender)
         .findFirst();
   }
@@ -186,7 +213,7 @@ public final class Alerts implements Activity {
   public List<String> unmet() {
     List<String> unmet = new ArrayList<>();
     latest.values().stream()
-        .filter(Notice::isFiring)
+        .filter(notice -> notice.isFiring() && !isKnownToNoMember(notice))
         .forEach(notice -> unmet.add("an alert is not resolved: " + notice));
     absences.stream()
         .filter(absence -> !wasReported(absence))
