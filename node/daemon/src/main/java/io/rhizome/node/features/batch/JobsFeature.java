@@ -217,12 +217,24 @@ public final class JobsFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
-    return site.warning().filter(fault -> enabled).stream()
-        .map(
-            fault ->
-                ProblemKind.JOBS_UNAVAILABLE.ofThisNode(
-                    fault, "jobs wait until a majority of the site's nodes can reach each other"))
-        .toList();
+    List<Problem> problems = new ArrayList<>();
+    if (enabled) {
+      // Peers of release 0.3 tell their clocks only to the job store, and not with their reports.
+      clock
+          .warning()
+          .ifPresent(
+              fault ->
+                  problems.add(
+                      ProblemKind.CLOCK_WRONG.ofThisNode(fault, "NTP keeps clocks right")));
+      site.warning()
+          .ifPresent(
+              fault ->
+                  problems.add(
+                      ProblemKind.JOBS_UNAVAILABLE.ofThisNode(
+                          fault,
+                          "jobs wait until a majority of the site's nodes can reach each other")));
+    }
+    return problems;
   }
 
   @Override

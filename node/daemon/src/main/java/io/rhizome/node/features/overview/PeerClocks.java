@@ -10,17 +10,21 @@ import io.rhizome.node.reports.ReportingNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Compares this node's wall clock with those of the peers with which it exchanges reports.
  *
  * <p>Reports are filed by the minute, so nobody reads the problems that a node with a wrong clock
  * reports. Its peers therefore report that clock. A node takes its own clock for the wrong one if
- * most of the compared clocks, itself included, differ from it. Thread-safe; does not block.
+ * most of the compared clocks, itself included, differ from it. In a tie, the problem names both
+ * nodes. Thread-safe; does not block.
  */
 final class PeerClocks {
   /** Far more than a call takes. Beyond this, a node's reports miss the minutes that are read. */
@@ -70,18 +74,16 @@ final class PeerClocks {
                   .formatted(self.name(), toSecond(Instant.ofEpochMilli(ownMillis))),
               "set it; NTP keeps it right"));
     }
-    List<Problem> ofPeers = new ArrayList<>();
-    List<Problem> ofSelf = new ArrayList<>();
-    readings.forEach(
-        (id, reading) -> {
-          if (reading.differs()) {
-            ReportingNode peer = owners.node(id).orElseThrow();
-            ofPeers.add(describe(peer, reading.peer(), self, reading.own()));
-            ofSelf.add(describe(self, reading.own(), peer, reading.peer()));
-          }
-        });
-    boolean outvoted = 2 * ofSelf.size() > readings.size() + 1;
-    return outvoted ? List.of(ofSelf.get(0)) : ofPeers.stream().limit(MAX_PROBLEMS).toList();
+    List<NodeId> differing =
+        readings.entrySet().stream()
+            .filter(entry -> entry.getValue().differs())
+            .map(Map.Entry::getKey)
+            .toList();
+    int agreeing = readings.size() - differing.size() + 1;
+    return differing.stream()
+        .limit(differing.size() > agreeing ? 1 : MAX_PROBLEMS)
+        .map(id -> describe(owners.node(id).orElseThrow(), agreeing - differing.size()))
+        .toList();
   }
 
   private boolean counts(NodeId id, Reading reading, ReportOwners owners, long nowNanos) {
@@ -93,14 +95,23 @@ final class PeerClocks {
         .isPresent();
   }
 
-  private static Problem describe(
-      ReportingNode wrong, Instant wrongTime, ReportingNode other, Instant otherTime) {
-    return ProblemKind.CLOCK_WRONG.of(
-        wrong.name(),
-        wrong.site(),
+  /**
+   * Describes the difference from a peer's clock.
+   *
+   * @param lead the clocks that agree with this node's, less those that differ
+   */
+  private Problem describe(ReportingNode peer, int lead) {
+    Reading reading = Objects.requireNonNull(readings.get(peer.id()));
+    String summary =
         "the clock of node %s said %s when that of node %s said %s"
-            .formatted(wrong.name(), toSecond(wrongTime), other.name(), toSecond(otherTime)),
-        REMEDY);
+            .formatted(peer.name(), toSecond(reading.peer()), self.name(), toSecond(reading.own()));
+    if (lead == 0) {
+      String pair = Stream.of(self.name(), peer.name()).sorted().collect(Collectors.joining("/"));
+      return ProblemKind.CLOCK_WRONG.of(
+          pair, self.site().equals(peer.site()) ? self.site() : "", summary, REMEDY);
+    }
+    ReportingNode wrong = lead > 0 ? peer : self;
+    return ProblemKind.CLOCK_WRONG.of(wrong.name(), wrong.site(), summary, REMEDY);
   }
 
   private static Instant toSecond(Instant time) {

@@ -50,6 +50,7 @@ class PeerClocksTest {
   void namesBothClocksIfThereIsNoThird() {
     read(NEAR, AHEAD);
 
+    assertThat(blamedAfter(Duration.ZERO)).containsExactly("near/self");
     assertThat(clocks.problems(OWNERS, NOW, 0))
         .extracting(Problem::summary)
         .containsExactly(
@@ -73,7 +74,7 @@ class PeerClocksTest {
     read(SHIP, AHEAD);
     read(AWAY, AHEAD);
 
-    assertThat(blamedAfter(Duration.ofMinutes(3))).containsExactly("ship-1");
+    assertThat(blamedAfter(Duration.ofMinutes(3))).containsExactly("self/ship-1");
     assertThat(blamedAfter(Duration.ofMinutes(4))).isEmpty();
   }
 
