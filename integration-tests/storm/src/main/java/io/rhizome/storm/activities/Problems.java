@@ -138,8 +138,10 @@ public final class Problems implements Activity {
   }
 
   private boolean isExcused(Outage outage, MeshNode asked, ListedProblems listed) {
-    // A node that is cut off says that, in place of all that it cannot see.
-    if (listed.find("site-cut-off", asked.site()).isPresent()) {
+    // A node that is cut off says that, in place of the faults of other sites.
+    List<String> words = wordsAt(asked, outage);
+    if (listed.find("site-cut-off", asked.site()).isPresent()
+        && stage.at(asked.site()).stream().noneMatch(node -> words.contains(node.name()))) {
       return true;
     }
     Symptom symptom = symptom(outage);
@@ -153,6 +155,10 @@ public final class Problems implements Activity {
     // A detour counts its time anew after any disturbance, and a NAT at either end hides it.
     if (outage.kind().equals("link")) {
       return true;
+    }
+    // A node knows its own disk, address and pause, whatever else fails.
+    if (outage.victims().equals(Set.of(asked)) && !outage.kind().equals("clock")) {
+      return false;
     }
     // The list must then say that it is incomplete, or why.
     return !listed.missing().isEmpty()
