@@ -3,6 +3,7 @@ package io.rhizome.storm;
 
 import io.rhizome.storm.activities.Alerts;
 import io.rhizome.storm.activities.Chats;
+import io.rhizome.storm.activities.Downloads;
 import io.rhizome.storm.activities.Events;
 import io.rhizome.storm.activities.Logs;
 import io.rhizome.storm.activities.Members;
@@ -50,6 +51,7 @@ public final class Storm implements Scenario {
     all.put("members", Members::new);
     all.put("serving", Serving::new);
     all.put("pushes", Pushes::new);
+    all.put("downloads", Downloads::new);
     all.put("chats", Chats::new);
     all.put("pipelines", Pipelines::new);
     all.put("alerts", Alerts::new);

@@ -74,7 +74,7 @@ public final class Serving implements Activity {
     Zone.apply(stage);
     PlainModel.provide(stage);
     List<MeshNode> lasting = PlainModel.holders(stage);
-    confine(LONE, lasting.get(0));
+    LONE.pushAsOnlyCopy(stage, lasting.get(0));
     place(Upgrade.OLD, lasting.get(0));
     place(RESIDENT, lasting.get(1));
     if (!world.await(SET_UP_LIMIT, () -> findWrongCopies().isEmpty())) {
@@ -83,14 +83,6 @@ public final class Serving implements Activity {
     lasting.forEach(node -> judge.addPinnedHolder(PlainModel.MODEL.name(), node));
     judge.addPinnedHolder(LONE.name(), lasting.get(0));
     stage.members().forEach(judge::addEntry);
-  }
-
-  /** Pins a model at one node, and lets placement make no other copy. */
-  private void confine(LinearModel model, MeshNode node) throws IOException {
-    String placement =
-        "{kind: Placement, name: %1$s, spec: {model: %1$s, nodes: 'name = \"%2$s\"'}}";
-    stage.mesh().apply(node, placement.formatted(model.name(), node.name())).orThrow();
-    model.push(stage, node).orThrow();
   }
 
   /** Leaves a model to placement. Its files stay on a node that never leaves the mesh. */

@@ -30,6 +30,14 @@ public record LinearModel(String name, long factor, int paddingBytes) {
     return stage.mesh().operate(via, words.toArray(String[]::new));
   }
 
+  /** Pins the model at one node, and lets placement make no other copy. */
+  public void pushAsOnlyCopy(Stage stage, MeshNode node) throws IOException {
+    String placement =
+        "{kind: Placement, name: %1$s, spec: {model: %1$s, nodes: 'name = \"%2$s\"'}}";
+    stage.mesh().apply(node, placement.formatted(name, node.name())).orThrow();
+    push(stage, node).orThrow();
+  }
+
   /** Whether a node's store has the whole, undamaged file. */
   public boolean isStoredAt(MeshNode node) throws IOException {
     Path blob = inStore(node, "blobs");
