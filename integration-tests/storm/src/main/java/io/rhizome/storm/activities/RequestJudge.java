@@ -117,7 +117,10 @@ final class RequestJudge {
   private void judgeFailure(Inference request, Reach reach, Duration took) {
     world.journal().note("FAILED " + request);
     int status = request.answer().status();
-    boolean mayLackRelayInZone = status == 403 && request.model().startsWith(Zone.PREFIX);
+    boolean mayLackRelayInZone =
+        status == 403
+            && request.model().startsWith(Zone.PREFIX)
+            && !stage.members().stream().allMatch(node -> reach.wasDirect(request.entry(), node));
     if (!UNAVAILABLE.contains(status) && !mayLackRelayInZone) {
       world.violation("a request fails with a true reason", request + " during " + reach);
       return;
