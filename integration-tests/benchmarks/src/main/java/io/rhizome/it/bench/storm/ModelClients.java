@@ -68,7 +68,8 @@ final class ModelClients {
     }
     String right = Answers.chatText(tokens);
     if (failed && right.startsWith(text.toString())) {
-      return Event.Outcome.BROKE_OFF;
+      // A node sends the head of a stream that has long waited, also if no holder has begun it.
+      return text.isEmpty() ? Event.Outcome.FAILED : Event.Outcome.BROKE_OFF;
     }
     return right.contentEquals(text) ? Event.Outcome.ANSWERED : Event.Outcome.WRONG;
   }

@@ -30,6 +30,11 @@ final class ModelClientsTest {
   }
 
   @Test
+  void anErrorBeforeAnyTextIsAFailedRequest() throws IOException {
+    assertThat(judgeTwoTokens(": waiting\n\n" + ERROR)).isEqualTo(Event.Outcome.FAILED);
+  }
+
+  @Test
   void anErrorDoesNotExcuseWrongText() throws IOException {
     assertThat(judgeTwoTokens(token("0 ") + token("0 ") + ERROR)).isEqualTo(Event.Outcome.WRONG);
   }
