@@ -81,7 +81,7 @@ public final class ReplaceKeyCommand implements Callable<Integer> {
               .orElseThrow(
                   () -> new ConfigException(dir + ": the node has not been in a mesh yet; run it"));
       PolicyStatusResponse status =
-          client.policy().policyStatus(PolicyStatusRequest.getDefaultInstance());
+          client.policyStatus().policyStatus(PolicyStatusRequest.getDefaultInstance());
       List<NodeId> voters = otherVoters(status, old.nodeId());
       // Reused across attempts, because the mesh may already have committed this key.
       Identity next = Identity.loadOrCreate(nextFile, seal);

@@ -3,8 +3,15 @@ package io.rhizome.node.cli.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.CliRun;
 import io.rhizome.node.core.identity.MeshKey;
 import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
@@ -14,10 +21,14 @@ import io.rhizome.node.core.identity.enrollment.MeshRules;
 import io.rhizome.node.features.quorum.PolicyRecoveryPort;
 import io.rhizome.node.features.quorum.PolicyService;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.ProofFormat;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.InMemoryPolicyStore;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.v1.AdminServiceGrpc;
+import io.rhizome.v1.ChallengeRequest;
+import io.rhizome.v1.ChallengeResponse;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -30,6 +41,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -45,6 +57,28 @@ class ReplaceKeyCommandTest {
   private PolicyStore policy;
   private Server server;
   private boolean losesTheAnswer;
+  private final List<String> proven = new CopyOnWriteArrayList<>();
+
+  private static final class Challenges extends AdminServiceGrpc.AdminServiceImplBase {
+    @Override
+    public void challenge(ChallengeRequest request, StreamObserver<ChallengeResponse> out) {
+      ByteString zeros = ByteString.copyFrom(new byte[NodeId.BYTES]);
+      out.onNext(ChallengeResponse.newBuilder().setNonce(zeros).setNodeId(zeros).build());
+      out.onCompleted();
+    }
+  }
+
+  /** Notes the methods that are called with an operator's proof. */
+  private final class ProofRecorder implements ServerInterceptor {
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      if (headers.containsKey(ProofFormat.SIGNATURE)) {
+        proven.add(call.getMethodDescriptor().getBareMethodName());
+      }
+      return next.startCall(call, headers);
+    }
+  }
 
   @BeforeEach
   void foundAMesh() throws Exception {
@@ -77,6 +111,8 @@ class ReplaceKeyCommandTest {
                     unreliable(policy),
                     new PolicyRecoveryPort(Optional::empty, order -> new CompletableFuture<>()),
                     () -> false))
+            .addService(new Challenges())
+            .intercept(new ProofRecorder())
             .build()
             .start();
   }
@@ -122,6 +158,23 @@ class ReplaceKeyCommandTest {
     assertThat(new EnrollmentFile(node.resolve("policy")).load().orElseThrow().isNode(now.nodeId()))
         .isTrue();
     assertThat(node.resolve("identity/node.key.next")).doesNotExist();
+  }
+
+  /** Off loopback, a node shows its status to nobody without a key. */
+  @Test
+  void readsTheStatusWithTheOperatorKey() throws Exception {
+    CliRun run =
+        CliRun.of(
+            "replace-key",
+            node.toString(),
+            "--node",
+            "127.0.0.1:" + server.getPort(),
+            "--operator-key",
+            dir.resolve("operator.key").toString());
+
+    assertThat(run.err()).isEmpty();
+    assertThat(proven).contains("PolicyStatus");
+    hasItsNewKey();
   }
 
   @Test
