@@ -88,15 +88,13 @@ final class Revocation {
    */
   static boolean finish(PolicyOption policy, PolicyView view, String name, PrintWriter out) {
     PolicyNames names = new PolicyNames(view);
-    boolean admitted = names.find(EnrollmentKind.NODE.text(), name).flatMap(view::find).isPresent();
+    boolean admitted = !names.present(EnrollmentKind.NODE.text(), name).isEmpty();
     Optional<Resource> unfinished =
         admitted
             ? Optional.empty()
-            : names
-                .find(EnrollmentKind.REVOKED.text(), name)
-                .flatMap(view::find)
-                .filter(
-                    revoked -> revoked.version() > view.version(EnrollmentKind.MESH_KEY.only()));
+            : names.present(EnrollmentKind.REVOKED.text(), name).stream()
+                .filter(revoked -> revoked.version() > view.version(EnrollmentKind.MESH_KEY.only()))
+                .findFirst();
     unfinished.ifPresent(
         revoked ->
             CommittedLine.print(

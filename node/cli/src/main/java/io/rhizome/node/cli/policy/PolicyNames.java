@@ -135,13 +135,7 @@ public final class PolicyNames {
 
   /** Resolves a name, id or id prefix. Returns empty if nothing matches. */
   public Optional<ResourceKey> find(String kind, String text) {
-    List<ResourceKey> ever =
-        names.entrySet().stream()
-            .filter(each -> each.getKey().kind().equals(kind))
-            .filter(
-                each -> each.getValue().contains(text) || isIdPrefix(text, each.getKey().name()))
-            .map(Map.Entry::getKey)
-            .toList();
+    List<ResourceKey> ever = everCalled(kind, text);
     List<ResourceKey> now = ever.stream().filter(key -> view.find(key).isPresent()).toList();
     List<ResourceKey> found = now.isEmpty() ? ever : now;
     if (found.size() > 1) {
@@ -157,14 +151,29 @@ public final class PolicyNames {
     return found.stream().findFirst();
   }
 
+  /** Returns today's resources with that name, id or id prefix. */
+  public List<Resource> present(String kind, String text) {
+    return everCalled(kind, text).stream().map(view::find).flatMap(Optional::stream).toList();
+  }
+
+  private List<ResourceKey> everCalled(String kind, String text) {
+    return names.entrySet().stream()
+        .filter(each -> each.getKey().kind().equals(kind))
+        .filter(each -> each.getValue().contains(text) || isIdPrefix(text, each.getKey().name()))
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
   /** The node or operator of that name or id; {@link ConfigException} if none is admitted. */
   public Resource enrolled(EnrollmentKind kind, String text) {
     if (view.snapshot().list(kind.text()).isEmpty()) {
       throw new ConfigException(
           "the mesh is still being founded, which takes seconds after its first start; try again");
     }
-    return find(kind.text(), text)
-        .flatMap(view::find)
+    // Former keys may share a name, as after `node replace-key`. No id would admit one of them.
+    Optional<ResourceKey> key =
+        present(kind.text(), text).isEmpty() ? Optional.empty() : find(kind.text(), text);
+    return key.flatMap(view::find)
         .orElseThrow(
             () ->
                 new ConfigException(

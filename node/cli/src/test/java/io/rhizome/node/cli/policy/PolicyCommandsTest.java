@@ -209,6 +209,24 @@ class PolicyCommandsTest {
   }
 
   @Test
+  void aSecondRunFinishesTheRevocationOfANodeThatHadTwoKeys() throws Exception {
+    admit("box-7", "node.key", EnrollmentKind.NODE);
+    for (String keyFile : List.of("old.key", "new.key")) {
+      admit("rekeyed", keyFile, EnrollmentKind.NODE);
+      NodeId id = Identity.load(dir.resolve(keyFile)).nodeId();
+      commit(
+          Change.delete(EnrollmentKind.NODE.key(id), Change.ANY),
+          Change.put(
+              EnrollmentKind.REVOKED.key(id),
+              new RevokedBody("rekeyed", "").text(),
+              Change.ABSENT));
+    }
+
+    assertThat(proven("revoke", "rekeyed").out()).contains("the mesh key is now rotated");
+    assertThat(proven("revoke", "rekeyed").err()).contains("no node 'rekeyed' is admitted");
+  }
+
+  @Test
   void aRollbackBringsBackNoCredential() throws Exception {
     admit("box-7", "node.key", EnrollmentKind.NODE);
     assertThat(proven("key", "create", "leaked").status()).isZero();
