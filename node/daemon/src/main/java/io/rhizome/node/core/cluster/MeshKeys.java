@@ -41,6 +41,7 @@ public final class MeshKeys {
   private Key policy;
   private Key used;
   private boolean stale;
+  private boolean askedSuspects;
   private int calls;
   private int callsAlone;
 
@@ -106,24 +107,40 @@ public final class MeshKeys {
   /**
    * Requests the mesh key from seeds and unreachable members while the policy is stale. An isolated
    * node asks on every call. Other nodes ask on every tenth, because all their reachable peers may
-   * lack the key too. Call from one thread, every few seconds.
+   * lack the key too. The first suspects are asked at once: they may be silent because this node is
+   * revoked, which their answer then says. Call from one thread, every few seconds.
    */
   public void seek(PolicyStatus status, Consumer<Set<Endpoint>> ask) {
     Set<Endpoint> addresses = new LinkedHashSet<>(seeds);
     Set<Endpoint> reachable = new LinkedHashSet<>(); // Includes this node.
+    Set<Endpoint> suspects = new LinkedHashSet<>();
     for (Member member : gossip.get().members().values()) {
       (member.status().usable() ? reachable : addresses).add(member.state().mesh());
+      if (member.status() == Member.Status.SUSPECT) {
+        suspects.add(member.state().mesh());
+      }
     }
     addresses.removeAll(reachable);
     if (isDue(status.overdueNanos() >= STALE_NANOS, reachable.size() == 1)) {
       ask.accept(addresses);
     }
+    if (!suspects.isEmpty() && areSuspectsDue()) {
+      ask.accept(suspects);
+    }
+  }
+
+  /** Is true once each time that policy goes stale. */
+  private synchronized boolean areSuspectsDue() {
+    boolean due = stale && !askedSuspects;
+    askedSuspects |= due;
+    return due;
   }
 
   private synchronized boolean isDue(boolean policyStale, boolean alone) {
     stale = policyStale;
     if (!stale) {
       calls = 0;
+      askedSuspects = false;
       if (!used.equals(policy)) {
         use(policy);
       }

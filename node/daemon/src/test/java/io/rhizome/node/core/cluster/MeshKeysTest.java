@@ -34,6 +34,7 @@ class MeshKeysTest {
   private final List<Bytes> sealedWith = new ArrayList<>();
   private final List<Set<Endpoint>> asked = new ArrayList<>();
   private int members = 1;
+  private Member.Status peers = Member.Status.ALIVE;
   private final MeshKeys keys =
       new MeshKeys(sealedWith::add, this::view, Enrollments.NONE, List.of(SEED));
 
@@ -59,7 +60,7 @@ class MeshKeysTest {
           NodeId.of(id),
           new Member(
               NodeId.of(id),
-              Member.Status.ALIVE,
+              i == 0 ? Member.Status.ALIVE : peers,
               1,
               state,
               0,
@@ -88,6 +89,17 @@ class MeshKeysTest {
     assertThat(used()).isEqualTo(SECOND);
     keys.offer(5, FIRST);
     assertThat(used()).as("an older one is not taken").isEqualTo(SECOND);
+  }
+
+  @Test
+  void asksTheFirstSuspectsOnceIfPolicyIsStale() {
+    members = 2;
+    peers = Member.Status.SUSPECT;
+    seek(0);
+    assertThat(asked).isEmpty();
+    seek(Long.MAX_VALUE);
+    seek(Long.MAX_VALUE);
+    assertThat(asked).containsExactly(Set.of(new Endpoint("192.0.2.2", 7700)));
   }
 
   @Test
