@@ -225,6 +225,7 @@ public final class FollowerPolicyStore implements PolicyStore {
         confirmed.onVersion(machine.version());
         PolicyImage image = machine.image();
         saveWritten(image);
+        saveDeletions(image);
         feed.publish(image);
       }
     }
@@ -335,6 +336,13 @@ public final class FollowerPolicyStore implements PolicyStore {
     if (saved.image().snapshot().version() < written
         && image.snapshot().version() >= written
         && !saveFailed) {
+      save(image);
+    }
+  }
+
+  /** Saves a deletion before it is shown, so that a restart brings no deleted key back. */
+  private void saveDeletions(PolicyImage image) {
+    if (!saveFailed && image.mayDeleteAfter(snapshot().version())) {
       save(image);
     }
   }

@@ -200,6 +200,23 @@ class FollowerPolicyStoreTest {
   }
 
   @Test
+  void savesADeletionBeforeItShowsIt() throws IOException {
+    write(1);
+    // The clock stands still, so the periodic save runs only once.
+    FollowerPolicyStore follower = new FollowerPolicyStore(source, saved, thread, () -> 0, random);
+    follower.onVoters(List.of(VOTER));
+    await().until(() -> saved.bytes.length > 0 && follower.snapshot().version() == 1);
+    Proposal put = proposal();
+    List<Change> deletion = List.of(Change.delete(put.changes().get(0).key(), 1));
+    voter
+        .propose(new Proposal(put.id(), put.mesh(), 1, deletion, put.proof()))
+        .toCompletableFuture()
+        .join();
+    await().until(() -> follower.snapshot().version() == 2);
+    assertThat(PolicyCodec.followerCopy(saved.bytes).image().snapshot().version()).isEqualTo(2);
+  }
+
+  @Test
   void stopsFollowingIfClosedDuringBackoff() throws IOException {
     FollowerPolicyStore follower = follower();
     follower.onVoters(List.of(GONE));
