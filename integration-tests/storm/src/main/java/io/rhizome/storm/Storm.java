@@ -13,6 +13,7 @@ import io.rhizome.storm.activities.Pushes;
 import io.rhizome.storm.activities.Remedies;
 import io.rhizome.storm.activities.Serving;
 import io.rhizome.storm.activities.Views;
+import io.rhizome.storm.activities.operator.Operators;
 import io.rhizome.storm.faults.AddressFaults;
 import io.rhizome.storm.faults.ClockFaults;
 import io.rhizome.storm.faults.DiskFaults;
@@ -60,6 +61,7 @@ public final class Storm implements Scenario {
     all.put("views", Views::new);
     all.put("events", Events::new);
     all.put("logs", Logs::new);
+    all.put("operator", Operators::new);
     return all;
   }
 

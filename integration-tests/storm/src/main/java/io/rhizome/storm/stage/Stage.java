@@ -26,6 +26,7 @@ public final class Stage {
   private final List<Outage> outages = new ArrayList<>();
   private final Set<MeshNode> removed = new LinkedHashSet<>();
   private final Set<MeshNode> retired = new LinkedHashSet<>();
+  private final Set<MeshNode> awaited = new LinkedHashSet<>();
   private boolean stormy = true;
 
   public Stage(World world, Mesh mesh) {
@@ -98,9 +99,20 @@ public final class Stage {
     removed.remove(node);
   }
 
+  /** Records that a node has yet to join. It is no member until {@link #admit}. */
+  public void expect(MeshNode node) {
+    awaited.add(node);
+  }
+
+  public void admit(MeshNode node) {
+    awaited.remove(node);
+  }
+
   /** The nodes that belong to the mesh, whether they run or not. */
   public List<MeshNode> members() {
-    return mesh.nodes().stream().filter(node -> !removed.contains(node)).toList();
+    return mesh.nodes().stream()
+        .filter(node -> !removed.contains(node) && !awaited.contains(node))
+        .toList();
   }
 
   /** Records that {@code node retire} has succeeded without {@code --force}. */

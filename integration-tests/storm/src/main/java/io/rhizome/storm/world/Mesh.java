@@ -143,10 +143,14 @@ public final class Mesh {
 
   /** Starts an operator's command through a node. */
   public Program startCommand(MeshNode via, String... words) {
+    return startCommand(Host.current(), via, words);
+  }
+
+  /** Starts an operator's command on a host. */
+  public Program startCommand(Host host, MeshNode via, String... words) {
     List<String> all = new ArrayList<>(List.of(words));
-    all.addAll(
-        List.of("--node", via.address() + ":8001", "--operator-key", operatorKey().toString()));
-    return new Program(world, Host.current(), all);
+    all.addAll(List.of("--node", via.entry(), "--operator-key", operatorKey().toString()));
+    return new Program(world, host, all);
   }
 
   /** Applies policy documents. */

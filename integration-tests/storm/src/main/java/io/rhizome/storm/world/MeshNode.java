@@ -19,6 +19,7 @@ public final class MeshNode {
   private final List<String> settings =
       new ArrayList<>(List.of("http.plaintext=true", "jobs.enabled=false"));
   private @Nullable Program program;
+  private String pinnedId = "";
 
   MeshNode(World world, String site, Host host, VirtualDisk disk) {
     this.world = world;
@@ -49,6 +50,16 @@ public final class MeshNode {
 
   public String address() {
     return world.network().address(host).getHostAddress();
+  }
+
+  /** Lets commands accept the node by an id that the mesh's first roster lacks. */
+  public void pin(String id) {
+    pinnedId = id;
+  }
+
+  /** The value of {@code --node} for a command that enters here. */
+  public String entry() {
+    return pinnedId.isEmpty() ? address() + ":8001" : "tls://" + address() + ":8001#" + pinnedId;
   }
 
   /** Adds a setting, as KEY=VALUE, from the next start on. */
