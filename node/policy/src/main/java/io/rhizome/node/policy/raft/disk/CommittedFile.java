@@ -10,8 +10,8 @@ import java.nio.file.StandardOpenOption;
 
 /**
  * Stores the index of the last state that was shown, so that a restarted voter can serve its policy
- * without reaching others. The file is never forced, so after a power failure it may be stale or
- * empty. Not thread-safe.
+ * without reaching others. The file is forced, or a power failure would bring deleted keys back.
+ * Not thread-safe.
  */
 public final class CommittedFile implements Closeable {
   private static final int BYTES = 2 * Long.BYTES;
@@ -40,6 +40,7 @@ public final class CommittedFile implements Closeable {
     while (out.hasRemaining()) {
       channel.write(out, out.position());
     }
+    channel.force(false);
   }
 
   @Override
