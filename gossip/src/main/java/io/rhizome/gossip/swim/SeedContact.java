@@ -69,6 +69,13 @@ final class SeedContact {
     resetSeeds(now, List.copyOf(all));
   }
 
+  /** Ends the pause after attempts that nobody answered. */
+  void retryNow(long now) {
+    if (unanswered) {
+      resetSeeds(now, seeds);
+    }
+  }
+
   private void resetSeeds(long now, List<Endpoint> addresses) {
     seeds = addresses;
     members.clear();

@@ -189,6 +189,13 @@ public final class Swim {
   }
 
   /**
+   * Lets an isolated node contact its seeds at once, because the cause of their silence is gone.
+   */
+  public void retrySeeds(long nowNanos) {
+    seeds.retryNow(nowNanos);
+  }
+
+  /**
    * Advertises a new state of this node.
    *
    * @throws IllegalArgumentException if the state is too large, naming the part; nothing changes

@@ -227,6 +227,7 @@ public final class GossipLoop implements AutoCloseable {
     run(
         () -> {
           seal.rekey(meshKey.toArray());
+          swim.retrySeeds(System.nanoTime());
           if (previousKeyExpiry != null) {
             previousKeyExpiry.cancel(false);
           }

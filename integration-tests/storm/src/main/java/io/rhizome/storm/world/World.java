@@ -97,10 +97,15 @@ public final class World {
     return Optional.ofNullable(options.get(name));
   }
 
-  /** Returns the names that an option lists, if it is given. The word {@code none} lists none. */
+  /**
+   * Returns the names that an option lists, unless it is absent or {@code default}. The word {@code
+   * none} lists none.
+   */
   public Optional<List<String>> choice(String option, Set<String> known) {
     Optional<List<String>> names =
-        option(option).map(list -> list.equals("none") ? List.of() : List.of(list.split(",", -1)));
+        option(option)
+            .filter(list -> !list.equals("default"))
+            .map(list -> list.equals("none") ? List.of() : List.of(list.split(",", -1)));
     if (!known.containsAll(names.orElse(List.of()))) {
       throw new IllegalArgumentException(
           "--" + option + " takes some of " + known + ", not " + names.orElseThrow());

@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A node that missed a key rotation cannot read gossip and so cannot reach a voter. Only while
  * its policy is stale, it tries a newer key offered by another admitted node. The offer may be
- * false, so the key is discarded if the node stays isolated. Thread-safe.
+ * false, so the key is discarded if the node stays isolated. A bad link has the same effect on a
+ * true key, so all are tried again if no other is offered for as long. Thread-safe.
  */
 public final class MeshKeys {
   private static final Logger log = LoggerFactory.getLogger(MeshKeys.class);
@@ -146,8 +147,13 @@ public final class MeshKeys {
       }
       return false;
     }
-    if (alone && !used.equals(policy) && ++callsAlone >= CALLS_ALONE) {
-      discardOfferedKey();
+    if (alone && ++callsAlone >= CALLS_ALONE) {
+      if (used.equals(policy)) {
+        discarded.clear();
+        callsAlone = 0;
+      } else {
+        discardOfferedKey();
+      }
     }
     return alone || ++calls % CALLS_BETWEEN_SEEKS == 0;
   }

@@ -145,6 +145,20 @@ class MeshKeysTest {
   }
 
   @Test
+  void triesADiscardedKeyAgainIfNoOtherIsOffered() {
+    seek(Long.MAX_VALUE);
+    keys.offer(9, SECOND);
+    for (int call = 0; call < 2 * MeshKeys.CALLS_ALONE; call++) {
+      seek(Long.MAX_VALUE);
+    }
+    assertThat(used()).isEqualTo(FIRST);
+
+    keys.offer(9, SECOND);
+
+    assertThat(used()).isEqualTo(SECOND);
+  }
+
+  @Test
   void aKeyOfAnotherLengthIsIgnored() {
     seek(Long.MAX_VALUE);
     keys.offer(9, Bytes.of(new byte[PacketSeal.KEY_BYTES - 1]));
