@@ -4,6 +4,7 @@ package io.rhizome.node.policy;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicySource.Voting;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The policy store of a node that is, or is becoming, a voter. Thread-safe; only {@link #close}
@@ -23,6 +24,9 @@ public interface VotingPolicyStore extends PolicyStore {
 
   /** Shows readers a committed state that came from another voter, unless they have a newer one. */
   void show(PolicyImage committed);
+
+  /** Lets the follower whose states are shown confirm the age of policy; null ends that. */
+  void takeAgeFrom(@Nullable PolicyStore follower);
 
   /**
    * Removes a voter. The leader refuses unless it finds that voter dead or needless itself.

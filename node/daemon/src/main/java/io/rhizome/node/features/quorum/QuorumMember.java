@@ -229,6 +229,7 @@ public final class QuorumMember implements AutoCloseable {
   public void close() {
     snapshots.write();
     stores.close();
+    standIn.close();
     thread.shutdown();
   }
 }

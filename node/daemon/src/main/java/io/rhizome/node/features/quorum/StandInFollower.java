@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps policy current on a node whose voter has stopped, such as on a full disk. It follows the
  * other voters in memory until the voter runs again. Otherwise the node would take revoked keys for
- * as long as the fault lasts. Confined to the policy thread.
+ * as long as the fault lasts. Thread-safe.
  */
 final class StandInFollower {
   private final NodeId self;
@@ -46,15 +46,21 @@ final class StandInFollower {
   }
 
   /** Starts or stops following, to suit the open voter, which is null if there is none. */
-  void tick(@Nullable VotingPolicyStore voter) {
+  synchronized void tick(@Nullable VotingPolicyStore voter) {
     VotingPolicyStore stopped = voter != null && voter.hasStopped() ? voter : null;
     if (following != null && following.voter() != stopped) {
+      following.voter().takeAgeFrom(null);
       following.follower().close();
       following = null;
     }
     if (following == null && stopped != null) {
       following = new Following(stopped, follow(stopped));
     }
+  }
+
+  /** Stops following. Call it after the voter has closed, and before the thread ends. */
+  void close() {
+    tick(null);
   }
 
   private FollowerPolicyStore follow(VotingPolicyStore voter) {
@@ -66,6 +72,7 @@ final class StandInFollower {
           new FollowerPolicyStore(source, memory, thread, elapsedNanos, randoms.get());
       var unused =
           PolicyWatcher.ofKinds(follower, kind -> true, policy -> voter.show(follower.image()));
+      voter.takeAgeFrom(follower);
       return follower;
     } catch (IOException e) {
       throw new UncheckedIOException("a file in memory cannot fail", e);

@@ -7,6 +7,7 @@ import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySource.Voting;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyStatus.Role;
+import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.VotingPolicyStore;
@@ -20,6 +21,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /** A voter whose log is one image file. It leads if it is the only voter. */
 final class VirtualVoter implements VotingPolicyStore {
@@ -31,6 +33,8 @@ final class VirtualVoter implements VotingPolicyStore {
   private final boolean afresh;
   private PolicyImage image;
   long ageNanos;
+  boolean stopped;
+  @Nullable PolicyStore standIn;
   boolean closed;
 
   VirtualVoter(Path directory, String epoch, NodeId self, SortedSet<NodeId> beside)
@@ -67,7 +71,12 @@ final class VirtualVoter implements VotingPolicyStore {
 
   @Override
   public boolean hasStopped() {
-    return false;
+    return stopped;
+  }
+
+  @Override
+  public void takeAgeFrom(@Nullable PolicyStore follower) {
+    standIn = follower;
   }
 
   @Override
