@@ -75,7 +75,7 @@ final class HistoryChecks {
     if (request.model().equals(Layout.PLACED_MODEL) && request.holder().equals(Layout.BEHIND_NAT)) {
       violate("nothing is where policy forbids it", request);
     }
-    if (lastRelease.contains(request.entry()) && !timeline.during(begin, end).isEmpty()) {
+    if (lastRelease.contains(request.entry()) && timeline.hadSilentHolder(begin, end)) {
       return;
     }
     if (end - begin > DEADLINE_MILLIS

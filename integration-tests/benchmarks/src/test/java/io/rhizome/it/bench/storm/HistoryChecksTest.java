@@ -84,8 +84,9 @@ final class HistoryChecksTest {
   }
 
   @Test
-  void theLastReleaseMayFailDuringAFaultButNeverAnswerWrongly() {
-    fault(10, 20, Impact.NONE);
+  void theLastReleaseMayFailBesideASilentHolderButNeverAnswerWrongly() {
+    fault(10, 20, Impact.on(Impact.Effect.DOWN, "b1"));
+    fault(90, 110, Impact.on(Impact.Effect.DISK, "b1"));
     failure(15, "a3");
     request(16, "a3", Layout.PINNED_MODEL, Event.Outcome.WRONG, "b1");
     failure(100, "a3");
