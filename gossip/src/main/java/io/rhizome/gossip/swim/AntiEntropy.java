@@ -328,8 +328,14 @@ final class AntiEntropy {
     return tombstone < 0 ? null : new Entry(prefix, tombstone, Status.DEAD, 0);
   }
 
+  /**
+   * A suspect that has refuted is listed as alive. Otherwise each exchange would make it refute
+   * again, which would keep it a suspect for ever.
+   */
   private Entry entry(Peer peer) {
-    return new Entry(peer.prefix, peer.incarnation(), peer.status, peer.records.hash());
+    Status status =
+        peer.status == Status.SUSPECT && peer.suspicion == null ? Status.ALIVE : peer.status;
+    return new Entry(peer.prefix, peer.incarnation(), status, peer.records.hash());
   }
 
   private Entry ownEntry() {

@@ -128,6 +128,23 @@ class SwimTest {
   }
 
   @Test
+  void listsASuspectThatHasRefutedAsAliveSoThatNobodyChallengesItAgain() {
+    meet(1, 2);
+    run(6 * SECOND);
+    hear(1, new Message.Statement(one.raiseIncarnation(one.incarnation())));
+    assertThat(status(1)).isEqualTo(Status.SUSPECT);
+    out.clear();
+
+    hear(3, new Message.Join(own(3, 1).alive()));
+
+    assertThat(out.to(3, Message.Digest.class))
+        .flatExtracting(Message.Digest::entries)
+        .filteredOn(entry -> entry.owner() == id(1).prefix())
+        .extracting(Message.Digest.Entry::status)
+        .containsExactly(Status.ALIVE);
+  }
+
+  @Test
   void aMemberThatTrafficCannotReachIsProbedAtOnceAndSoonAvoided() {
     meet(1, 2, 3);
     answerAll(List.of(1, 2, 3), 10 * SECOND);
