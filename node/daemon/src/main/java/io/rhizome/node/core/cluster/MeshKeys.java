@@ -107,9 +107,10 @@ public final class MeshKeys {
 
   /**
    * Requests the mesh key from seeds and unreachable members while the policy is stale. An isolated
-   * node asks on every call. Other nodes ask on every tenth, because all their reachable peers may
-   * lack the key too. The first suspects are asked at once: they may be silent because this node is
-   * revoked, which their answer then says. Call from one thread, every few seconds.
+   * node asks on every call. Other nodes ask on the first and every tenth, because all their
+   * reachable peers may lack the key too. The first suspects are asked at once: they may be silent
+   * because this node is revoked, which their answer then says. Call from one thread, every few
+   * seconds.
    */
   public void seek(PolicyStatus status, Consumer<Set<Endpoint>> ask) {
     Set<Endpoint> addresses = new LinkedHashSet<>(seeds);
@@ -155,7 +156,7 @@ public final class MeshKeys {
         discardOfferedKey();
       }
     }
-    return alone || ++calls % CALLS_BETWEEN_SEEKS == 0;
+    return alone || calls++ % CALLS_BETWEEN_SEEKS == 0;
   }
 
   private void discardOfferedKey() {

@@ -92,14 +92,14 @@ class MeshKeysTest {
   }
 
   @Test
-  void asksTheFirstSuspectsOnceIfPolicyIsStale() {
+  void asksTheSeedsAndTheFirstSuspectsOnceIfPolicyIsStale() {
     members = 2;
     peers = Member.Status.SUSPECT;
     seek(0);
     assertThat(asked).isEmpty();
     seek(Long.MAX_VALUE);
     seek(Long.MAX_VALUE);
-    assertThat(asked).containsExactly(Set.of(new Endpoint("192.0.2.2", 7700)));
+    assertThat(asked).containsExactly(Set.of(SEED), Set.of(new Endpoint("192.0.2.2", 7700)));
   }
 
   @Test
