@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 /** Checks that no node logs an error or a stack trace that no fault explains. */
 public final class Logs implements Activity {
   private static final Pattern OF_DISK =
-      Pattern.compile("No space left on device|Read-only file system");
+      Pattern.compile("No space left on device|Read-only file system|bytes are free for");
 
   private final Stage stage;
   private final Set<String> reported = new HashSet<>();
