@@ -78,9 +78,9 @@ public final class Storm implements Scenario {
 
   @Override
   public void play(World world) throws Exception {
-    Stage stage = new Stage(world, new Mesh(world, SITES));
     Map<String, Function<Stage, Activity>> chosen = activities();
     world.choice("activities", chosen.keySet()).ifPresent(chosen.keySet()::retainAll);
+    Stage stage = new Stage(world, new Mesh(world, SITES));
     Map<String, Activity> activities = new LinkedHashMap<>();
     chosen.forEach((name, create) -> activities.put(name, create.apply(stage)));
     AddressFaults addresses = new AddressFaults(stage.mesh());
@@ -93,7 +93,7 @@ public final class Storm implements Scenario {
         world.spawn("weather", new Weather(stage, faults(addresses, activities.values()))::run));
     activities.forEach((name, activity) -> running.add(world.spawn(name, activity::run)));
     world.pass(Duration.ofMinutes(Long.parseLong(world.option("minutes").orElseThrow())));
-    world.journal().note("CALM");
+    world.journal().note("CALM: no new faults begin");
     stage.calm();
     if (!world.await(END_LIMIT, () -> running.stream().allMatch(CompletableFuture::isDone))) {
       throw new IllegalStateException(

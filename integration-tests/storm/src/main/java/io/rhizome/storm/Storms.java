@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm;
 
+import io.rhizome.storm.world.World;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -28,12 +29,18 @@ import picocli.CommandLine.Option;
 @Command(
     name = "deploy/storm",
     description =
-        "Run whole nodes in virtual time under seeded faults. Exit status: 0 if every promise held, else 1.",
-    mixinStandardHelpOptions = true,
+        "Run whole nodes in virtual time under seeded faults. Exit status: 0 if every promise held, 1 if one broke, 2 for wrong arguments.",
+    footer = "docs/design/storms.md lists the activities and the faults.",
     showDefaultValues = true)
 public final class Storms implements Callable<Integer> {
   /** The most failed runs whose directories stay. The others can be replayed. */
   private static final int MAX_FAILED_KEPT = 10;
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Show this help.")
+  boolean help;
 
   @Option(names = "--seed", description = "The first seed.")
   long first = 1;
@@ -58,7 +65,7 @@ public final class Storms implements Callable<Integer> {
   @Option(
       names = "--faults",
       paramLabel = "NAME,...",
-      description = "Strike only with these faults, or none.")
+      description = "Inject only these faults; `none` turns them off.")
   @Nullable String faults;
 
   @Option(
@@ -79,6 +86,7 @@ public final class Storms implements Callable<Integer> {
   private final SortedMap<String, Integer> reached = new TreeMap<>();
   private final PrintWriter out;
   private final AtomicInteger failedRuns = new AtomicInteger();
+  private volatile boolean wrongUsage;
   private int violations;
   private long virtualSeconds;
   private long realNanos;
@@ -106,6 +114,12 @@ public final class Storms implements Callable<Integer> {
       return CommandLine.ExitCode.USAGE;
     }
     DaemonCoverage coverage = measure ? new DaemonCoverage() : null;
+    out.printf(
+        Locale.ROOT,
+        "playing %d seeds from %d, %d at a time; a virtual minute takes some 15 s%n",
+        seeds,
+        first,
+        Math.min(parallel, seeds));
     ExecutorService runners = Executors.newFixedThreadPool(parallel);
     try {
       Future<String> again = measure ? runners.submit(() -> play(first, null).history()) : null;
@@ -115,7 +129,11 @@ public final class Storms implements Callable<Integer> {
               .toList();
       for (Future<String> history : histories) {
         history.get();
+        if (wrongUsage) {
+          return CommandLine.ExitCode.USAGE;
+        }
       }
+      out.println("faults and rare states reached:");
       reached.forEach((state, count) -> out.printf(Locale.ROOT, "%8d  %s%n", count, state));
       boolean repeatable =
           again == null || (!again.get().isEmpty() && again.get().equals(histories.get(0).get()));
@@ -146,7 +164,9 @@ public final class Storms implements Callable<Integer> {
     }
     WorldJvm.Result result =
         WorldJvm.play(Storm.class, seed, coverage == null ? null : coverage.file(), options);
-    if (result.passed() ? !keep && !trace : failedRuns.incrementAndGet() > MAX_FAILED_KEPT) {
+    if (result.status() == World.WRONG_USAGE) {
+      result.delete();
+    } else if (result.passed() ? !keep && !trace : failedRuns.incrementAndGet() > MAX_FAILED_KEPT) {
       result.delete();
     }
     return result;
@@ -161,14 +181,19 @@ public final class Storms implements Callable<Integer> {
   }
 
   private synchronized void report(long seed, WorldJvm.Result result, long nanos) {
+    if (result.status() == World.WRONG_USAGE) {
+      wrongUsage = true;
+      out.println(result.failures());
+      return;
+    }
     virtualSeconds += result.virtualSeconds();
     realNanos += nanos;
     result.reached().forEach((state, count) -> reached.merge(state, count, Integer::sum));
     out.printf(
         Locale.ROOT,
-        "seed %d %s: %d virtual s in %.0f s, history %s%n",
+        "seed %d %s: %d virtual s in %.0f s, history hash %s%n",
         seed,
-        result.passed() ? "held" : "FAILED",
+        result.passed() ? "passed" : "FAILED",
         result.virtualSeconds(),
         nanos / 1e9,
         result.history());

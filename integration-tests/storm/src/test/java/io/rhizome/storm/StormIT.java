@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -50,25 +49,24 @@ final class StormIT {
   }
 
   @Test
-  void aBrokenPromiseFailsTheRunAndPrintsItsReplay() throws Exception {
+  void aBrokenPromiseFailsTheRun() throws Exception {
+    WorldJvm.Result result = WorldJvm.play(WorldChecks.class, 1, null, List.of("fail=true"));
+
+    assertThat(result.passed()).isFalse();
+    assertThat(result.failures())
+        .startsWith("violation the world is like a real one")
+        .contains("told to fail");
+    assertThat(result.directory().resolve("journal.log"))
+        .content()
+        .contains("END with 1 violations");
+    result.delete();
+  }
+
+  @Test
+  void anUnknownActivityIsWrongUsage() {
     StringWriter out = new StringWriter();
 
-    int status = Storms.run(new PrintWriter(out), "--seed=7", "--activities=unknown");
-
-    assertThat(status).isOne();
-    assertThat(out.toString())
-        .contains(
-            "--activities takes some of",
-            "replay: deploy/storm --seed 7 --activities unknown --minutes 10");
-    Path journal =
-        Path.of(
-            out.toString()
-                .lines()
-                .filter(line -> line.startsWith("journal: "))
-                .findFirst()
-                .orElseThrow()
-                .substring("journal: ".length()));
-    assertThat(journal).content().contains("VIOLATION");
-    new WorldJvm.Result(status, List.of(), journal.resolveSibling(".").normalize()).delete();
+    assertThat(Storms.run(new PrintWriter(out), "--activities=member")).isEqualTo(2);
+    assertThat(out.toString()).contains("--activities takes some of [members, ", "not [member]");
   }
 }

@@ -37,6 +37,10 @@ public final class WorldChecks implements Scenario {
   @Override
   public void play(World world) throws Exception {
     Scheduler.note(new SecureRandom().nextLong() ^ new Random().nextLong());
+    if (world.option("fail").isPresent()) {
+      check(world, false, "told to fail");
+      return;
+    }
     checkProcesses(world);
     checkMonitors(world);
     checkDisk(world);

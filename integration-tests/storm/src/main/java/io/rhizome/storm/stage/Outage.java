@@ -113,12 +113,12 @@ public final class Outage {
 
   void begin(World world) {
     start = world.now();
-    world.journal().note("FAULT " + text);
+    world.journal().note("FAULT BEGINS: " + text);
   }
 
   /** Cures the fault. */
   public void end(World world) throws Exception {
-    world.journal().note("CURE " + text);
+    world.journal().note("FAULT ENDS: " + text);
     curing = true;
     try {
       cure.run();

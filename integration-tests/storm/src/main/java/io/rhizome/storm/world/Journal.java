@@ -56,10 +56,6 @@ public final class Journal {
     listeners.add(listener);
   }
 
-  void flush() {
-    out.flush();
-  }
-
   static String time() {
     return String.format(Locale.ROOT, "%.3f", Scheduler.nowNanos() / 1e9);
   }

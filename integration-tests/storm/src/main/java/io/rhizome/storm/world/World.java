@@ -28,6 +28,9 @@ import java.util.function.BooleanSupplier;
  * it waits, so a scenario's threads share their state without locks.
  */
 public final class World {
+  /** The exit status if an option names something unknown. */
+  public static final int WRONG_USAGE = 2;
+
   private static final int MAX_VIOLATIONS = 20;
   private static final Duration POLL = Duration.ofMillis(500);
 
@@ -84,7 +87,7 @@ public final class World {
     reached.forEach((state, count) -> System.out.println("reached " + count + " " + state));
     System.out.printf(
         Locale.ROOT, "end history=%016x seconds=%d%n", Scheduler.history(), now().toSeconds());
-    journal.flush();
+    journal.note("END with " + violations + " violations");
   }
 
   /** Returns a source of randomness that depends only on the seed and the purpose. */
@@ -107,8 +110,9 @@ public final class World {
             .filter(list -> !list.equals("default"))
             .map(list -> list.equals("none") ? List.of() : List.of(list.split(",", -1)));
     if (!known.containsAll(names.orElse(List.of()))) {
-      throw new IllegalArgumentException(
+      System.out.println(
           "--" + option + " takes some of " + known + ", not " + names.orElseThrow());
+      Scheduler.exit(WRONG_USAGE);
     }
     return names;
   }
