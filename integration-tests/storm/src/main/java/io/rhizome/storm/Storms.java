@@ -122,7 +122,7 @@ public final class Storms implements Callable<Integer> {
         Math.min(parallel, seeds));
     ExecutorService runners = Executors.newFixedThreadPool(parallel);
     try {
-      Future<String> again = measure ? runners.submit(() -> play(first, null).history()) : null;
+      Future<String> again = measure ? runners.submit(() -> play(first, coverage).history()) : null;
       List<Future<String>> histories =
           LongStream.range(first, first + seeds)
               .mapToObj(seed -> runners.submit(() -> playAndReport(seed, coverage)))
