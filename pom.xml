@@ -603,7 +603,6 @@
       <properties>
         <test.excluded.tags />
         <test.integration.classes>*IT</test.integration.classes>
-        <storm.seeds>4</storm.seeds>
         <storm.minutes>4</storm.minutes>
       </properties>
     </profile>
