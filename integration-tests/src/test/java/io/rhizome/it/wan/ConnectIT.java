@@ -33,8 +33,6 @@ final class ConnectIT {
   private static final int CALLERS = 4;
 
   private final Checkout checkout = Checkout.find();
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   @Test
   void aNodeAndConnectListenOnOneInterface(@TempDir Path files) throws Exception {
@@ -149,6 +147,8 @@ final class ConnectIT {
   }
 
   private List<String> entriesOfABurst(HttpRequest request) {
+    // New connections, because an idle one may be closed just as it is used again.
+    HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     List<CompletableFuture<HttpResponse<String>>> calls =
         Stream.generate(() -> http.sendAsync(request, BodyHandlers.ofString()))
             .limit(CALLERS)
