@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Generates the tables in {@code docs/design/benchmarks.md} from the result files. Each table stands
- * between two marker lines that name its benchmark. One more table lists the misses of all.
+ * Generates the tables in {@code docs/design/benchmarks.md} from the result files. Each table
+ * stands between two marker lines that name its benchmark. One more table lists the misses of all.
  *
  * <p>A table has every figure with a threshold. It has a figure without one only if the text of its
  * section names it. Counts that must be zero, and are, share one line.
