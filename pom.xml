@@ -90,7 +90,7 @@
     <test.excluded.tags>slow</test.excluded.tags>
     <test.integration.classes>FirstStepsIT</test.integration.classes>
     <storm.seeds>2</storm.seeds>
-    <storm.minutes>2</storm.minutes>
+    <storm.minutes>4</storm.minutes>
     <test.nightly>false</test.nightly>
     <!-- JVMs that run the unit tests of a module. -->
     <test.forks>2</test.forks>
@@ -603,7 +603,6 @@
       <properties>
         <test.excluded.tags />
         <test.integration.classes>*IT</test.integration.classes>
-        <storm.minutes>4</storm.minutes>
       </properties>
     </profile>
     <profile>
