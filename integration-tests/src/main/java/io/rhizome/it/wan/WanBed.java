@@ -118,7 +118,7 @@ public final class WanBed implements AutoCloseable {
   /** Like {@link #cut}, in one direction. Behind a NAT, a host stands for its whole site. */
   public void cutOneWay(WanHost from, WanHost to) throws IOException, InterruptedException {
     if (from.site().equals(to.site())) {
-      // These packets never reach the core.
+      // Packets within a site never reach the core.
       filteringHosts.add(to);
       to.namespace()
           .configure(

@@ -136,7 +136,7 @@ public final class WorldJvm {
       return value.find() ? value.group(1) : "";
     }
 
-    /** How often the run came to each state that it counts. */
+    /** The number of times that the run reached each counted state. */
     public SortedMap<String, Integer> reached() {
       SortedMap<String, Integer> counts = new TreeMap<>();
       lines.stream()

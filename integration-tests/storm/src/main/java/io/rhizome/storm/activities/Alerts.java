@@ -164,7 +164,7 @@ public final class Alerts implements Activity {
     }
   }
 
-  /** Whether one of the senders had a wrong clock, since the cause of the alert's end. */
+  /** Returns whether a sender had a wrong clock since the cause of the alert's end. */
   private boolean mayHaveWrongTimes(Notice end, Notice firing) {
     return stage.outagesSince(end.arrival().minus(REPORT_DELAY)).stream()
         .filter(outage -> outage.kind().equals("clock"))

@@ -89,7 +89,7 @@ public final class Events implements Activity {
   private static boolean has(JsonNode events, MeshNode node, String kinds, Duration since) {
     for (JsonNode event : events) {
       long delayMillis = event.path("time_millis").asLong() - Host.START_MILLIS - since.toMillis();
-      // Of the clocks that record an event, the one that is most behind gives it its time.
+      // An event gets its time from the recording clock that is most behind.
       if (event.path("subject").asText().equals(node.name())
           && event.path("kind").asText().matches(kinds)
           && Math.abs(delayMillis) <= NOTICE.toMillis()) {

@@ -58,7 +58,7 @@ final class MessageTrail {
                 .count();
   }
 
-  /** These are the cases of "The id of a message" in docs/reference/pipeline-sources.md. */
+  /** The cases follow "The id of a message" in docs/reference/pipeline-sources.md. */
   private static boolean isInDoubt(Connection last, Connection next) {
     boolean brief =
         last.firstMessage == null

@@ -71,7 +71,7 @@ public final class Problems implements Activity {
     }
   }
 
-  /** Whether both the fault and the asked node have been there for the whole bound. */
+  /** Returns whether the fault and the asked node have both lasted for the whole bound. */
   private boolean isDue(Outage outage, MeshNode asked) {
     Duration since = world.now().minus(symptom(outage).bound());
     return !outage.subjects().isEmpty()

@@ -5,7 +5,7 @@ import io.rhizome.it.Command;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** What the operator of a storm's mesh applies and pushes. */
+/** The documents and models that the operator of a storm's mesh applies and pushes. */
 final class Deployment {
   /** The rule {@code errors} has a short window, so that its alert ends soon after the faults. */
   private static final String DOCUMENTS =

@@ -25,7 +25,7 @@ enum FaultKind {
   STOPPED_BROKER(Target.SURROUNDINGS, List.of("b1")),
   FAILING_WEBHOOK(Target.SURROUNDINGS, List.of("b1"));
 
-  /** What a fault strikes. */
+  /** The target of a fault. */
   enum Target {
     /** The node on the chosen host. */
     NODE,

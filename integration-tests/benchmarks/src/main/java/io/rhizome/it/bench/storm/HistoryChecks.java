@@ -172,7 +172,7 @@ final class HistoryChecks {
     return "%s showed version %d at %d ms".formatted(read.host(), read.version(), read.endMillis());
   }
 
-  /** One failure may be an election on a slow machine, so it takes a second at the same node. */
+  /** A node must fail twice to count, because one failure may be a slow election. */
   private void checkWritesSucceed(List<Event.FailedWrite> failures) {
     Map<String, Event.FailedWrite> lastFailures = new HashMap<>();
     for (Event.FailedWrite failure : failures) {

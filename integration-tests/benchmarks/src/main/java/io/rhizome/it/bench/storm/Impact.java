@@ -13,7 +13,7 @@ import java.util.Set;
 record Impact(Effect effect, Set<String> hosts, Set<String> severedLinks, Set<String> brokenLinks) {
   static final Impact NONE = on(Effect.NONE);
 
-  /** What a fault does to a node. */
+  /** The effect of a fault on a node. */
   enum Effect {
     NONE,
     /** The node does nothing at all. */

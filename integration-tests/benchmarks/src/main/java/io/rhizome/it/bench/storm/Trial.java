@@ -24,7 +24,7 @@ final class Trial {
 
   private Trial() {}
 
-  /** What happens while the workload runs. */
+  /** The events that accompany the workload. */
   interface Course {
     /** Returns its own readings, once it has ended all its faults. */
     Readings run(StormMesh mesh, Workload workload, History history)

@@ -29,7 +29,7 @@ final class Workload implements AutoCloseable {
   private final PipelineWork pipeline;
   private final LogWatch logs;
 
-  /** One operation of a client, with its number from 0. */
+  /** A client's operation, with its number from 0. */
   private interface Operation {
     void run(int number) throws IOException, InterruptedException;
   }
