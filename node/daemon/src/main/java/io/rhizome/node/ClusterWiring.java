@@ -48,7 +48,7 @@ import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -78,7 +78,7 @@ final class ClusterWiring {
   final Signing signing;
   final MeshTls tls;
   final EventLoops loops;
-  final ExecutorService blocking;
+  final Executor blocking;
   final OperatorProofs proofs;
   final Membership membership;
   final KnownMembers members;
@@ -234,7 +234,7 @@ final class ClusterWiring {
               present < admitted);
         };
     update.run();
-    loops.every(DISCOVERY_PERIOD, update);
+    shutdown.add(runtime.every(DISCOVERY_PERIOD, update));
   }
 
   private GossipLoop.Settings gossipSettings(GossipStreams streams) throws IOException {

@@ -150,7 +150,7 @@ public final class Node implements AutoCloseable {
     cluster.enrolled.onChange(now -> relays.closeRevoked());
     api = ports.startGrpc();
     rest = ports.startHttp();
-    cluster.certificates.startRenewal(policy.store(), cluster.loops, cluster.blocking);
+    shutdown.add(cluster.certificates.startRenewal(policy.store()));
     policy.followEnrollments(gossip, mesh, revocation);
     for (Feature feature : features) {
       if (feature instanceof PolicyFeature || !revocation.isReported()) {

@@ -44,7 +44,7 @@ import java.io.IOException;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -62,7 +62,7 @@ final class PolicyWiring {
   private final QuorumMember quorum;
   private final PolicyStore store;
   private final ClusterWiring cluster;
-  private final ExecutorService blocking;
+  private final Executor blocking;
 
   PolicyWiring(ClusterWiring cluster, RevocationNotice revocation) throws IOException {
     this.cluster = cluster;

@@ -10,7 +10,6 @@ import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.outbound.Authorities;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.queue.DiskQueue;
-import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.base.runtime.ProcessMemory;
 import io.rhizome.node.base.runtime.Version;
@@ -115,8 +114,8 @@ final class ServingWiring {
             local.admission(),
             inFlight,
             cluster.runtime);
-    cluster.loops.every(TICK, serving::tick);
-    cluster.loops.every(TICK, engines::tick);
+    cluster.shutdown.add(cluster.runtime.every(TICK, serving::tick));
+    cluster.shutdown.add(cluster.runtime.every(TICK, engines::tick));
     manifests =
         new ManifestResolver(
             local.models(), local.source(), cluster.signing, cluster.membership, serving.missing());
@@ -161,9 +160,8 @@ final class ServingWiring {
           cluster.shutdown.add(
               new StatsdExport(
                   server, settings.statsdFlavor(), cluster.name(), StatsdExport.PERIOD));
-      cluster.loops.every(
-          StatsdExport.PERIOD,
-          new BackgroundTask(cluster.blocking, () -> export.mirror(metrics.scrape()))::start);
+      cluster.shutdown.add(
+          cluster.runtime.every(StatsdExport.PERIOD, () -> export.mirror(metrics.scrape())));
     }
   }
 

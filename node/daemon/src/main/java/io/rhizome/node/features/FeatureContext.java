@@ -34,6 +34,7 @@ import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.v1.StatusResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -101,6 +102,13 @@ public record FeatureContext(
    */
   public Path statePath(String name) {
     return stateDirectory().resolve(name);
+  }
+
+  /**
+   * Repeats a task until the node stops; see {@link NodeRuntime#every}. Call it during the start.
+   */
+  public void every(Duration period, Runnable task) {
+    shutdown.add(runtime.every(period, task));
   }
 
   /** What is known of the links to peers. */

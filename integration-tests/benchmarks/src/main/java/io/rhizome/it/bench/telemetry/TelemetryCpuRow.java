@@ -20,8 +20,9 @@ import java.util.concurrent.TimeUnit;
 final class TelemetryCpuRow implements TelemetryRow {
   private static final int REQUESTS_PER_SECOND = 200;
   private static final Duration REQUEST_LIMIT = Duration.ofSeconds(30);
-  private static final List<String> THREADS =
-      List.of("rhizome-rollups", "rhizome-drift", "rhizome-alerts");
+
+  /** The threads of reports, drift and alerts. They also run the other periodic tasks. */
+  private static final List<String> THREADS = List.of("rhizome-shared");
 
   /** The CPU seconds of a node, and those of its threads for telemetry. */
   private record Usage(double all, double telemetry) {
@@ -46,9 +47,9 @@ final class TelemetryCpuRow implements TelemetryRow {
     return """
         Two single nodes serve digits in turn, up to %d requests a second each, for %d s after a
         warm-up. One has the defaults and a Receiver. The other has no Receiver and telemetry.drift
-        off; reports cannot be turned off, so the time of their thread is subtracted. Neither has
-        tracing. share: the first's extra CPU time / the second's. threads_share: the part of the
-        first's time that the threads of reports, drift and alerts took.
+        off; reports cannot be turned off, so the time of all periodic tasks is subtracted. Neither
+        has tracing. share: the first's extra CPU time / the second's. threads_share: the part of
+        the first's time that periodic tasks took, such as reports, drift and alerts.
         """
         .formatted(REQUESTS_PER_SECOND, window(scale).toSeconds())
         .lines()

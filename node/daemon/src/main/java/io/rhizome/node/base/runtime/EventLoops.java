@@ -19,24 +19,20 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.rhizome.node.executor.Executor.Cancellable;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
  * The event loops shared by all client and peer connections. A request is forwarded on the loop
- * that received it, without a thread handoff. Each loop runs a heartbeat every {@value #BEAT_NANOS}
- * ns, whose delay measures the loop's lag.
+ * that received it, without a thread handoff.
  */
 public final class EventLoops implements AutoCloseable {
   private static final long QUIET_MILLIS = 0;
   private static final long CLOSE_MILLIS = 2_000;
 
-  private static final long BEAT_NANOS = 50_000_000L;
   private static final int KEEP_ALIVE_IDLE_SECONDS = 60;
   private static final int KEEP_ALIVE_INTERVAL_SECONDS = 15;
   private static final int PEER_TIMEOUT_MILLIS = 120_000;
@@ -44,7 +40,7 @@ public final class EventLoops implements AutoCloseable {
   private final NodeRuntime runtime;
   private final EventLoopGroup group;
   private final List<EventLoop> loops = new ArrayList<>();
-  private final AtomicLongArray beats;
+  private final List<Timers> timers = new ArrayList<>();
   private final AtomicInteger next = new AtomicInteger();
   private final boolean epoll = Epoll.isAvailable();
   private final IoHandlerFactory io =
@@ -55,17 +51,8 @@ public final class EventLoops implements AutoCloseable {
     group = new MultiThreadIoEventLoopGroup(threads, runtime.threads("rhizome-io"), io);
     for (EventExecutor loop : group) {
       loops.add((EventLoop) loop);
+      timers.add(new LoopTimers(loop));
     }
-    beats = new AtomicLongArray(loops.size());
-    for (int i = 0; i < loops.size(); i++) {
-      beat(i);
-    }
-  }
-
-  /** Schedules a loop's next heartbeat. */
-  private void beat(int loop) {
-    beats.set(loop, runtime.nanos() + BEAT_NANOS);
-    var unused = loops.get(loop).schedule(() -> beat(loop), BEAT_NANOS, TimeUnit.NANOSECONDS);
   }
 
   /** The runtime that started these loops, and whose clock their deadlines use. */
@@ -100,27 +87,7 @@ public final class EventLoops implements AutoCloseable {
 
   /** Returns timers that run on the {@linkplain #current current} loop. */
   public Timers timers() {
-    EventLoop loop = current();
-    return new Timers() {
-      @Override
-      public Cancellable schedule(Runnable task, long delayNanos) {
-        Future<?> timer = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
-        return () -> timer.cancel(false);
-      }
-
-      @Override
-      public long lagNanos() {
-        return Math.max(0, runtime.nanos() - beats.get(loops.indexOf(loop)));
-      }
-    };
-  }
-
-  /** Runs a task periodically until the loops close. The task must not block or throw. */
-  public void every(Duration period, Runnable task) {
-    var unused =
-        loops
-            .get(0)
-            .scheduleWithFixedDelay(task, period.toNanos(), period.toNanos(), TimeUnit.NANOSECONDS);
+    return timers.get(loops.indexOf(current()));
   }
 
   /** Creates an acceptor loop that the caller shuts down. Shutdown skips the quiet period. */
@@ -161,5 +128,25 @@ public final class EventLoops implements AutoCloseable {
     group
         .shutdownGracefully(QUIET_MILLIS, CLOSE_MILLIS, TimeUnit.MILLISECONDS)
         .awaitUninterruptibly(CLOSE_MILLIS);
+  }
+
+  private final class LoopTimers implements Timers {
+    private final EventExecutor loop;
+    private final LagMeter lag = new LagMeter(runtime::nanos, this);
+
+    LoopTimers(EventExecutor loop) {
+      this.loop = loop;
+    }
+
+    @Override
+    public Cancellable schedule(Runnable task, long delayNanos) {
+      Future<?> timer = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+      return () -> timer.cancel(false);
+    }
+
+    @Override
+    public long lagNanos() {
+      return loop.isShuttingDown() ? 0 : lag.lagNanos();
+    }
   }
 }

@@ -2,6 +2,7 @@
 package io.rhizome.node.base.runtime;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.rhizome.node.executor.Executor.Cancellable;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -9,11 +10,12 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
@@ -26,18 +28,31 @@ import org.jspecify.annotations.Nullable;
  * wiring hands it on. A class that needs only the monotonic clock takes {@code runtime::nanos} as a
  * {@link LongSupplier} instead.
  *
- * <p>Whoever asks for a thread also ends it. The runtime itself needs no closing: its timer thread
- * ends when no timer is pending, so a time-out also fires while the node stops. Thread-safe; does
- * not block.
+ * <p>Periodic tasks, drivers and pools own no thread. They borrow the runtime's shared threads, and
+ * their timers lie on one {@link TimerGrid}, so an idle node wakes rarely.
+ *
+ * <p>Whoever asks for a thread or a task also ends it. The runtime itself needs no closing: its
+ * threads end when they have nothing to do, so a time-out also fires while the node stops.
+ * Thread-safe; does not block.
  */
 public final class NodeRuntime {
   private static final long TIMER_IDLE_SECONDS = 60;
+  private static final long SHARED_IDLE_SECONDS = 10;
+  private static final int POOL_THREADS = 8;
+  private static final int POOL_QUEUE = 4_096;
 
   private final LongSupplier nanos;
   private final InstantSource wall;
   private final Supplier<RandomGenerator> random;
   private final Random entropy = new SecureRandom();
   private final ScheduledThreadPoolExecutor timer;
+
+  /**
+   * The shared threads. Their users bound their number. The most recently used one is reused first.
+   */
+  private final Executor shared;
+
+  private final TimerGrid grid;
 
   /**
    * Creates a runtime with the given clocks. Its timers follow the machine's time nevertheless.
@@ -52,6 +67,15 @@ public final class NodeRuntime {
     timer.setRemoveOnCancelPolicy(true);
     timer.setKeepAliveTime(TIMER_IDLE_SECONDS, TimeUnit.SECONDS);
     timer.allowCoreThreadTimeOut(true);
+    shared =
+        new ThreadPoolExecutor(
+            0,
+            Integer.MAX_VALUE,
+            SHARED_IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            threads("rhizome-shared"));
+    grid = new TimerGrid(System::nanoTime, this::schedule, shared);
   }
 
   /** Creates a runtime with the machine's clocks. */
@@ -111,8 +135,8 @@ public final class NodeRuntime {
   private <T> CompletableFuture<T> unlessDone(
       CompletableFuture<T> future, Duration limit, Runnable action) {
     if (!future.isDone()) {
-      Future<?> pending = schedule(action, limit);
-      var unused = future.whenComplete((value, failure) -> pending.cancel(false));
+      Cancellable pending = schedule(action, TimeUnit.NANOSECONDS.convert(limit));
+      var unused = future.whenComplete((value, failure) -> pending.cancel());
     }
     return future;
   }
@@ -120,12 +144,22 @@ public final class NodeRuntime {
   /** Returns an executor that runs each task after a delay. The tasks must not block. */
   public Executor delayed(Duration delay) {
     return task -> {
-      var unused = schedule(task, delay);
+      var unused = schedule(task, TimeUnit.NANOSECONDS.convert(delay));
     };
   }
 
-  private Future<?> schedule(Runnable task, Duration delay) {
-    return timer.schedule(task, TimeUnit.NANOSECONDS.convert(delay), TimeUnit.NANOSECONDS);
+  private Cancellable schedule(Runnable task, long delayNanos) {
+    Future<?> pending = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+    return () -> pending.cancel(false);
+  }
+
+  /**
+   * Repeats a task until the caller closes it. The first run is after one period. The task may
+   * block briefly. Prefer whole seconds, which cost no wake-up of their own. Work that is only
+   * needed at times belongs on a driver of {@link #rounds}.
+   */
+  public PeriodicTask every(Duration period, Runnable task) {
+    return new PeriodicTask(grid, period.toNanos(), task);
   }
 
   /** Starts {@code count} event loops, on epoll if it is available. */
@@ -133,9 +167,9 @@ public final class NodeRuntime {
     return new EventLoops(count, this);
   }
 
-  /** Creates an idle driver of rounds, whose thread is called {@code rhizome-NAME}. */
+  /** Creates an idle driver of rounds. Its name appears in errors. */
   public RoundDriver rounds(String name, RoundDriver.Rounds rounds) {
-    return new RoundDriver(name, rounds);
+    return new RoundDriver(name, rounds, grid, shared);
   }
 
   /** Creates a thread called {@code rhizome-NAME}, without starting it. */
@@ -144,8 +178,8 @@ public final class NodeRuntime {
   }
 
   /** Creates a small pool for blocking work, which {@code shutdown} ends. */
-  public ExecutorService blockingPool(ShutdownSequence shutdown, String name) {
-    return BlockingThreads.start(shutdown, threads(name));
+  public Executor blockingPool(ShutdownSequence shutdown, String name) {
+    return shutdown.add(new LimitedExecutor(name, POOL_THREADS, POOL_QUEUE, shared));
   }
 
   /**

@@ -4,28 +4,26 @@ package io.rhizome.node.base.runtime;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the rounds of a protocol, and the steps between them, on one thread. The thread starts with
- * the first task, so an unused feature costs nothing. A task that throws is logged, and the rounds
- * go on. Thread-safe; does not block.
+ * Runs the rounds of a protocol, and the steps between them, one at a time. It holds a thread only
+ * while a task runs, and a timer only while there is work, so an unused feature costs nothing. A
+ * task that throws is logged, and the rounds go on. Thread-safe; does not block.
  */
 public final class RoundDriver implements Executor, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RoundDriver.class);
 
-  /** The most tasks of {@link #submit} that wait for the thread. */
+  /** The most tasks of {@link #submit} that wait for their turn. */
   private static final int MAX_WAITING = 1_024;
 
   private final String name;
   private final Rounds rounds;
-  private final ScheduledThreadPoolExecutor thread;
+  private final TimerGrid grid;
+  private final LimitedExecutor tasks;
   private final Semaphore waiting = new Semaphore(MAX_WAITING);
   private boolean running;
 
@@ -36,29 +34,28 @@ public final class RoundDriver implements Executor, AutoCloseable {
 
     void runRound();
 
-    /** The time from the end of a round to the start of the next. */
+    /** The time from the end of a round to the start of the next; see {@link TimerGrid}. */
     long intervalNanos();
 
     /** Called before the first round of a series, and after its last. */
     default void onRunning(boolean running) {}
   }
 
-  RoundDriver(String name, Rounds rounds) {
+  RoundDriver(String name, Rounds rounds, TimerGrid grid, Executor threads) {
     this.name = name;
     this.rounds = rounds;
-    thread =
-        new ScheduledThreadPoolExecutor(
-            1, work -> new Thread(work, "rhizome-" + name), new ThreadPoolExecutor.DiscardPolicy());
+    this.grid = grid;
+    tasks = new LimitedExecutor(name, 1, Integer.MAX_VALUE, threads);
   }
 
   /** Begins the rounds if there is work and they do not run yet. Returns whether it began them. */
   public synchronized boolean wake() {
-    if (running || thread.isShutdown() || !rounds.hasWork()) {
+    if (running || tasks.isClosed() || !rounds.hasWork()) {
       return false;
     }
     running = true;
     rounds.onRunning(true);
-    thread.execute(this::runRound);
+    tasks.execute(this::runRound);
     return true;
   }
 
@@ -76,7 +73,7 @@ public final class RoundDriver implements Executor, AutoCloseable {
 
   private synchronized void scheduleRound() {
     if (rounds.hasWork()) {
-      var unused = thread.schedule(this::runRound, rounds.intervalNanos(), TimeUnit.NANOSECONDS);
+      grid.schedule(() -> unlessClosed(tasks::executeHere, this::runRound), rounds.intervalNanos());
     } else {
       running = false;
       rounds.onRunning(false);
@@ -86,7 +83,7 @@ public final class RoundDriver implements Executor, AutoCloseable {
   /** Runs a step between two rounds. The caller bounds the number of its steps. */
   @Override
   public void execute(Runnable step) {
-    thread.execute(() -> runLogged(step));
+    unlessClosed(tasks, () -> runLogged(step));
   }
 
   /**
@@ -103,7 +100,15 @@ public final class RoundDriver implements Executor, AutoCloseable {
           waiting.release();
           return work.get();
         },
-        thread);
+        task -> unlessClosed(tasks, task));
+  }
+
+  private static void unlessClosed(Executor executor, Runnable task) {
+    try {
+      executor.execute(task);
+    } catch (RejectedExecutionException e) {
+      log.trace("dropped a step: {}", e.getMessage());
+    }
   }
 
   private void runLogged(Runnable step) {
@@ -118,6 +123,6 @@ public final class RoundDriver implements Executor, AutoCloseable {
   @Override
   public synchronized void close() {
     running = false;
-    thread.shutdownNow();
+    tasks.close();
   }
 }

@@ -7,9 +7,8 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.config.NodeConfig.PemFiles;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
-import io.rhizome.node.base.runtime.BackgroundTask;
-import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.PeriodicTask;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.OwnCertificate;
 import io.rhizome.node.core.identity.PortCertificate;
@@ -30,7 +29,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
-import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -136,10 +134,8 @@ public final class PortCertificates {
   /**
    * Starts saving the certificates that the mesh's authority issues, and reloading changed files.
    */
-  public void startRenewal(PolicyStore policy, EventLoops loops, Executor blocking) {
-    BackgroundTask refresh =
-        new BackgroundTask(blocking, () -> refresh(policy.snapshot(), runtime.wall().instant()));
-    loops.every(PERIOD, refresh::start);
+  public PeriodicTask startRenewal(PolicyStore policy) {
+    return runtime.every(PERIOD, () -> refresh(policy.snapshot(), runtime.wall().instant()));
   }
 
   /** Saves a new certificate from policy, reloads changed files, and logs the problems daily. */

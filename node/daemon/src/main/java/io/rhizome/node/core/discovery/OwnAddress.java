@@ -4,17 +4,16 @@ package io.rhizome.node.core.discovery;
 import io.netty.util.NetUtil;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.PeriodicTask;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class OwnAddress implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OwnAddress.class);
-  private static final long PERIOD_SECONDS = 5;
+  private static final Duration PERIOD = Duration.ofSeconds(5);
   private static final String LOOPBACK = "127.0.0.1";
 
   private final Interfaces interfaces;
@@ -42,7 +41,7 @@ public final class OwnAddress implements AutoCloseable {
   private @Nullable InetAddress pinned;
 
   private volatile boolean pinnedIsLost;
-  private @Nullable ScheduledExecutorService watch;
+  private @Nullable PeriodicTask watch;
 
   /**
    * Selects the initial address.
@@ -116,17 +115,12 @@ public final class OwnAddress implements AutoCloseable {
     return host;
   }
 
-  /** Starts a thread that invokes the callback after each address change. */
+  /** Invokes the callback after each address change. */
   public synchronized void watch(Runnable onChange) {
     if (watch != null) {
       throw new IllegalStateException("watched already");
     }
-    ScheduledExecutorService started =
-        Executors.newSingleThreadScheduledExecutor(runtime.threads("rhizome-own-address"));
-    watch = started;
-    var unused =
-        started.scheduleWithFixedDelay(
-            () -> refresh(onChange), PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
+    watch = runtime.every(PERIOD, () -> refresh(onChange));
   }
 
   /** Checks the address and invokes the callback if it changed. */
@@ -194,7 +188,7 @@ public final class OwnAddress implements AutoCloseable {
   @Override
   public synchronized void close() {
     if (watch != null) {
-      watch.shutdownNow();
+      watch.close();
     }
   }
 }

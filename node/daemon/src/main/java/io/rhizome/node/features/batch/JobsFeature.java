@@ -5,7 +5,6 @@ import io.rhizome.gossip.Member;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
-import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.RelayRule;
 import io.rhizome.node.core.resources.Places;
@@ -63,7 +62,7 @@ public final class JobsFeature implements Feature {
 
   private final boolean enabled;
   private final GrpcSitePeers peers;
-  private final EventLoops loops;
+  private final FeatureContext node;
   private final IgniteSite site;
   private final SiteClock clock;
   private final JobRunner runner;
@@ -100,7 +99,7 @@ public final class JobsFeature implements Feature {
     this.peers =
         new GrpcSitePeers(
             node.channels(), node.membership(), name, relaysOfSite(node), node.runtime()::nanos);
-    this.loops = node.loops();
+    this.node = node;
     Journal journal =
         Journal.open(
             directory.resolve("journal"), limits.maxBytes(), node.runtime()::nanos, log::warn);
@@ -187,7 +186,7 @@ public final class JobsFeature implements Feature {
             node.serving().engineDetails());
     this.tenantJobs =
         new TenantJobs(jobs, node.access(), node.names(), languageModels::meshName, node.runtime());
-    this.publicService = new JobService(tenantJobs, loops::timers, jobThreads);
+    this.publicService = new JobService(tenantJobs, node.loops()::timers, jobThreads);
     node.shutdown().add(this::close);
   }
 
@@ -273,14 +272,14 @@ public final class JobsFeature implements Feature {
     if (!enabled) {
       return;
     }
-    loops.every(POLL_INTERVAL, this::pollPeers);
+    node.every(POLL_INTERVAL, this::pollPeers);
     site.start();
     runner.start();
     reconciler.start();
     offloader.start();
   }
 
-  /** Always runs on the same event loop. */
+  /** Never runs twice at once. */
   private void pollPeers() {
     if (site.isUsed() || ticks++ % IDLE_POLL_TICKS == 0) {
       peers.pollPeers();

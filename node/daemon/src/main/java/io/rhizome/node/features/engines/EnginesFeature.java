@@ -4,7 +4,6 @@ package io.rhizome.node.features.engines;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.problem.Problem;
-import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.request.ports.grpc.PublicService;
@@ -38,10 +37,9 @@ public final class EnginesFeature implements Feature {
             labels.getOrDefault("name", node.id().shortName()),
             labels.getOrDefault("site", ""),
             node.events());
-    node.loops()
-        .every(
-            INTERVAL,
-            () -> outages = watch.update(node.runtime().nanos(), engines.faults(), engines.urls()));
+    node.every(
+        INTERVAL,
+        () -> outages = watch.update(node.runtime().nanos(), engines.faults(), engines.urls()));
     startSearch(node.config());
   }
 
@@ -52,8 +50,7 @@ public final class EnginesFeature implements Feature {
         config.engineSearch().ports().stream().filter(port -> !own.contains(port)).toList();
     engines.search(ports);
     if (!ports.isEmpty() && config.engineSearch().repeat()) {
-      BackgroundTask round = new BackgroundTask(node.blocking(), () -> engines.search(ports));
-      node.loops().every(EngineSearch.INTERVAL, round::start);
+      node.every(EngineSearch.INTERVAL, () -> engines.search(ports));
     }
   }
 

@@ -3,7 +3,6 @@ package io.rhizome.node.features.placement;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Problem;
-import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.features.Feature;
@@ -159,8 +158,7 @@ public final class PlacementFeature implements Feature {
   @Override
   public void start() {
     driver.start();
-    node.loops()
-        .every(REPEAT_PERIOD, new BackgroundTask(node.blocking(), withdrawal::repeatMissed)::start);
+    node.every(REPEAT_PERIOD, withdrawal::repeatMissed);
   }
 
   @Override

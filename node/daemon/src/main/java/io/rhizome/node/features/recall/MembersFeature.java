@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.mesh.v1.SightingServiceGrpc;
 import io.rhizome.node.base.problem.Problem;
-import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.core.members.Presence;
 import io.rhizome.node.core.members.Sightings;
 import io.rhizome.node.core.members.SightingsFile;
@@ -69,7 +68,7 @@ public final class MembersFeature implements Feature {
 
   @Override
   public void start() {
-    node.loops().every(PERIOD, new BackgroundTask(node.blocking(), this::tick)::start);
+    node.every(PERIOD, this::tick);
   }
 
   private void tick() {

@@ -4,7 +4,6 @@ package io.rhizome.node.features.sites;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.base.problem.Problem;
-import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerService;
@@ -59,11 +58,10 @@ public final class SitesFeature implements Feature {
                     exchange::startWith,
                     node.routing()::setAvoidedLinks,
                     node.runtime()));
-    node.loops().every(SiteMonitor.TICK, new BackgroundTask(node.blocking(), monitor::tick)::start);
+    node.every(SiteMonitor.TICK, monitor::tick);
     probes = new LinkProbes(channels, node.membership());
     stalls = new StallProbes(channels, membership, node.runtime()::nanos);
-    node.loops()
-        .every(SiteMonitor.TICK, new BackgroundTask(node.blocking(), () -> classify(node))::start);
+    node.every(SiteMonitor.TICK, () -> classify(node));
   }
 
   private void classify(FeatureContext node) {

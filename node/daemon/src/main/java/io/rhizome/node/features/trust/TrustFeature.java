@@ -6,7 +6,6 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
-import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.core.cluster.PortCertificates;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.models.download.ModelSource;
@@ -82,11 +81,8 @@ public final class TrustFeature implements Feature {
   @Override
   public void start() {
     if (certification != null) {
-      node.loops().every(PERIOD, new BackgroundTask(node.blocking(), certification::tick)::start);
+      node.every(PERIOD, certification::tick);
     }
-    node.loops()
-        .every(
-            PERIOD,
-            new BackgroundTask(node.blocking(), () -> repair.tick(node.runtime().nanos()))::start);
+    node.every(PERIOD, () -> repair.tick(node.runtime().nanos()));
   }
 }

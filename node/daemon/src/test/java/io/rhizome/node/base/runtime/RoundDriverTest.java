@@ -41,12 +41,12 @@ class RoundDriverTest {
   }
 
   @Test
-  void answersCallsOnItsThread() throws Exception {
+  void answersCallsOnASharedThread() throws Exception {
     assertThat(
             driver
                 .submit(() -> Thread.currentThread().getName())
                 .get(Patience.LIMIT_SECONDS, SECONDS))
-        .isEqualTo("rhizome-test");
+        .startsWith("rhizome-shared");
   }
 
   @Test

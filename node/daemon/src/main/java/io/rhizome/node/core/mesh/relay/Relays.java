@@ -11,6 +11,7 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.mesh.v1.DialBackRequest;
 import io.rhizome.mesh.v1.RelayServiceGrpc;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.ShutdownSequence;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.mesh.Circuits;
 import io.rhizome.node.core.mesh.Lane;
@@ -63,6 +64,7 @@ public final class Relays implements AutoCloseable {
   private final GossipStreams streams;
   private final Circuits circuits;
   private final DialBackCheck check;
+  private final ShutdownSequence ticks = new ShutdownSequence();
   private RelayAdvice advice = RelayAdvice.NONE;
   private List<NodeId> logged = List.of();
 
@@ -99,8 +101,8 @@ public final class Relays implements AutoCloseable {
       Executor blocking,
       BiPredicate<Member, Member> mayCarry) {
     serve(server, blocking);
-    loops.every(TICK, () -> tick(gossip, mayCarry));
-    loops.every(TICK, channels::reviewPaths);
+    ticks.add(loops.runtime().every(TICK, () -> tick(gossip, mayCarry)));
+    ticks.add(loops.runtime().every(TICK, channels::reviewPaths));
   }
 
   /** Starts the part that needs no gossip. */
@@ -220,6 +222,7 @@ public final class Relays implements AutoCloseable {
 
   @Override
   public void close() {
+    ticks.close();
     circuits.closeAll();
   }
 }
