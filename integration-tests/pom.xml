@@ -162,14 +162,15 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Tests start some hundred nodes. -->
+            <!-- Tests start some hundred nodes, and the first must not race the making of the class archive. -->
             <id>prepare-fast-starts</id>
             <phase>pre-integration-test</phase>
             <goals>
               <goal>exec</goal>
             </goals>
             <configuration>
-              <executable>${project.basedir}/../deploy/prepare-if-needed</executable>
+              <executable>${project.basedir}/../deploy/rhizome</executable>
+              <commandlineArgs>prepare</commandlineArgs>
               <skip>${skipTests}</skip>
             </configuration>
           </execution>

@@ -116,7 +116,7 @@
         </executions>
       </plugin>
       <!-- Bouncy Castle's jars are signed. Each start would check that, class by class, and no class
-           of theirs could be in the archive that `rhizome prepare` makes: together half a second. -->
+           of theirs could be in the class archive: together half a second. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -179,6 +179,22 @@
               <appendAssemblyId>false</appendAssemblyId>
               <outputDirectory>${distribution.parent}</outputDirectory>
               <attach>false</attach>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>class-list</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${project.basedir}/../../deploy/list-classes</executable>
             </configuration>
           </execution>
         </executions>

@@ -14,6 +14,11 @@
       <fileMode>0755</fileMode>
     </file>
     <file>
+      <source>src/main/dist/bin/class-archive.sh</source>
+      <outputDirectory>bin</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>${project.build.directory}/bouncycastle-${bouncycastle.version}-unsigned.jar</source>
       <outputDirectory>lib</outputDirectory>
     </file>

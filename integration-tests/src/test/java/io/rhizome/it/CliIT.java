@@ -164,11 +164,12 @@ final class CliIT {
   }
 
   @Test
-  void prepareKeepsTheClassArchiveUnlessItRanANode(LocalMesh mesh) throws Exception {
+  void prepareKeepsAClassArchiveThatFits(LocalMesh mesh) throws Exception {
     List<String> before = classArchives();
     assertThat(before).isNotEmpty();
 
     mesh.rhizome("prepare", "--help").orThrow();
+    mesh.rhizome("prepare", "--class-archive").orThrow();
     assertFailed(mesh.rhizome("prepare", "--nonsense"), "--nonsense");
 
     assertThat(classArchives()).isEqualTo(before);

@@ -92,8 +92,9 @@ final class HomeMachine {
     words.add("PATH=" + installation.resolve("bin") + ":/usr/bin:/bin");
     // Java takes these two directories from the account, which all machines share. The programs
     // run for too short a time to gain from the optimizing compiler.
+    // Without -Xshare, the making of a class archive could outlast the test.
     words.add(
-        "RHIZOME_JAVA_OPTS=-Duser.home=%s -Djava.io.tmpdir=%s -XX:TieredStopAtLevel=1"
+        "RHIZOME_JAVA_OPTS=-Duser.home=%s -Djava.io.tmpdir=%s -XX:TieredStopAtLevel=1 -Xshare:auto"
             .formatted(home, home.resolve("tmp")));
     words.addAll(List.of(command));
     return words;

@@ -1,0 +1,144 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=sh disable=SC2154
+# Finds and makes the class data sharing archive, with which the JVM maps classes instead of loading them.
+# The launcher sources this file, after it has set home, java, jdk, major and CLASSPATH.
+#
+# The build lists the classes in lib/classes.list. The archive of them lies in lib/ if the owner of the
+# installation made it, and otherwise in the user's cache. Its name is a checksum of Java and the jars, so
+# an upgrade leads to another name. It gets that name only when it is complete.
+
+class_list=$home/lib/classes.list
+class_cache=${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/rhizome-classes
+
+# Making an archive takes about 500 MB. These limits leave as much again for a node, and for its files.
+min_memory_kib=1048576
+min_disk_kib=1048576
+
+# Sets archive_name, and sets archive to the file of that name, or to nothing if there is none.
+find_archive() {
+  archive=
+  # A reproducible build gives all jars the same time, but it writes the list anew.
+  set -- "$java" "$jdk/lib/modules" "$class_list" "$home"/lib/*.jar
+  case $system in
+    Linux) set -- -c '%n %s %Y' "$@" ;;
+    *) set -- -f '%N %z %m' "$@" ;;
+  esac
+  checksum=$(stat -L "$@" 2>/dev/null | cksum)
+  archive_name=classes-$major-${checksum%% *}.jsa
+  if [ -r "$home/lib/$archive_name" ]; then
+    archive=$home/lib/$archive_name
+  elif [ -r "$class_cache/$archive_name" ] && is_private "$class_cache"; then
+    archive=$class_cache/$archive_name
+  fi
+}
+
+# Succeeds if only this user and root can change a directory or the path to it. An archive is code.
+is_private() {
+  case $1 in /*) ;; *) return 1 ;; esac
+  directory=$1
+  # The path as it is written holds the links, and the resolved path holds their targets.
+  for path in "$1" "$(cd -P "$1" 2>/dev/null && pwd -P)"; do
+    while [ -n "$path" ]; do
+      set -- "$@" "$path"
+      path=${path%/*}
+    done
+  done
+  # A sticky directory such as /tmp lets no one replace the entries of others.
+  exposed=$(find "$@" / -prune \( ! -user "$(id -u)" ! -user 0 -o \
+    ! -type l \( -perm -020 -o -perm -002 \) \( ! -perm -1000 -o -path "$directory" \) \) -print 2>&1) &&
+    [ -z "$exposed" ] && [ ! -L "$directory" ]
+}
+
+# Sets archive_directory to the place for a new archive, and kept_archives to the number that may lie there.
+choose_archive_directory() {
+  # shellcheck disable=SC3067 # dash, BusyBox and the shells of macOS have -O.
+  if [ -O "$home/lib" ] && [ -w "$home/lib" ]; then
+    archive_directory=$home/lib kept_archives=1
+  else
+    # The cache serves all of a user's installations.
+    archive_directory=$class_cache kept_archives=3
+    # `sudo` may keep the caller's HOME, where root must create nothing.
+    existing=$class_cache
+    while [ ! -e "$existing" ] && [ "$existing" != "${existing%/*}" ]; do existing=${existing%/*}; done
+    # shellcheck disable=SC3067
+    [ -O "$existing" ] && (umask 077 && mkdir -p "$class_cache") 2>/dev/null && is_private "$class_cache"
+  fi
+}
+
+# Succeeds unless the machine or a control group of this process has too little memory.
+has_spare_memory() {
+  [ -r /proc/meminfo ] || return 0
+  while read -r field kib _; do
+    [ "$field" != MemAvailable: ] || [ "$kib" -ge $min_memory_kib ] || return 1
+  done </proc/meminfo
+  [ -r /proc/self/cgroup ] || return 0
+  while IFS=: read -r _ controller group; do
+    case $controller in
+      '') mount=/sys/fs/cgroup file=memory.max ;;
+      memory) mount=/sys/fs/cgroup/memory file=memory.limit_in_bytes ;;
+      *) continue ;;
+    esac
+    group=$group/
+    while [ -n "$group" ]; do
+      group=${group%/*}
+      if [ -r "$mount$group/$file" ] && read -r bytes <"$mount$group/$file" && [ "$bytes" != max ]; then
+        [ "$bytes" -ge $((min_memory_kib * 1024)) ] || return 1
+      fi
+    done
+  done </proc/self/cgroup
+}
+
+has_spare_disk() {
+  [ "$(df -Pk "$archive_directory" | awk 'NR == 2 { print $4 }')" -ge $min_disk_kib ]
+}
+
+# make_archive WORK [PREFIX...]: makes the archive in the directory WORK, moves it to its place, and deletes
+# older archives and attempts. A failure leaves WORK empty.
+make_archive() {
+  work=$1
+  shift
+  # The class path must be that of later starts. The other flags may differ.
+  if "$@" "$java" -Xshare:dump -XX:+UseSerialGC -Xmx256m -Xmn16m -XX:-UsePerfData -XX:ErrorFile=/dev/null \
+    -XX:SharedClassListFile="$class_list" -XX:SharedArchiveFile="$work/archive" >/dev/null 2>&1 &&
+    chmod 444 "$work/archive" && sync "$work/archive" && mv -f "$work/archive" "$archive_directory/$archive_name"; then
+    # shellcheck disable=SC2010 # The names are this script's own.
+    ls -t "$archive_directory" | grep "^classes-${major}[-.].*jsa\$" | grep -vxF "$archive_name" |
+      tail -n "+$kept_archives" | while read -r old; do rm -f "$archive_directory/$old"; done
+    rm -rf "$archive_directory"/classes-attempt-*
+  else
+    rm -f "$work/archive"
+    return 1
+  fi
+}
+
+# Makes the archive and waits for it.
+make_archive_now() {
+  choose_archive_directory || fail "cannot write to $home/lib, and $class_cache is no private directory of yours"
+  attempt=$(mktemp -d "$archive_directory/classes-attempt-XXXXXX") || fail "cannot write to $archive_directory"
+  make_archive "$attempt" || rm -rf "$attempt"
+  # A background attempt may have finished first.
+  find_archive
+  [ -n "$archive" ] || fail "Java could not write a class archive to $archive_directory; it needs 500 MB of memory and 100 MB of disk"
+}
+
+# Starts a process that makes the archive for later starts, unless one was started within this hour. The attempt's
+# directory is the lock among concurrent starts, and it stays as the record of a failure.
+make_archive_later() {
+  has_spare_memory && choose_archive_directory || return 0
+  attempt=$archive_directory/classes-attempt-${checksum%% *}-$(date -u +%Y%m%d%H)
+  mkdir -m 700 "$attempt" 2>/dev/null || return 0
+  [ ! -t 2 ] || echo "rhizome: making a class archive in the background, once, for faster starts" >&2
+  # The process holds none of the caller's streams, and it is no child of the node, which would not reap it.
+  (
+    exec </dev/null >/dev/null 2>&1 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&-
+    {
+      trap '' HUP
+      for other in "$archive_directory"/classes-attempt-*; do
+        [ "$other" = "$attempt" ] || rm -rf "$other"
+      done
+      # If memory runs out after all, the kernel kills this process rather than a node.
+      echo 1000 >/proc/self/oom_score_adj || true
+      has_spare_disk && make_archive "$attempt" nice -n 19
+    } &
+  )
+}
