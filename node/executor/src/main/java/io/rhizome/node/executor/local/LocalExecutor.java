@@ -46,7 +46,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs models in this process, on a fixed pool of workers with a bounded queue. A separate thread
+ * Runs models in this process, on a limited pool of workers with a bounded queue. A separate thread
  * loads and unloads models. The backends are {@code pytorch}, {@code onnx}, {@code gguf} (in child
  * processes), {@code echo} and {@code timer}.
  *
@@ -62,6 +62,9 @@ public final class LocalExecutor implements Executor {
 
   /** Image decoding may use a quarter of the heap. */
   private static final int IMAGE_SHARE = 4;
+
+  /** The time after which an idle thread ends. Starting another takes well under a millisecond. */
+  private static final long IDLE_SECONDS = 20;
 
   private static final Cancellable ENDED = () -> {};
 
@@ -89,8 +92,8 @@ public final class LocalExecutor implements Executor {
   }
 
   /**
-   * Starts the threads. A backend starts with its first model, and only then unpacks its native
-   * libraries, of which PyTorch has 432 MB.
+   * Creates the executor. Threads start with their first task. A backend starts with its first
+   * model, and only then unpacks its native libraries, of which PyTorch has 432 MB.
    *
    * <p>The environment should set {@code OMP_WAIT_POLICY=PASSIVE}.
    */
@@ -163,8 +166,8 @@ public final class LocalExecutor implements Executor {
     // The queue is bounded by the limit on inFlight.
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
-            count, count, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), factory);
-    pool.prestartAllCoreThreads();
+            count, count, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), factory);
+    pool.allowCoreThreadTimeOut(true);
     return pool;
   }
 

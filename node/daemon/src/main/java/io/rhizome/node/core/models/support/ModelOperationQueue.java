@@ -30,7 +30,7 @@ public final class ModelOperationQueue implements AutoCloseable {
             TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(maxQueued),
             runtime.threads(name));
-    threads.allowCoreThreadTimeOut(count > 1);
+    threads.allowCoreThreadTimeOut(true);
   }
 
   /** The body of an operation. Checked failures reach the caller as {@link ModelException}. */
