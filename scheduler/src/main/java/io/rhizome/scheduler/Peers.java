@@ -169,6 +169,14 @@ public final class Peers {
     return onTick(nowNanos, router -> router.onTick(nowNanos));
   }
 
+  /**
+   * True if {@link #onTick} has a peer to return before that time. Otherwise it may pause until
+   * then.
+   */
+  public boolean hasProbeDueBefore(long nanos) {
+    return outliers.hasProbeDueBefore(nanos);
+  }
+
   /** Does the same as {@link #onTick(long)}, but leaves the call of each router to {@code tick}. */
   public List<NodeId> onTick(long nowNanos, Consumer<Router> tick) {
     routers.get().forEach(tick);

@@ -12,6 +12,7 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.queue.DiskQueue;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.base.runtime.ProcessMemory;
+import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.base.runtime.Version;
 import io.rhizome.node.core.mesh.Lane;
 import io.rhizome.node.core.mesh.RelayRule;
@@ -52,7 +53,8 @@ import org.slf4j.LoggerFactory;
 /** Wires the request path: models, attached engines, routing and tracing. */
 final class ServingWiring {
   private static final Logger log = LoggerFactory.getLogger(Node.class);
-  private static final Duration TICK = Duration.ofMillis(250);
+  private static final Duration IDLE_TICK = Duration.ofSeconds(1);
+  private static final Duration BUSY_TICK = Duration.ofMillis(250);
 
   /** The models of this node, with the parts that fetch and run them. */
   record LocalModels(
@@ -94,6 +96,7 @@ final class ServingWiring {
     forwarder = new GrpcForwarder(cluster.channels, inFlight);
     routing = policy.routing;
     engines = openEngines(cluster, local, routing);
+    RoundDriver ticks = cluster.shutdown.add(cluster.runtime.rounds("serving", new Ticks()));
 
     serving =
         new Serving(
@@ -104,7 +107,10 @@ final class ServingWiring {
                 local.models(),
                 local.executor(),
                 forwarder,
-                cluster.membership::doubt,
+                peer -> {
+                  cluster.membership.doubt(peer);
+                  ticks.hasten();
+                },
                 engines,
                 cluster.config.request().streamIdleTimeout(),
                 () -> cluster.enrolled.current().meshKey().orElse(Bytes.EMPTY),
@@ -114,8 +120,9 @@ final class ServingWiring {
             local.admission(),
             inFlight,
             cluster.runtime);
-    cluster.shutdown.add(cluster.runtime.every(TICK, serving::tick));
-    cluster.shutdown.add(cluster.runtime.every(TICK, engines::tick));
+    engines.onUse(ticks::hasten);
+    cluster.membership.onChange(gossip, view -> ticks.hasten());
+    ticks.wake();
     manifests =
         new ManifestResolver(
             local.models(), local.source(), cluster.signing, cluster.membership, serving.missing());
@@ -149,6 +156,26 @@ final class ServingWiring {
                 local.executor()::gpus,
                 registry -> features.forEach(feature -> feature.addMetrics(registry)),
                 tracing));
+  }
+
+  /** Ticks the request path, more often while requests or probes need it. */
+  private final class Ticks implements RoundDriver.Rounds {
+    @Override
+    public boolean hasWork() {
+      return true;
+    }
+
+    @Override
+    public void runRound() {
+      serving.tick();
+      engines.tick();
+    }
+
+    @Override
+    public long intervalNanos() {
+      boolean busy = engines.isBusy() || serving.hasWorkWithin(IDLE_TICK.toNanos());
+      return (busy ? BUSY_TICK : IDLE_TICK).toNanos();
+    }
   }
 
   /** Starts the export to StatsD, if one is configured. All features must exist by now. */

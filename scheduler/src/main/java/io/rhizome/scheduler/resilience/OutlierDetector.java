@@ -115,6 +115,12 @@ public final class OutlierDetector {
     return due;
   }
 
+  /** True if an ejected peer is due for a load probe before that time. */
+  public synchronized boolean hasProbeDueBefore(long nanos) {
+    return ejected > 0
+        && failing.values().stream().anyMatch(peer -> peer.isEjected && peer.askNanos - nanos < 0);
+  }
+
   /** The total number of ejections. */
   public synchronized long ejections() {
     return ejections;

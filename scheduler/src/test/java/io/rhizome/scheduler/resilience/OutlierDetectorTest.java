@@ -64,6 +64,17 @@ class OutlierDetectorTest {
   }
 
   @Test
+  void tellsWhenItsNextProbeIsDue() {
+    fail(A);
+    assertThat(detector.hasProbeDueBefore(now + 60_000 * MILLI)).isFalse();
+
+    breakConnection(A, PEERS);
+
+    assertThat(detector.hasProbeDueBefore(now + 250 * MILLI)).isFalse();
+    assertThat(detector.hasProbeDueBefore(now + 251 * MILLI)).isTrue();
+  }
+
+  @Test
   void countsOneEjectionForRepeatedFailures() {
     breakConnection(A, PEERS);
     assertThat(breakConnection(A, PEERS)).isFalse();

@@ -20,12 +20,21 @@ public final class RoundDriver implements Executor, AutoCloseable {
   /** The most tasks of {@link #submit} that wait for their turn. */
   private static final int MAX_WAITING = 1_024;
 
+  /**
+   * The delay of a haseighted round. A burst of events thus causes at most eight rounds a second.
+   */
+  private static final long HASTE_NANOS = 125_000_000L;
+
   private final String name;
   private final Rounds rounds;
   private final TimerGrid grid;
   private final LimitedExecutor tasks;
   private final Semaphore waiting = new Semaphore(MAX_WAITING);
   private boolean running;
+  private boolean hastened;
+
+  /** The number of the next round. A timer that was set for an earlier number does nothing. */
+  private long nextRound;
 
   /** The work of a driver. Only {@link #runRound} may block; the others run under its lock. */
   public interface Rounds {
@@ -55,29 +64,59 @@ public final class RoundDriver implements Executor, AutoCloseable {
     }
     running = true;
     rounds.onRunning(true);
-    tasks.execute(this::runRound);
+    long round = nextRound;
+    tasks.execute(() -> runRound(round));
     return true;
+  }
+
+  /** Lets the next round begin within a fraction of a second, if the rounds run. */
+  public synchronized void hasten() {
+    if (running && !hastened) {
+      hastened = true;
+      scheduleRound(HASTE_NANOS);
+    }
   }
 
   public synchronized boolean isRunning() {
     return running;
   }
 
-  private void runRound() {
-    try {
-      runLogged(rounds::runRound);
-    } finally {
-      scheduleRound();
+  private void runRound(long round) {
+    if (beginRound(round)) {
+      try {
+        runLogged(rounds::runRound);
+      } finally {
+        endRound();
+      }
     }
   }
 
-  private synchronized void scheduleRound() {
+  private synchronized boolean beginRound(long round) {
+    if (round != nextRound) {
+      return false;
+    }
+    cancelTimers();
+    return true;
+  }
+
+  private synchronized void endRound() {
     if (rounds.hasWork()) {
-      grid.schedule(() -> unlessClosed(tasks::executeHere, this::runRound), rounds.intervalNanos());
+      scheduleRound(rounds.intervalNanos());
     } else {
+      cancelTimers();
       running = false;
       rounds.onRunning(false);
     }
+  }
+
+  private void scheduleRound(long delayNanos) {
+    long round = nextRound;
+    grid.schedule(() -> unlessClosed(tasks::executeHere, () -> runRound(round)), delayNanos);
+  }
+
+  private void cancelTimers() {
+    nextRound++;
+    hastened = false;
   }
 
   /** Runs a step between two rounds. The caller bounds the number of its steps. */

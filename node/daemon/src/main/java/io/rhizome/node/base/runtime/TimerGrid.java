@@ -18,13 +18,20 @@ import java.util.stream.Stream;
  *
  * <p>A delay of whole seconds ends at the nearest whole second of one grid. Any other delay ends at
  * the nearest multiple of itself. A task that is scheduled again at the end of each run thus keeps
- * its period exactly, and tasks with periods of 1, 2 and 5 s wake the node once a second in all.
+ * a steady period, and tasks with periods of 1, 2 and 5 s wake the node once a second in all.
  *
  * <p>The tasks that are due together run in turn on one thread, and may block. Those that still
  * wait after a second get threads of their own. Thread-safe; does not block.
  */
 final class TimerGrid {
   private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /**
+   * The grid is wider than its nominal steps by one part in this many. A task that waits for 3 s to
+   * pass thus finds that they have at its third run, even if that run begins a few milliseconds
+   * sooner after its deadline.
+   */
+  private static final int STRETCH = 200;
 
   private final LongSupplier clock;
   private final Timers timers;
@@ -60,11 +67,11 @@ final class TimerGrid {
 
   private Slot slotAfter(long delayNanos) {
     long nowNanos = clock.getAsLong() - originNanos;
-    long stepNanos = delayNanos % SECOND_NANOS == 0 ? SECOND_NANOS : delayNanos;
+    long stepNanos = stretch(delayNanos % SECOND_NANOS == 0 ? SECOND_NANOS : delayNanos);
     long dueNanos =
         delayNanos == 0
             ? nowNanos
-            : (nowNanos + delayNanos + stepNanos / 2) / stepNanos * stepNanos;
+            : (nowNanos + stretch(delayNanos) + stepNanos / 2) / stepNanos * stepNanos;
     Slot slot = slots.get(dueNanos);
     if (slot == null) {
       slot = new Slot(new ConcurrentLinkedQueue<>(), new ArrayList<>());
@@ -72,6 +79,10 @@ final class TimerGrid {
       var unused = timers.schedule(() -> onDue(dueNanos), dueNanos - nowNanos);
     }
     return slot;
+  }
+
+  private static long stretch(long nanos) {
+    return nanos + nanos / STRETCH;
   }
 
   private void onDue(long dueNanos) {

@@ -127,6 +127,11 @@ final class AttachedEngine {
                 });
   }
 
+  /** True if {@link #tick} is needed a few times a second. */
+  synchronized boolean isBusy() {
+    return running > 0 || health.isProbeNear(clock.getAsLong());
+  }
+
   private synchronized boolean hasAbandonedRequests() {
     return health.hasAbandonedRequests(clock.getAsLong());
   }

@@ -25,6 +25,9 @@ final class EngineHealth {
   /** Probes are thorough once requests have got no byte for this long. */
   static final long QUIET_NANOS = 3_000_000_000L;
 
+  /** A tick may come this much too early for its probe, which must not wait a second then. */
+  private static final long NEAR_NANOS = 100_000_000L;
+
   private static final long RESTART_NANOS = 60_000_000_000L;
 
   private EngineReport report = EngineReport.notReady(EngineState.UNKNOWN, "not probed yet");
@@ -91,9 +94,18 @@ final class EngineHealth {
     if (isServing()) {
       served = true;
       servedNanos = nowNanos;
-    } else if (served && nowNanos - servedNanos < RESTART_NANOS) {
+    } else if (mayBeRestarting(nowNanos)) {
       nextProbeNanos = Math.min(nextProbeNanos, nowNanos + RESTART_PERIOD_NANOS);
     }
+  }
+
+  /** Returns whether a probe is due in a moment, or may become so with the next report. */
+  boolean isProbeNear(long nowNanos) {
+    return nextProbeNanos - nowNanos < NEAR_NANOS || mayBeRestarting(nowNanos);
+  }
+
+  private boolean mayBeRestarting(long nowNanos) {
+    return !isServing() && served && nowNanos - servedNanos < RESTART_NANOS;
   }
 
   private boolean isServing() {

@@ -86,6 +86,12 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
   private final GpuYield gpuYield;
   private volatile boolean yielding;
 
+  /** Whether a request was sent since the last tick, and between the two ticks before it. */
+  private volatile boolean used;
+
+  private volatile boolean usedBefore;
+  private volatile Runnable onUse = () -> {};
+
   /**
    * The dependencies on the rest of the node.
    *
@@ -459,8 +465,28 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     return conflicts.chosenHolders(model);
   }
 
-  /** Starts due probes and updates the advertisement. Call it a few times a second. */
+  /** Sets the callback for the first request after a pause, which needs a tick soon. */
+  public void onUse(Runnable callback) {
+    onUse = callback;
+  }
+
+  /** True if {@link #tick} is needed a few times a second. */
+  public boolean isBusy() {
+    return usedBefore
+        || started.hasRequests()
+        || engines.stream().anyMatch(AttachedEngine::isBusy)
+        // Samples at each tick tell the node's own use of a GPU from other work.
+        || (!engines.isEmpty()
+            && ports.gpus().get().stream().anyMatch(gpu -> gpu.busyPercent() > 0));
+  }
+
+  /**
+   * Starts due probes and updates the advertisement. Call it every second, and soon after the
+   * membership has changed.
+   */
   public void tick() {
+    usedBefore = used;
+    used = false;
     started.tick();
     for (AttachedEngine engine : engines) {
       engine.tick(this::advertise, model -> isServedBesides(engine, model));
@@ -615,6 +641,7 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
       EngineRequest request,
       Requester requester,
       EngineListener reply) {
+    noteUse();
     List<Offer> open =
         offers.stream()
             .filter(offer -> EnginePaths.allows(request, offer.engine().settings.scope().paths()))
@@ -661,6 +688,15 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
             reply);
     attempts.start();
     return attempts;
+  }
+
+  private void noteUse() {
+    if (!used) {
+      used = true;
+      if (!usedBefore) {
+        onUse.run();
+      }
+    }
   }
 
   private ResponseOrigin origin(Offer offer, String model) {

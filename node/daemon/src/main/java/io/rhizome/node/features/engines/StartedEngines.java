@@ -68,6 +68,10 @@ final class StartedEngines {
         .orElse(Load.UNKNOWN);
   }
 
+  boolean hasRequests() {
+    return byInstance.values().stream().anyMatch(started -> started.engine().running() > 0);
+  }
+
   /** Frees the slots of stalled requests, and forgets the processes that have ended. */
   void tick() {
     byInstance.values().forEach(started -> started.engine().tickQueues());

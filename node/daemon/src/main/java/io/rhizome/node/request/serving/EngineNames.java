@@ -123,6 +123,11 @@ public final class EngineNames {
     }
   }
 
+  /** True if queries wait for the next tick. */
+  boolean hasQueries() {
+    return !unknown.isEmpty();
+  }
+
   private static Set<Advertisement> advertisements(MembershipView members) {
     Set<Advertisement> advertised = new HashSet<>();
     for (Member member : members.members().values()) {

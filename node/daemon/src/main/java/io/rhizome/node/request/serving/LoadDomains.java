@@ -55,9 +55,7 @@ final class LoadDomains {
     byModel.computeIfAbsent(held.model(), engines);
   }
 
-  /**
-   * Applies membership changes and sends due probes. Call a few times a second, never concurrently.
-   */
+  /** Applies membership changes and sends due probes. Never call it concurrently. */
   void tick(MembershipView members) {
     if (members.version() != seenVersion) {
       seenVersion = members.version();
@@ -66,6 +64,11 @@ final class LoadDomains {
     }
     nodes.probes().tick();
     byModel.values().forEach(domain -> domain.probes().tick());
+  }
+
+  boolean hasProbeDueBefore(long nanos) {
+    return nodes.peers().hasProbeDueBefore(nanos)
+        || byModel.values().stream().anyMatch(domain -> domain.peers().hasProbeDueBefore(nanos));
   }
 
   private synchronized void updateDomains(MembershipView members) {

@@ -69,7 +69,7 @@ final class LoadProbes {
         .forEach(peer -> probe(peer, model, router, CacheQuestion.NONE));
   }
 
-  /** Probes ejected peers to detect their recovery. Call a few times a second. */
+  /** Probes ejected peers to detect their recovery. */
   void tick() {
     routerTicks
         .tick(peers, clock.getAsLong())

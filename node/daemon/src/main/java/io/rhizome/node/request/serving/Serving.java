@@ -471,10 +471,18 @@ public final class Serving {
     return context;
   }
 
-  /** Updates the load domains and probes ejected peers. Call a few times a second. */
+  /**
+   * Updates the load domains and probes ejected peers. Call it every second, and soon after the
+   * membership has changed or a peer was unreachable.
+   */
   public void tick() {
     domains.tick(membership.get());
     engineNames.tick(membership.get());
+  }
+
+  /** True if {@link #tick} has work within that time, and should be called sooner. */
+  public boolean hasWorkWithin(long nanos) {
+    return engineNames.hasQueries() || domains.hasProbeDueBefore(clock.getAsLong() + nanos);
   }
 
   /** The names that engines use for their models. */

@@ -5,6 +5,9 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.Patience;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,6 +50,43 @@ class RoundDriverTest {
                 .submit(() -> Thread.currentThread().getName())
                 .get(Patience.LIMIT_SECONDS, SECONDS))
         .startsWith("rhizome-shared");
+  }
+
+  @Test
+  void hastensOneRoundForABurstOfEventsAndThenKeepsItsInterval() {
+    SteppedTimers timers = new SteppedTimers();
+    List<Long> millis = new ArrayList<>();
+    RoundDriver.Rounds everyFiveSeconds =
+        new RoundDriver.Rounds() {
+          @Override
+          public boolean hasWork() {
+            return true;
+          }
+
+          @Override
+          public void runRound() {
+            millis.add(timers.now() / 1_000_000);
+          }
+
+          @Override
+          public long intervalNanos() {
+            return SECONDS.toNanos(5);
+          }
+        };
+    RoundDriver stepped =
+        new RoundDriver(
+            "test",
+            everyFiveSeconds,
+            new TimerGrid(timers::now, timers, Runnable::run),
+            Runnable::run);
+    stepped.wake();
+    timers.advance(Duration.ofSeconds(2));
+
+    stepped.hasten();
+    stepped.hasten();
+    timers.advance(Duration.ofSeconds(6));
+
+    assertThat(millis).containsExactly(0L, 2_135L, 7_035L);
   }
 
   @Test

@@ -37,11 +37,11 @@ class TimerGridTest {
     timers.advance(ofMillis(400));
     List<Long> everyFive = repeat(ofSeconds(5));
 
-    timers.advance(ofMillis(10_300));
+    timers.advance(ofMillis(10_400));
 
     assertThat(everySecond).hasSize(11);
-    assertThat(everyTwo).containsExactly(2_000L, 4_000L, 6_000L, 8_000L, 10_000L);
-    assertThat(everyFive).containsExactly(6_000L, 11_000L);
+    assertThat(everyTwo).containsExactly(2_010L, 4_020L, 6_030L, 8_040L, 10_050L);
+    assertThat(everyFive).containsExactly(6_030L, 11_055L);
     assertThat(timers.fired).isEqualTo(11);
     assertThat(threadStarts).isEqualTo(11);
   }
@@ -52,18 +52,18 @@ class TimerGridTest {
 
     timers.advance(ofSeconds(5));
 
-    assertThat(runs).containsExactly(1_400L, 2_800L, 4_200L);
+    assertThat(runs).containsExactly(1_407L, 2_814L, 4_221L);
   }
 
   @Test
   void aTaskThatBlocksDelaysTheOthersByOneSecond() {
-    grid.schedule(() -> timers.advance(ofSeconds(3)), ofSeconds(1).toNanos());
+    grid.schedule(() -> timers.advance(ofSeconds(2)), ofSeconds(1).toNanos());
     List<Long> runs = new ArrayList<>();
     grid.schedule(() -> runs.add(timers.now() / 1_000_000), ofSeconds(1).toNanos());
 
     timers.advance(ofSeconds(4));
 
-    assertThat(runs).containsExactly(2_000L);
+    assertThat(runs).containsExactly(2_010L);
   }
 
   @Test
@@ -75,7 +75,7 @@ class TimerGridTest {
             () -> {
               throw new IllegalStateException("expected by the test");
             });
-    timers.advance(ofSeconds(2));
+    timers.advance(ofMillis(2_500));
     assertThat(threadStarts).isEqualTo(2);
 
     task.close();

@@ -60,6 +60,21 @@ class EngineHealthTest {
   }
 
   @Test
+  void needsQuickTicksOnlyJustBeforeAProbeAndDuringARestart() {
+    health.startProbe(0);
+    health.onReport(0, READY, 0);
+    assertThat(health.isProbeNear(SECOND)).isFalse();
+    assertThat(health.isProbeNear(2 * SECOND - 1)).isTrue();
+
+    health.startProbe(2 * SECOND);
+    health.onReport(2 * SECOND, SILENT, 0);
+    assertThat(health.isProbeNear(2 * SECOND)).isTrue();
+
+    health.startProbe(61 * SECOND);
+    assertThat(health.isProbeNear(61 * SECOND)).isFalse();
+  }
+
+  @Test
   void treatsAnUnresponsiveIdleEngineAsHung() {
     stateAfter(0, READY, 0);
 

@@ -38,6 +38,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -112,6 +113,28 @@ class EngineRegistryTest {
     assertThat(engines.urls()).containsExactly(url, other);
     assertThat(engines().urls()).containsExactly(other);
     assertThatThrownBy(() -> engines.detach(url)).hasMessageContaining("engineSearch.ports");
+  }
+
+  @Test
+  void asksForQuickTicksFromTheFirstRequestAfterAPauseUntilTheNextPause() throws Exception {
+    EngineRegistry engines = engines();
+    AtomicInteger calls = new AtomicInteger();
+    engines.onUse(calls::incrementAndGet);
+    assertThat(engines.isBusy()).isFalse();
+    engines.attach(engine("first").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+
+    ask(engines, "a");
+    engines.tick();
+    assertThat(engines.isBusy()).isTrue();
+    ask(engines, "b");
+
+    assertThat(calls).hasValue(1);
+    await()
+        .until(
+            () -> {
+              engines.tick();
+              return !engines.isBusy();
+            });
   }
 
   @Test
