@@ -30,11 +30,11 @@ public final class LocalMesh implements AutoCloseable {
   private final PortPlan ports;
   private boolean quickJit;
 
-  private LocalMesh(Checkout checkout, Path directory, PortPlan ports) {
+  private LocalMesh(Checkout checkout, Path launcher, PortPlan ports) throws IOException {
     this.ports = ports;
     this.checkout = checkout;
-    this.launcher = checkout.launcher();
-    this.directory = directory;
+    this.launcher = launcher;
+    this.directory = Files.createTempDirectory("rhizome-mesh-");
     Runtime.getRuntime().addShutdownHook(atExit);
   }
 
@@ -46,14 +46,25 @@ public final class LocalMesh implements AutoCloseable {
    */
   public static LocalMesh create(Checkout checkout, int nodes, List<String> sites, PortPlan ports)
       throws IOException, InterruptedException {
-    LocalMesh mesh = new LocalMesh(checkout, Files.createTempDirectory("rhizome-mesh-"), ports);
-    try {
-      mesh.init(nodes, sites);
-      return mesh;
-    } catch (Throwable e) {
-      mesh.close();
-      throw e;
+    List<String> options = new ArrayList<>(List.of("--no-default-placement"));
+    if (!sites.isEmpty()) {
+      options.addAll(List.of("--sites", String.join(",", sites)));
     }
+    LocalMesh mesh = new LocalMesh(checkout, checkout.launcher(), ports);
+    return mesh.init(nodes, options, mesh::command);
+  }
+
+  /**
+   * Creates a mesh with the launcher of another installation, without starting it. That launcher
+   * also runs the nodes, {@link #rhizome} and {@link #operateInOwnProcess}.
+   *
+   * @param options further options of {@code init}
+   */
+  public static LocalMesh createWith(
+      Checkout checkout, Path launcher, int nodes, PortPlan ports, String... options)
+      throws IOException, InterruptedException {
+    LocalMesh mesh = new LocalMesh(checkout, launcher, ports);
+    return mesh.init(nodes, List.of(options), mesh::rhizome);
   }
 
   /**
@@ -64,7 +75,7 @@ public final class LocalMesh implements AutoCloseable {
    */
   public static LocalMesh unpack(Checkout checkout, Path archive, int nodes, PortPlan ports)
       throws IOException, InterruptedException {
-    LocalMesh mesh = new LocalMesh(checkout, Files.createTempDirectory("rhizome-mesh-"), ports);
+    LocalMesh mesh = new LocalMesh(checkout, checkout.launcher(), ports);
     try {
       Directories.unpack(archive, mesh.directory);
       List<String> seeds = new ArrayList<>();
@@ -85,20 +96,29 @@ public final class LocalMesh implements AutoCloseable {
     }
   }
 
-  private void init(int count, List<String> sites) throws IOException, InterruptedException {
+  private interface CommandLine {
+    Command run(String... arguments) throws IOException, InterruptedException;
+  }
+
+  /** Runs {@code init} and returns this mesh. Closes the mesh if that fails. */
+  private LocalMesh init(int count, List<String> options, CommandLine commandLine)
+      throws IOException, InterruptedException {
     List<String> words = new ArrayList<>(List.of("init", "--nodes", String.valueOf(count)));
-    words.add("--no-default-placement");
+    words.addAll(options);
     words.addAll(List.of("--api-port", String.valueOf(ports.api())));
     words.addAll(List.of("--http-port", String.valueOf(ports.http())));
     words.addAll(List.of("--mesh-port", String.valueOf(ports.mesh())));
     words.addAll(List.of("--port-step", String.valueOf(ports.step())));
-    if (!sites.isEmpty()) {
-      words.addAll(List.of("--sites", String.join(",", sites)));
-    }
     words.add(directory.toString());
-    command(words.toArray(String[]::new)).orThrow();
-    for (int i = 1; i <= count; i++) {
-      addNode();
+    try {
+      commandLine.run(words.toArray(String[]::new)).orThrow();
+      for (int i = 1; i <= count; i++) {
+        addNode();
+      }
+      return this;
+    } catch (Throwable e) {
+      close();
+      throw e;
     }
   }
 
@@ -222,6 +242,12 @@ public final class LocalMesh implements AutoCloseable {
   /** Runs {@code rhizome} as this mesh's operator against node i; it must succeed. */
   public Command operate(int i, String... arguments) throws IOException, InterruptedException {
     return tryToOperate(i, arguments).orThrow();
+  }
+
+  /** Like {@link #operate}, but runs the launcher in a separate process, as a user does. */
+  public Command operateInOwnProcess(int i, String... arguments)
+      throws IOException, InterruptedException {
+    return rhizome(operating(i, arguments).toArray(String[]::new)).orThrow();
   }
 
   /** Like {@link #operate}, but does not check the exit status. */

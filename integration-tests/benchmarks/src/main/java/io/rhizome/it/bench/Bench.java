@@ -9,6 +9,7 @@ import io.rhizome.it.bench.comeback.ComebackBench;
 import io.rhizome.it.bench.detection.GossipRealBench;
 import io.rhizome.it.bench.faults.FaultsBench;
 import io.rhizome.it.bench.gossip.GossipBench;
+import io.rhizome.it.bench.idle.IdleBench;
 import io.rhizome.it.bench.jobs.JobsBench;
 import io.rhizome.it.bench.policy.PolicyBench;
 import io.rhizome.it.bench.research.ResearchBench;
@@ -63,6 +64,7 @@ public final class Bench {
     return List.of(
         new HopBench(scale.quick()),
         new StartBench(scale.quick()),
+        new IdleBench(scale),
         new RestBench(scale.quick()),
         new FetchBench(scale.quick()),
         new ContainerBench(scale.quick()),

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -19,8 +20,13 @@ public final class ProcessCounters {
   /** Matches the names of HotSpot's compiler threads. */
   private static final Pattern COMPILER = Pattern.compile("^\\d+ \\(C[12] Compiler");
 
+  private static final Pattern VOLUNTARY_SWITCHES =
+      Pattern.compile("\\nvoluntary_ctxt_switches:\\s+(\\d+)");
+
   private static final int USER_TIME = 11;
   private static final int SYSTEM_TIME = 12;
+  private static final int CHILDREN_USER_TIME = 13;
+  private static final int CHILDREN_SYSTEM_TIME = 14;
   private static final int NICE = 16;
 
   private ProcessCounters() {}
@@ -28,6 +34,28 @@ public final class ProcessCounters {
   /** CPU seconds that all threads of a process have used, in user and in kernel mode. */
   public static double cpuSeconds(long pid) throws IOException {
     return parseCpuSeconds(Files.readString(proc(pid).resolve("stat")));
+  }
+
+  /** CPU seconds of the child processes that have ended, and for which a process has waited. */
+  public static double endedChildrenCpuSeconds(long pid) throws IOException {
+    String[] fields = afterName(Files.readString(proc(pid).resolve("stat")));
+    long ticks =
+        Long.parseLong(fields[CHILDREN_USER_TIME]) + Long.parseLong(fields[CHILDREN_SYSTEM_TIME]);
+    return ticks / TICKS_PER_SECOND;
+  }
+
+  /** Returns how often each running thread has gone to sleep, by the thread's id. */
+  public static Map<Long, Long> voluntarySwitches(long pid) throws IOException {
+    Map<Long, Long> switches = new HashMap<>();
+    try (DirectoryStream<Path> threads = Files.newDirectoryStream(proc(pid).resolve("task"))) {
+      for (Path thread : threads) {
+        Matcher count = VOLUNTARY_SWITCHES.matcher(read(thread, "status"));
+        if (count.find()) {
+          switches.put(Long.valueOf(thread.getFileName().toString()), Long.valueOf(count.group(1)));
+        }
+      }
+    }
+    return switches;
   }
 
   /** CPU seconds of each running compiler thread of a Java process. */
@@ -39,7 +67,7 @@ public final class ProcessCounters {
     Map<Path, Double> seconds = new HashMap<>();
     try (DirectoryStream<Path> threads = Files.newDirectoryStream(proc(pid).resolve("task"))) {
       for (Path thread : threads) {
-        String stat = readStat(thread);
+        String stat = read(thread, "stat");
         if (name.matcher(stat).find()) {
           seconds.put(thread, parseCpuSeconds(stat));
         }
@@ -48,10 +76,10 @@ public final class ProcessCounters {
     return seconds;
   }
 
-  /** Returns a thread's {@code stat} line, or an empty string if the thread has exited. */
-  private static String readStat(Path thread) throws IOException {
+  /** Returns a file of a thread, or an empty string if the thread has exited. */
+  private static String read(Path thread, String file) throws IOException {
     try {
-      return Files.readString(thread.resolve("stat"));
+      return Files.readString(thread.resolve(file));
     } catch (IOException e) {
       if (Files.exists(thread)) {
         throw e;
@@ -73,7 +101,7 @@ public final class ProcessCounters {
   public static int niceness(long pid, String name) throws IOException {
     try (DirectoryStream<Path> threads = Files.newDirectoryStream(proc(pid).resolve("task"))) {
       for (Path thread : threads) {
-        String stat = readStat(thread);
+        String stat = read(thread, "stat");
         if (stat.contains("(" + name)) {
           return Integer.parseInt(afterName(stat)[NICE]);
         }

@@ -2,6 +2,7 @@
 package io.rhizome.it.bench.serve;
 
 import io.rhizome.it.Checkout;
+import io.rhizome.it.bench.MemoryLimit;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
 import io.rhizome.node.protocol.inference.ModelInferRequest;

@@ -8,6 +8,7 @@ import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PortPlan;
 import io.rhizome.it.PublicPortClient;
 import io.rhizome.it.bench.LoadClient;
+import io.rhizome.it.bench.MemoryLimit;
 import io.rhizome.it.bench.MeshRow;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.v1.ListModelsRequest;

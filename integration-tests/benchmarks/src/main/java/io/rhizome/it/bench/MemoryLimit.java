@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.it.bench.serve;
+package io.rhizome.it.bench;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** A memory-limited control group (cgroup v1 or v2). */
-final class MemoryLimit implements AutoCloseable {
+public final class MemoryLimit implements AutoCloseable {
   private static final Path ROOT = Path.of("/sys/fs/cgroup");
   private static final String PROCESSES = "cgroup.procs";
 
@@ -20,7 +20,7 @@ final class MemoryLimit implements AutoCloseable {
   }
 
   /** The reason why this process cannot limit memory; empty if it can. */
-  static Optional<String> missing() {
+  public static Optional<String> missing() {
     try {
       of(1L << 30).close();
       return Optional.empty();
@@ -30,7 +30,7 @@ final class MemoryLimit implements AutoCloseable {
   }
 
   /** Creates an empty group. */
-  static MemoryLimit of(long bytes) throws IOException {
+  public static MemoryLimit of(long bytes) throws IOException {
     Path first = ROOT.resolve("memory");
     boolean isFirst = Files.isDirectory(first);
     String name = "rhizome-bench-" + ProcessHandle.current().pid();
@@ -47,7 +47,7 @@ final class MemoryLimit implements AutoCloseable {
   }
 
   /** Returns a command prefix that runs a process in the group. */
-  List<String> command() {
+  public List<String> command() {
     String join = "echo $$ > '" + group.resolve(PROCESSES) + "' && exec \"$@\"";
     return List.of("sh", "-c", join, "sh");
   }

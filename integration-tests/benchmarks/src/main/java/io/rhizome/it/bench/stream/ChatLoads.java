@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.bench.stream;
+
+import java.io.IOException;
+import java.time.Duration;
+
+/**
+ * A mock engine and the chat loads of this package, for other benchmarks. Each load closes its
+ * connections when it ends. Not thread-safe.
+ */
+public final class ChatLoads implements AutoCloseable {
+  /** The number of streams in a burst, all of which the engine runs at once. */
+  public static final int BURST_STREAMS = 256;
+
+  /** The length of each answer. */
+  public static final int TOKENS = 200;
+
+  /** The time between two tokens. */
+  public static final int STEP_MILLIS = 20;
+
+  private static final Duration DRAIN_LIMIT = Duration.ofMinutes(1);
+
+  private final EngineProcess engine;
+
+  /** The numbers of complete answers and of all others. */
+  public record Outcome(long answered, long failed) {}
+
+  /** Starts the engine. */
+  public ChatLoads() throws IOException {
+    engine =
+        new EngineProcess(
+            "models=" + RivalRow.MODEL, "stepMillis=" + STEP_MILLIS, "slots=" + BURST_STREAMS);
+  }
+
+  /** Returns the engine's URL, for {@code rhizome engine add}. */
+  public String url() {
+    return engine.url();
+  }
+
+  /** Returns when a node's HTTP port answers a chat. */
+  public void awaitAnswer(int port) {
+    try (ChatClient client = new ChatClient()) {
+      EngineMesh.awaitAnswer(client, port, RivalRow.MODEL);
+    }
+  }
+
+  /** Starts all streams of a burst at once, and returns when each has its complete answer. */
+  public void burst(int port) {
+    try (ChatClient client = new ChatClient()) {
+      var unused = ChatBurst.run(client, port, BURST_STREAMS, TOKENS);
+    }
+  }
+
+  /** Runs closed-loop clients that never retry. */
+  public Outcome loop(int port, int clients, Duration duration) throws InterruptedException {
+    ChatRequest request = new ChatRequest(RivalRow.MODEL, 0, 20, TOKENS);
+    try (ChatClient client = new ChatClient();
+        ChatLoop loop = new ChatLoop(client, port, clients, request)) {
+      Thread.sleep(duration.toMillis());
+      int unfinished = loop.drain(DRAIN_LIMIT);
+      long answered =
+          loop.ended().stream()
+              .filter(chat -> chat.ending() == Chat.Ending.DONE && chat.tokens() == TOKENS)
+              .count();
+      return new Outcome(answered, loop.ended().size() - answered + unfinished);
+    }
+  }
+
+  @Override
+  public void close() {
+    engine.close();
+  }
+}
