@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.comeback.ComebackBench;
 import io.rhizome.it.bench.detection.GossipRealBench;
@@ -49,10 +46,13 @@ import java.util.TreeMap;
  * takes it too, with {@code --matrix FILE} and {@code --cities FILE}. {@code --seeds N} makes
  * {@code storm} play that many seeds in virtual time.
  *
- * <p>{@code tables} copies the figures of all results into {@code docs/design/benchmarks.md}.
+ * <p>{@code all} runs each benchmark that has no whole result of the present commit, and passes its
+ * options on. After full runs it does what {@code tables} does.
+ *
+ * <p>{@code tables} copies the figures of all results into {@code docs/design/benchmarks.md} and
+ * the README.
  */
 public final class Bench {
-  private static final String PAGE = "docs/design/benchmarks.md";
   private static final String QUICK_RESULTS = "integration-tests/benchmarks/target/results";
   private static final List<String> FILE_OPTIONS = List.of("--trace", "--matrix", "--cities");
   private static final double NOTABLE_STOLEN_SHARE = 0.01;
@@ -86,8 +86,9 @@ public final class Bench {
         new TelemetryBench(scale),
         new ServeBench(scale),
         new ComebackBench(scale),
-        new StormBench(scale, seeds),
-        new SoakBench(scale));
+        new SoakBench(scale),
+        // A full storm takes days, so `all` runs it last.
+        new StormBench(scale, seeds));
   }
 
   /** Runs the command and exits with its status. */
@@ -97,7 +98,7 @@ public final class Bench {
 
   private static int run(String[] args) throws IOException, InterruptedException {
     if (List.of(args).equals(List.of("tables"))) {
-      updateTables();
+      GeneratedFiles.update(Checkout.find());
       return 0;
     }
     String name = args.length == 0 ? "" : args[0];
@@ -133,10 +134,15 @@ public final class Bench {
       }
     }
     List<Benchmark> benchmarks = benchmarks(new Scale(quick, seed), files, seeds);
+    List<String> names = benchmarks.stream().map(Benchmark::name).toList();
+    if (name.equals("all")) {
+      return rows.isEmpty() && !check && !publish
+          ? runAll(names, quick, List.of(args).subList(1, args.length))
+          : usageError("all runs whole benchmarks; omit --row, --check and --publish");
+    }
     Optional<Benchmark> chosen =
         benchmarks.stream().filter(one -> one.name().equals(name)).findFirst();
     if (chosen.isEmpty()) {
-      List<String> names = benchmarks.stream().map(Benchmark::name).toList();
       return usageError(
           "unknown benchmark '" + name + "'; NAME must be one of " + String.join(", ", names));
     }
@@ -155,7 +161,7 @@ public final class Bench {
       return publishRows(withRows, rows, Checkout.find());
     }
     if (check) {
-      return conclude(withRows.run(Checkout.find(), rows, MissingNode.getInstance()));
+      return conclude(withRows.run(Checkout.find(), rows, ResultFile.NONE));
     }
     withRows.run(Checkout.find(), rows, new Findings());
     return 0;
@@ -165,26 +171,39 @@ public final class Bench {
     System.err.println(why);
     System.err.println(
         "usage: deploy/bench NAME [--quick] [--row ROW[,ROW...] [--check|--publish]] [--seed N] [--seeds N] [--trace|--matrix|--cities FILE]...");
-    System.err.println("   or: deploy/bench tables, which puts all results into " + PAGE);
+    System.err.println(
+        "   or: deploy/bench all [OPTION...], which runs each benchmark that has no result of this commit");
+    System.err.println("   or: deploy/bench tables, which puts all results into the documentation");
     return 2;
+  }
+
+  private static int runAll(List<String> names, boolean quick, List<String> options)
+      throws IOException, InterruptedException {
+    Checkout checkout = Checkout.find();
+    Commit commit = Commit.read(checkout.root());
+    if (commit.dirty()) {
+      return usageError(
+          "all measures one commit, but the checkout differs from "
+              + commit.id()
+              + "; commit the changes first");
+    }
+    int status =
+        AllBenchmarks.run(
+            names, commit.id(), directory(quick, checkout), AllBenchmarks.inOwnProcess(options));
+    if (!quick) {
+      GeneratedFiles.update(checkout);
+    }
+    return status;
   }
 
   /** Runs some rows, puts them into the benchmark's result file and returns the exit status. */
   static int publishRows(RowBenchmark benchmark, List<String> rows, Checkout checkout)
       throws IOException, InterruptedException {
-    Path file = directory(benchmark.scale.quick(), checkout).resolve(benchmark.name() + ".json");
-    JsonNode earlier =
-        Files.exists(file) ? new ObjectMapper().readTree(file.toFile()) : MissingNode.getInstance();
+    ResultFile earlier =
+        ResultFile.read(directory(benchmark.scale.quick(), checkout), benchmark.name());
     Result result = benchmark.run(checkout, rows, earlier);
     write(result, checkout);
     return conclude(result);
-  }
-
-  private static void updateTables() throws IOException {
-    Checkout checkout = Checkout.find();
-    Path page = checkout.root().resolve(PAGE);
-    Files.writeString(page, FigureTables.update(Files.readString(page), checkout.results()));
-    System.out.println("updated the tables in " + PAGE + " from " + checkout.results());
   }
 
   /** Runs a whole benchmark, writes its result file and returns the exit status. */

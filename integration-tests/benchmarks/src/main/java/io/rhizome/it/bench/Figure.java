@@ -2,8 +2,10 @@
 package io.rhizome.it.bench;
 
 import io.rhizome.it.ReportTable;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,9 +21,32 @@ import org.jspecify.annotations.Nullable;
  * @param atMost the upper threshold, or null
  * @param atLeast the lower threshold, or null
  * @param form the output format
+ * @param rival the reference, if the figure is a ratio to a rival
  */
 public record Figure(
-    String name, double value, @Nullable Double atMost, @Nullable Double atLeast, Form form) {
+    String name,
+    double value,
+    @Nullable Double atMost,
+    @Nullable Double atLeast,
+    Form form,
+    @Nullable Rival rival) {
+  /** The direction in which a figure improves. */
+  public enum Better {
+    /** Less is better, as for a time. */
+    LOWER,
+    /** More is better, as for a throughput. */
+    HIGHER
+  }
+
+  /**
+   * Another program or algorithm that does the same job. A bound that nobody can use, such as the
+   * omniscient router, is not a rival.
+   *
+   * @param name completes "behind ..."
+   * @param better the side of 1 on which Rhizome is ahead
+   */
+  public record Rival(String name, Better better) {}
+
   /** The output format of a figure. */
   public enum Form {
     /** A number with three decimals if below ten, otherwise one. */
@@ -32,6 +57,12 @@ public record Figure(
     TRUTH,
     /** {@code skipped}: the measurement did not run. */
     SKIPPED
+  }
+
+  /** Creates a figure without a rival. */
+  public Figure(
+      String name, double value, @Nullable Double atMost, @Nullable Double atLeast, Form form) {
+    this(name, value, atMost, atLeast, form, null);
   }
 
   /** Creates a figure without a threshold. */
@@ -66,7 +97,14 @@ public record Figure(
 
   /** Returns this figure formatted as an integer, unless its value is NaN. */
   public Figure counted() {
-    return Double.isNaN(value) ? this : new Figure(name, value, atMost, atLeast, Form.COUNT);
+    return Double.isNaN(value) ? this : new Figure(name, value, atMost, atLeast, Form.COUNT, rival);
+  }
+
+  /**
+   * Returns this figure as a ratio to a rival. A loss is listed even if it meets the thresholds.
+   */
+  public Figure against(String rivalName, Better better) {
+    return new Figure(name, value, atMost, atLeast, form, new Rival(rivalName, better));
   }
 
   /** Returns a table of the figures and their thresholds. */
@@ -87,6 +125,25 @@ public record Figure(
   boolean meetsThresholds() {
     return form == Form.SKIPPED
         || ((atMost == null || value <= atMost) && (atLeast == null || value >= atLeast));
+  }
+
+  /** Returns true if the figure has a threshold or a rival. */
+  boolean isJudged() {
+    return atMost != null || atLeast != null || rival != null;
+  }
+
+  /** Returns the words for a missed threshold, a loss to the rival, or both. */
+  Optional<String> shortfall() {
+    List<String> words = new ArrayList<>();
+    if (!meetsThresholds()) {
+      words.add("missed");
+    }
+    if (rival != null
+        && form != Form.SKIPPED
+        && (rival.better() == Better.LOWER ? value > 1 : value < 1)) {
+      words.add("behind " + rival.name());
+    }
+    return words.isEmpty() ? Optional.empty() : Optional.of(String.join(", ", words));
   }
 
   /** Returns the threshold as text. */

@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -13,79 +9,68 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
- * Generates the tables in {@code docs/design/benchmarks.md} from the result files. Each table
- * stands between two marker lines that name its benchmark. One more table lists the misses of all.
+ * Generates the tables in {@code docs/design/benchmarks.md} from the result files. A block of the
+ * page is named after a benchmark, or after a benchmark and one of its rows. One more block lists
+ * the misses of all.
  *
- * <p>A table has every figure with a threshold. It has a figure without one only if the text of its
- * section names it. Counts that must be zero, and are, share one line.
+ * <p>A table has every figure with a threshold or a rival. It has another figure only if the text
+ * of its section names it. Counts that must be zero, and are, share one line.
  */
 final class FigureTables {
-  private static final int SHOWN_COMMIT = 10;
+  private static final String MISSES = "all misses";
+  private static final String NO_RUN = "No current run is published.\n";
 
   private FigureTables() {}
 
   /**
    * Returns the page with regenerated tables.
    *
-   * @throws IOException if the page lacks the marker lines of a table
+   * @throws IOException if the page lacks the block of a result
    */
-  static String update(String page, Path results) throws IOException {
-    ObjectMapper json = new ObjectMapper();
-    String updated = page;
-    StringBuilder misses = new StringBuilder();
-    for (Path file : files(results)) {
-      JsonNode result = json.readTree(file.toFile());
-      updated = replace(updated, result.get("name").asText(), text -> render(result, text));
-      misses.append(missRows(result));
-      updated = updateStudies(updated, result);
+  static String update(
+      String text, Map<String, ResultFile> results, List<UnpublishedMiss> unpublished)
+      throws IOException {
+    MarkedPage page = new MarkedPage(text);
+    for (String benchmark : results.keySet()) {
+      page = page.with(benchmark, "");
     }
-    String missTable =
-        misses.isEmpty()
-            ? "No published result misses a threshold.\n"
-            : "| benchmark | figure | measured | required |\n|---|---|---|---|\n" + misses;
-    return replace(updated, "all misses", text -> missTable);
-  }
-
-  /** Fills the tables that are named after a benchmark and one of its rows. */
-  private static String updateStudies(String page, JsonNode result) throws IOException {
-    String updated = page;
-    for (JsonNode row : result.path("rows")) {
-      String name = result.get("name").asText() + " " + row.path("row").asText();
-      if (page.contains("<!-- figures of " + name + " -->")) {
-        updated = replace(updated, name, text -> renderStudy(row));
+    SortedMap<String, ResultFile> all = new TreeMap<>();
+    for (String block : page.blocks()) {
+      String[] words = block.split(" ", 2);
+      ResultFile result = results.getOrDefault(words[0], ResultFile.NONE);
+      if (words.length == 1) {
+        all.put(block, result);
+        page = page.with(block, render(result, page.textBefore(block)));
+      } else {
+        page = page.with(block, renderStudy(result.readings(words[1])));
       }
     }
-    return updated;
+    return page.with(MISSES, MissTable.render(all, unpublished)).text();
   }
 
   /** Shows the readings {@code VARIANT: MEASURE}, each with the half of its interval. */
-  private static String renderStudy(JsonNode row) {
+  private static String renderStudy(Map<String, Double> readings) {
     Map<String, StringBuilder> lines = new LinkedHashMap<>();
     Set<String> measures = new LinkedHashSet<>();
-    for (Map.Entry<String, JsonNode> reading : row.properties()) {
+    for (Map.Entry<String, Double> reading : readings.entrySet()) {
       String[] parts = reading.getKey().split(": ", 2);
-      JsonNode half = row.path(reading.getKey() + "_half");
-      if (parts.length == 2 && !half.isMissingNode()) {
-        double mean = reading.getValue().asDouble();
+      Double half = readings.get(reading.getKey() + "_half");
+      if (parts.length == 2 && half != null) {
+        double mean = reading.getValue();
         measures.add("`" + parts[1] + "`");
         lines
             .computeIfAbsent(parts[0], variant -> new StringBuilder("| `" + variant + "` |"))
             .append(
                 String.format(
-                    Locale.ROOT,
-                    mean < 20 ? " %.2f ± %.2f |" : " %.0f ± %.0f |",
-                    mean,
-                    half.asDouble()));
+                    Locale.ROOT, mean < 20 ? " %.2f ± %.2f |" : " %.0f ± %.0f |", mean, half));
       }
     }
     return lines.isEmpty()
-        ? "This row has no published result.\n"
+        ? NO_RUN
         : "| variant | %s |\n|---|%s\n%s\n"
             .formatted(
                 String.join(" | ", measures),
@@ -93,36 +78,21 @@ final class FigureTables {
                 String.join("\n", lines.values()));
   }
 
-  /** Replaces a table with the one that {@code render} makes from its section's preceding text. */
-  private static String replace(String page, String name, UnaryOperator<String> render)
-      throws IOException {
-    String first = "<!-- figures of " + name + " -->";
-    String last = "<!-- end of " + name + " -->";
-    int begin = page.indexOf(first);
-    int end = page.indexOf(last);
-    if (begin < 0 || end < begin) {
-      throw new IOException(
-          "no place for the figures of %s: the page lacks the lines '%s' and '%s'"
-              .formatted(name, first, last));
+  private static String render(ResultFile result, String sectionText) {
+    if (result.figures().isEmpty()) {
+      return NO_RUN;
     }
-    String text = page.substring(page.lastIndexOf("\n## ", begin) + 1, begin);
-    return page.substring(0, begin) + first + "\n" + render.apply(text) + page.substring(end);
-  }
-
-  private static String render(JsonNode result, String sectionText) {
     StringBuilder table = new StringBuilder(caption(result));
     table.append("| figure | measured | required |\n|---|---|---|\n");
     List<String> zeros = new ArrayList<>();
-    for (Figure figure : figures(result)) {
+    for (Figure figure : result.figures()) {
       String name = "`" + figure.name() + "`";
       if (figure.text().equals("0") && Double.valueOf(0).equals(figure.atMost())) {
         zeros.add(name);
-      } else if (figure.atMost() != null
-          || figure.atLeast() != null
-          || sectionText.contains(name)) {
-        String missed = figure.meetsThresholds() ? "" : ", **missed**";
+      } else if (figure.isJudged() || sectionText.contains(name)) {
+        String verdict = figure.shortfall().map(words -> ", **" + words + "**").orElse("");
         table.append(
-            "| %s | %s | %s%s |\n".formatted(name, figure.text(), figure.thresholdText(), missed));
+            "| %s | %s | %s%s |\n".formatted(name, figure.text(), figure.thresholdText(), verdict));
       }
     }
     if (!zeros.isEmpty()) {
@@ -131,64 +101,21 @@ final class FigureTables {
     return table.toString();
   }
 
-  private static String caption(JsonNode result) {
-    JsonNode machine = result.get("machine");
-    String commit = result.get("commit").asText();
-    return "%s, %d cores, %d MiB, Java %s, commit %s:\n\n"
+  private static String caption(ResultFile result) {
+    Map<String, List<String>> keptByCommit = new LinkedHashMap<>();
+    result
+        .keptRows()
+        .forEach(
+            (row, origin) ->
+                keptByCommit
+                    .computeIfAbsent(origin.shortCommit(), commit -> new ArrayList<>())
+                    .add("`" + row + "`"));
+    List<String> kept = new ArrayList<>();
+    keptByCommit.forEach((commit, rows) -> kept.add(String.join(", ", rows) + " at " + commit));
+    return "%s, commit %s%s:\n\n"
         .formatted(
-            machine.get("cpu").asText(),
-            machine.get("cores").asInt(),
-            machine.get("memoryMb").asLong(),
-            machine.get("java").asText(),
-            commit.substring(0, Math.min(SHOWN_COMMIT, commit.length())));
-  }
-
-  private static String missRows(JsonNode result) {
-    String benchmark = result.get("name").asText();
-    return figures(result).stream()
-        .filter(figure -> !figure.meetsThresholds())
-        .map(
-            figure ->
-                "| [`%s`](#%s) | `%s` | %s | %s |\n"
-                    .formatted(
-                        benchmark, benchmark, figure.name(), figure.text(), figure.thresholdText()))
-        .collect(Collectors.joining());
-  }
-
-  private static List<Figure> figures(JsonNode result) {
-    return result.get("figures").properties().stream()
-        .map(each -> figure(result, each.getKey(), each.getValue()))
-        .toList();
-  }
-
-  private static Figure figure(JsonNode result, String name, JsonNode value) {
-    return new Figure(
-        name,
-        value.asDouble(),
-        limit(result, "required", name),
-        limit(result, "requiredAtLeast", name),
-        form(value));
-  }
-
-  private static Figure.Form form(JsonNode value) {
-    if (value.isBoolean()) {
-      return Figure.Form.TRUTH;
-    }
-    if (value.isTextual() && value.asText().equals("skipped")) {
-      return Figure.Form.SKIPPED;
-    }
-    return value.isIntegralNumber() ? Figure.Form.COUNT : Figure.Form.MEASURE;
-  }
-
-  /** Returns a threshold rounded like a measured value, so that both compare as displayed. */
-  private static @Nullable Double limit(JsonNode result, String kind, String figure) {
-    JsonNode limit = result.path(kind).path(figure);
-    return limit.isMissingNode() ? null : Double.valueOf(Figure.text(limit.asDouble()));
-  }
-
-  private static List<Path> files(Path results) throws IOException {
-    try (Stream<Path> found = Files.list(results)) {
-      return found.filter(file -> file.toString().endsWith(".json")).sorted().toList();
-    }
+            result.machine(),
+            result.origin().shortCommit(),
+            kept.isEmpty() ? "" : " (kept from earlier runs: " + String.join("; ", kept) + ")");
   }
 }

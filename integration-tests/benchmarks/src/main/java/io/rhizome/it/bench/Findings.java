@@ -79,6 +79,26 @@ public final class Findings {
         : Figure.requiredTrue(figure, number.value() == 1);
   }
 
+  /**
+   * Returns the highest ratio of a row's readings to their counterparts, without a threshold.
+   *
+   * @param own selects the readings whose names contain it; halves of intervals are left out
+   * @param other replaces {@code own} in the name of a counterpart
+   */
+  public Figure highestRatio(String figure, String row, String own, String other) {
+    if (skipped.containsKey(row)) {
+      return Figure.skipped(figure);
+    }
+    return Figure.reported(
+        figure,
+        readings.getOrDefault(row, Map.of()).keySet().stream()
+            .filter(name -> name.contains(own) && !name.endsWith("_half"))
+            .mapToDouble(
+                name -> value(row + "." + name) / value(row + "." + name.replace(own, other)))
+            .max()
+            .orElse(Double.NaN));
+  }
+
   private Figure figure(
       String name,
       DoubleBinaryOperator join,

@@ -21,6 +21,7 @@ import org.awaitility.Awaitility;
 
 /** Measures the cost of one mesh hop relative to a plain gRPC proxy. */
 final class HopBench implements Benchmark {
+  private static final String RIVAL = "a plain gRPC proxy";
   private static final int SMALL = 1024;
   private static final int LARGE = 600 * 1024;
   private static final Comparison.Load ONE_SMALL = new Comparison.Load(SMALL, 1);
@@ -129,19 +130,23 @@ final class HopBench implements Benchmark {
         quick,
         0,
         List.of(
-            Figure.required("p50_added_ratio", added / proxyAdded, 1.3),
+            Figure.required("p50_added_ratio", added / proxyAdded, 1.3)
+                .against(RIVAL, Figure.Better.LOWER),
             Figure.required(
-                "cpu_ratio",
-                comparison.ratio(MANY_SMALL, hop, proxy, Comparison.Measured::cpuMicros),
-                1.5),
+                    "cpu_ratio",
+                    comparison.ratio(MANY_SMALL, hop, proxy, Comparison.Measured::cpuMicros),
+                    1.5)
+                .against(RIVAL, Figure.Better.LOWER),
             Figure.requiredAtLeast(
-                "rps_ratio",
-                comparison.ratio(MANY_SMALL, hop, proxy, Comparison.Measured::perSecond),
-                0.8),
+                    "rps_ratio",
+                    comparison.ratio(MANY_SMALL, hop, proxy, Comparison.Measured::perSecond),
+                    0.8)
+                .against(RIVAL, Figure.Better.HIGHER),
             Figure.requiredAtLeast(
-                "rps_600k_ratio",
-                comparison.ratio(SOME_LARGE, hop, proxy, Comparison.Measured::perSecond),
-                0.9)),
+                    "rps_600k_ratio",
+                    comparison.ratio(SOME_LARGE, hop, proxy, Comparison.Measured::perSecond),
+                    0.9)
+                .against(RIVAL, Figure.Better.HIGHER)),
         DecisionCosts.measure(quick),
         comparison.rows(),
         Map.of());

@@ -4,6 +4,7 @@ package io.rhizome.it.bench;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import io.rhizome.it.ReleasedDistribution;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import java.util.stream.Stream;
  * @param further the remaining figures
  * @param rows all measurements; the name of a value ends in its unit
  * @param skipped the reason for each skipped part
+ * @param keptRows the origin of each row that is kept from an earlier run
  */
 public record Result(
     String name,
@@ -33,7 +35,21 @@ public record Result(
     List<Figure> figures,
     List<Figure> further,
     List<Map<String, Object>> rows,
-    Map<String, String> skipped) {
+    Map<String, String> skipped,
+    Map<String, Origin> keptRows) {
+  /** Creates a result that keeps no row from an earlier run. */
+  public Result(
+      String name,
+      List<String> method,
+      boolean quick,
+      long seed,
+      List<Figure> figures,
+      List<Figure> further,
+      List<Map<String, Object>> rows,
+      Map<String, String> skipped) {
+    this(name, method, quick, seed, figures, further, rows, skipped, Map.of());
+  }
+
   /** Creates a result whose figures are all in the closing line. */
   public Result(
       String name,
@@ -51,10 +67,14 @@ public record Result(
     "quick",
     "seed",
     "commit",
+    "lastRelease",
     "dirty",
+    "keptRows",
+    "skipped",
     "figures",
     "required",
     "requiredAtLeast",
+    "rivals",
     "machine",
     "method",
     "rows"
@@ -64,10 +84,14 @@ public record Result(
       boolean quick,
       long seed,
       String commit,
+      String lastRelease,
       boolean dirty,
+      Map<String, Origin> keptRows,
+      Map<String, String> skipped,
       Map<String, Object> figures,
       Map<String, Double> required,
       Map<String, Double> requiredAtLeast,
+      Map<String, Figure.Rival> rivals,
       Machine machine,
       List<String> method,
       List<Map<String, Object>> rows) {}
@@ -106,6 +130,7 @@ public record Result(
     Map<String, Object> values = new LinkedHashMap<>();
     Map<String, Double> required = new LinkedHashMap<>();
     Map<String, Double> requiredAtLeast = new LinkedHashMap<>();
+    Map<String, Figure.Rival> rivals = new LinkedHashMap<>();
     for (Figure figure : allFigures()) {
       values.put(figure.name(), figure.json());
       Double atMost = figure.atMost();
@@ -116,6 +141,10 @@ public record Result(
       if (atLeast != null) {
         requiredAtLeast.put(figure.name(), atLeast);
       }
+      Figure.Rival rival = figure.rival();
+      if (rival != null) {
+        rivals.put(figure.name(), rival);
+      }
     }
     Written written =
         new Written(
@@ -123,10 +152,14 @@ public record Result(
             quick,
             seed,
             commit.id(),
+            ReleasedDistribution.LAST,
             commit.dirty(),
+            keptRows,
+            skipped,
             values,
             required,
             requiredAtLeast,
+            rivals,
             machine,
             method,
             rows);

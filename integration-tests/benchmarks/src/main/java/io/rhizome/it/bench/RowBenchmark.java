@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.it.Checkout;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
 /** A benchmark that consists of rows, which can also run individually. */
 public abstract class RowBenchmark implements Benchmark {
+  /** The reason for skipping a row that the command line did not name. */
+  static final String NOT_CHOSEN = "not chosen";
+
   /** The scale of this run: full or quick. */
   protected final Scale scale;
 
@@ -36,70 +37,48 @@ public abstract class RowBenchmark implements Benchmark {
   public final Result run(Checkout checkout) throws IOException, InterruptedException {
     Findings findings = new Findings();
     run(checkout, rows(), findings);
-    return result(findings, method());
+    return result(findings, Map.of());
   }
 
   /**
-   * Runs some rows. Each other row keeps its readings from a result file, or else is skipped.
-   *
-   * @param earlier the content of that file, or a missing node
+   * Runs some rows. Each other row keeps its readings from an earlier result, unless they are older
+   * than the last release. A row without readings is skipped.
    */
-  final Result run(Checkout checkout, List<String> chosen, JsonNode earlier)
+  final Result run(Checkout checkout, List<String> chosen, ResultFile earlier)
       throws IOException, InterruptedException {
     Findings findings = new Findings();
-    List<String> method = new ArrayList<>(method());
+    Map<String, Origin> kept = new LinkedHashMap<>();
     for (String row : rows()) {
       if (!chosen.contains(row)) {
-        Map<String, Double> readings = readingsOf(row, earlier);
-        if (readings.isEmpty()) {
-          findings.skip(row, "not chosen");
+        Map<String, Double> readings = earlier.readings(row);
+        Origin origin = earlier.keptRows().getOrDefault(row, earlier.origin());
+        if (readings.isEmpty() || !origin.isCurrent()) {
+          findings.skip(row, NOT_CHOSEN);
         } else {
           findings.add(row, readings);
-          method.add(originOf(row, earlier));
+          kept.put(row, origin);
         }
       }
     }
     run(checkout, chosen, findings);
-    return result(findings, method);
+    return result(findings, kept);
   }
 
-  private static Map<String, Double> readingsOf(String row, JsonNode result) {
-    Map<String, Double> readings = new LinkedHashMap<>();
-    for (JsonNode each : result.path("rows")) {
-      if (each.path("row").asText().equals(row)) {
-        each.properties()
-            .forEach(field -> readings.put(field.getKey(), field.getValue().asDouble()));
-      }
-    }
-    readings.remove("row");
-    return readings;
-  }
-
-  /** Returns the line of the method that names the commit at which a kept row was measured. */
-  private static String originOf(String row, JsonNode result) {
-    String start = "The row " + row + " is kept from a run at commit ";
-    for (JsonNode line : result.path("method")) {
-      if (line.asText().startsWith(start)) {
-        return line.asText();
-      }
-    }
-    return start + result.path("commit").asText() + ".";
-  }
-
-  private Result result(Findings findings, List<String> method) {
+  private Result result(Findings findings, Map<String, Origin> kept) {
     List<Figure> closing = closingFigures(findings);
     List<Figure> further = furtherFigures(findings);
     System.out.println();
     System.out.print(Figure.table(closing, further));
     return new Result(
         name(),
-        method,
+        method(),
         scale.quick(),
         scale.seed(),
         closing,
         further,
         findings.rows(),
-        findings.skipped());
+        findings.skipped(),
+        kept);
   }
 
   /** Prints readings, a line for each. */

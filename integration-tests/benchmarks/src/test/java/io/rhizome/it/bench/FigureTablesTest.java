@@ -4,9 +4,7 @@ package io.rhizome.it.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rhizome.it.Checkout;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -15,11 +13,24 @@ import org.junit.jupiter.api.io.TempDir;
 class FigureTablesTest {
   private static final Machine MACHINE = new Machine("a cpu", 2, 1024, "17", "Linux");
 
+  private static final String HOP_PAGE =
+      """
+      <!-- figures of all misses -->
+      <!-- end of all misses -->
+      <!-- figures of hop -->
+      | old |
+      <!-- end of hop -->
+      """;
+
   @TempDir Path results;
 
   private void write(String name, String commit, Figure... figures) throws IOException {
     new Result(name, List.of("how"), false, 0, List.of(figures), List.of())
         .write(results, new Commit(commit, false), MACHINE);
+  }
+
+  private String update(String page, UnpublishedMiss... unpublished) throws IOException {
+    return FigureTables.update(page, ResultFile.readAll(results), List.of(unpublished));
   }
 
   @Test
@@ -55,14 +66,14 @@ class FigureTablesTest {
         after
         """;
 
-    assertThat(FigureTables.update(page, results))
+    assertThat(update(page))
         .isEqualTo(
             """
             <!-- figures of all misses -->
-            | benchmark | figure | measured | required |
-            |---|---|---|---|
-            | [`hop-x`](#hop-x) | `late_ms` | 53.9 | at most 53.1 |
-            | [`hop-x`](#hop-x) | `lost` | 2 | at most 0 |
+            | benchmark | figure | measured | required | verdict |
+            |---|---|---|---|---|
+            | [`hop-x`](#hop-x) | `late_ms` | 53.9 | at most 53.1 | missed |
+            | [`hop-x`](#hop-x) | `lost` | 2 | at most 0 | missed |
             <!-- end of all misses -->
             Another section names `unnamed`.
             <!-- figures of hop-x -->
@@ -102,25 +113,64 @@ class FigureTablesTest {
         <!-- end of start -->
         """;
 
-    assertThat(FigureTables.update(page, results))
-        .contains("| `ready_s` | 2.500 | at most 2.500 |", "No published result misses");
+    assertThat(update(page))
+        .contains("| `ready_s` | 2.500 | at most 2.500 |", "No published figure misses");
   }
 
   @Test
   void refusesAPageWithoutAPlaceForABenchmark() throws IOException {
     write("start", "0123456789abcdef", Figure.reported("x", 12));
 
-    assertThatThrownBy(() -> FigureTables.update("# Benchmarks\n", results))
+    assertThatThrownBy(() -> update("# Benchmarks\n"))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("no place for the figures of start")
         .hasMessageContaining("<!-- figures of start -->");
   }
 
   @Test
-  void theDocumentationHasAPlaceForEachBenchmarkWithResults() throws IOException {
-    Checkout checkout = Checkout.find();
-    String page = Files.readString(checkout.root().resolve("docs/design/benchmarks.md"));
+  void listsEachLossToARivalWhateverItsThreshold() throws IOException {
+    write(
+        "hop",
+        "abc",
+        Figure.reported("slower", 1.2).against("A", Figure.Better.LOWER),
+        Figure.requiredAtLeast("fewer", 0.9, 0.8).against("B", Figure.Better.HIGHER),
+        Figure.required("both", 2, 1.5).against("C", Figure.Better.LOWER),
+        Figure.reported("faster", 0.5).against("D", Figure.Better.LOWER),
+        Figure.reported("level", 1).against("E", Figure.Better.HIGHER));
 
-    assertThat(FigureTables.update(page, checkout.results())).contains("| `p50_added_ratio` | ");
+    assertThat(update(HOP_PAGE))
+        .contains(
+            """
+            | [`hop`](#hop) | `slower` | 1.200 | reported | behind A |
+            | [`hop`](#hop) | `fewer` | 0.900 | at least 0.800 | behind B |
+            | [`hop`](#hop) | `both` | 2.000 | at most 1.500 | missed, behind C |
+            <!-- end of all misses -->
+            """);
+  }
+
+  @Test
+  void listsSkippedFiguresThatHaveAThresholdOrARival() throws IOException {
+    write(
+        "hop",
+        "abc",
+        new Figure("required", Double.NaN, 1.0, null, Figure.Form.SKIPPED),
+        Figure.skipped("reported"),
+        Figure.skipped("compared").against("A", Figure.Better.HIGHER));
+
+    assertThat(update(HOP_PAGE)).contains("| [`hop`](#hop) | `required`, `compared` |\n");
+  }
+
+  @Test
+  void withdrawsTheTableOfADeletedResultAndRestoresItWithANewOne() throws IOException {
+    String withdrawn = update(HOP_PAGE, UnpublishedMiss.parse("hop lost a quick run lost one"));
+    assertThat(withdrawn)
+        .contains(
+            "<!-- figures of hop -->\nNo current run is published.\n",
+            "| [`hop`](#hop) | `lost` | a quick run lost one |",
+            "No current run is published of [`hop`](#hop).");
+
+    write("hop", "abc", Figure.none("lost", 0));
+
+    assertThat(update(withdrawn)).contains("| `lost` | 0 | 0 |").doesNotContain("No current run");
   }
 }

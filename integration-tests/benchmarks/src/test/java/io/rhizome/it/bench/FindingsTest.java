@@ -68,4 +68,29 @@ final class FindingsTest {
                 + " (skipped soak: only in a full run)");
     assertThat(result.meetsThresholds()).isTrue();
   }
+
+  @Test
+  void comparesEachReadingWithItsCounterpartAndTakesTheHighestRatio() {
+    Findings study = new Findings();
+    study.add(
+        "line",
+        Map.of(
+            "a: p50",
+            1.0,
+            "b: p50",
+            2.0,
+            "a: p99",
+            6.0,
+            "b: p99",
+            4.0,
+            "a: p99_half",
+            9.0,
+            "b: p99_half",
+            1.0));
+    study.skip("other", "no file");
+
+    assertThat(study.highestRatio("x", "line", "a:", "b:").text()).isEqualTo("1.500");
+    assertThat(study.highestRatio("x", "other", "a:", "b:").text()).isEqualTo("skipped");
+    assertThat(study.highestRatio("x", "aborted", "a:", "b:").text()).isEqualTo("NaN");
+  }
 }

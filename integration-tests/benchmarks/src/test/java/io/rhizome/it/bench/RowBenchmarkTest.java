@@ -3,8 +3,9 @@ package io.rhizome.it.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.node.MissingNode;
 import io.rhizome.it.Checkout;
+import io.rhizome.it.ReleasedDistribution;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,27 +23,50 @@ final class RowBenchmarkTest {
         .isEqualTo("two ran=2");
   }
 
+  /** Publishes the row {@code long} as measured at commit abc, which follows the given release. */
+  private static Checkout withLongRow(Path root, String lastRelease) throws IOException {
+    Checkout checkout = new Checkout(root);
+    Files.writeString(
+        Files.createDirectories(checkout.results()).resolve("two.json"),
+        """
+        {"commit": "abc", "lastRelease": "%s", "rows": [{"row": "long", "lost": 3}]}
+        """
+            .formatted(lastRelease));
+    return checkout;
+  }
+
+  private static int publishShortRow(Checkout checkout) throws Exception {
+    return Bench.publishRows(new TwoRows(new Scale(false, 1)), List.of("short"), checkout);
+  }
+
   @Test
   void publishingOneRowKeepsTheOtherAndNamesItsCommit(@TempDir Path root) throws Exception {
-    Checkout checkout = new Checkout(root);
-    Path file = Files.createDirectories(checkout.results()).resolve("two.json");
-    Files.writeString(file, "{\"commit\": \"abc\", \"rows\": [{\"row\": \"long\", \"lost\": 3}]}");
+    Checkout checkout = withLongRow(root, ReleasedDistribution.LAST);
 
     for (int run = 0; run < 2; run++) {
-      assertThat(Bench.publishRows(new TwoRows(new Scale(false, 1)), List.of("short"), checkout))
-          .isOne();
-      assertThat(file)
-          .content()
-          .contains(
-              "\"ran\" : 1", "\"lost\" : 3", "The row long is kept from a run at commit abc.");
+      assertThat(publishShortRow(checkout)).isOne();
+      ResultFile result = ResultFile.read(checkout.results(), "two");
+      assertThat(result.figures()).map(Figure::text).containsExactly("1", "3");
+      assertThat(result.keptRows())
+          .isEqualTo(Map.of("long", new Origin("abc", ReleasedDistribution.LAST)));
     }
+  }
+
+  @Test
+  void publishingOneRowDropsARowThatIsOlderThanTheLastRelease(@TempDir Path root) throws Exception {
+    Checkout checkout = withLongRow(root, "an earlier release");
+
+    assertThat(publishShortRow(checkout)).isZero();
+
+    ResultFile result = ResultFile.read(checkout.results(), "two");
+    assertThat(result.figures()).map(Figure::text).containsExactly("1", "skipped");
+    assertThat(result.readings("long")).isEmpty();
   }
 
   @Test
   void aRowThatWasNotChosenAndNeverRanGivesNoVerdict() throws Exception {
     Result result =
-        new TwoRows(new Scale(false, 1))
-            .run(Checkout.find(), List.of("short"), MissingNode.getInstance());
+        new TwoRows(new Scale(false, 1)).run(Checkout.find(), List.of("short"), ResultFile.NONE);
 
     assertThat(result.meetsThresholds()).isTrue();
     assertThat(result.closingLine()).isEqualTo("two ran=1 (skipped long: not chosen)");

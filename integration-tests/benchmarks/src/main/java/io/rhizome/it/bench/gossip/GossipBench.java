@@ -127,8 +127,10 @@ public final class GossipBench extends SimulatedBenchmark {
   @Override
   public List<Figure> closingFigures(Findings findings) {
     return List.of(
-        findings.atLeast("fp_ratio", 50, "fp_ratio"),
-        findings.atMost("detect_ratio", 1.1, "detect_ratio"),
+        findings.atLeast("fp_ratio", 50, "fp_ratio").against("plain SWIM", Figure.Better.HIGHER),
+        findings
+            .atMost("detect_ratio", 1.1, "detect_ratio")
+            .against("plain SWIM", Figure.Better.LOWER),
         findings.atMost("avoid_first_s", 2, "avoid_first_s"),
         findings.atMost("avoid_all_s", 4, "avoid_all_s"),
         findings.atMost("dead_all_s", 20, "dead_all_s"),

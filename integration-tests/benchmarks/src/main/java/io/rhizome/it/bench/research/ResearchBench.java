@@ -288,6 +288,21 @@ public final class ResearchBench extends RowBenchmark {
     return List.of(
         findings.atMost("c3_err", 0.15, "c3.err"),
         findings.atMost("keys_imbalance", 1.25, "keys.ring_hash loadBoard=true: imbalance"),
+        findings
+            .highestRatio("topologies_hub_ratio", "topologies", "mesh:", "hub:")
+            .against("a hub", Figure.Better.LOWER),
+        findings
+            .highestRatio("topologies_hierarchy_ratio", "topologies", "mesh:", "hierarchy:")
+            .against("a hierarchy", Figure.Better.LOWER),
+        findings
+            .highestRatio("line_hub_ratio", "line", "mesh ", "hub ")
+            .against("a hub", Figure.Better.LOWER),
+        findings
+            .highestRatio("proxy_ratio", "proxy", "via=''", "via=virginia-1")
+            .against("a central proxy", Figure.Better.LOWER),
+        findings
+            .highestRatio("prequal_ratio", "prequal", "hot_cold:", "prequal:")
+            .against("Prequal", Figure.Better.LOWER),
         findings.reported("real_p99_ms", "bed.real_p99_ms"),
         findings.reported("sim_p99_ms", "bed.sim_p99_ms"),
         findings.atLeast("policy_sets_applied", 3, "bed.real_policy_sets_applied").counted(),

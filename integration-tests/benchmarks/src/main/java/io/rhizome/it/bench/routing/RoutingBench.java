@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 
 /** Measures the production routers in virtual time and compares the simulation with real nodes. */
 public final class RoutingBench extends SimulatedBenchmark {
+  private static final String RIVAL = "the best other router";
   private static final List<String> MEMORY =
       List.of("-Xms768m", "-Xmx768m", "-XX:+UseTransparentHugePages", "-XX:+UseSerialGC");
 
@@ -96,7 +97,9 @@ public final class RoutingBench extends SimulatedBenchmark {
             1.25,
             "disturbed_70.omniscient_ratio_70",
             "disturbed_90.omniscient_ratio_90"),
-        findings.atMost("best_rival_ratio", 1.03, "disturbed_90.best_rival_ratio_90"),
+        findings
+            .atMost("best_rival_ratio", 1.03, "disturbed_90.best_rival_ratio_90")
+            .against(RIVAL, Figure.Better.LOWER),
         findings.atMost("oracle_ratio", 1.25, "oracle_ratio"),
         findings.atMost("live_err", 0.15, "live_err"),
         findings.none("forbidden", "forbidden"),
@@ -117,7 +120,7 @@ public final class RoutingBench extends SimulatedBenchmark {
       String ratio = "omniscient_ratio" + load;
       figures.add(findings.atMost(ratio, 1.25, row + ratio));
       String rival = "best_rival_ratio" + load;
-      figures.add(findings.atMost(rival, 1.03, row + rival));
+      figures.add(findings.atMost(rival, 1.03, row + rival).against(RIVAL, Figure.Better.LOWER));
       String apart = "rivals_not_apart" + load;
       // The two seeds of a quick run are too few to distinguish similar routers.
       figures.add(

@@ -9,6 +9,8 @@ import java.util.List;
 
 /** The cost of serving models, compared with ONNX Runtime alone. */
 public final class ServeBench extends MeshBenchmark<ServeMesh> {
+  private static final String LOOP = "a loop around ONNX Runtime";
+
   private static final List<ServeRow> ROWS =
       List.of(new MemoryRow(), new MinilmRow(), new Resnet50Row(), new CrowdedRow());
 
@@ -31,9 +33,15 @@ public final class ServeBench extends MeshBenchmark<ServeMesh> {
   public List<Figure> closingFigures(Findings found) {
     return List.of(
         found.atLeast("cosine", 0.9999, "minilm.cosine"),
-        found.atMost("minilm_cpu_ratio", 1.05, "minilm.cpu_ratio"),
-        found.atMost("resnet50_cpu_ratio", 1.05, "resnet50.cpu_ratio"),
-        found.atLeast("batch_gain_share", 0.9, "minilm.batch_gain_share"),
+        found
+            .atMost("minilm_cpu_ratio", 1.05, "minilm.cpu_ratio")
+            .against(LOOP, Figure.Better.LOWER),
+        found
+            .atMost("resnet50_cpu_ratio", 1.05, "resnet50.cpu_ratio")
+            .against(LOOP, Figure.Better.LOWER),
+        found
+            .atLeast("batch_gain_share", 0.9, "minilm.batch_gain_share")
+            .against(LOOP, Figure.Better.HIGHER),
         found.atLeast("resnet50_batch_gain", 1, "resnet50.batch_gain"),
         found.atLeast("crowded_share", 0.95, "crowded.share"),
         found.atMost("rss_growth", 1.05, "memory.growth"));

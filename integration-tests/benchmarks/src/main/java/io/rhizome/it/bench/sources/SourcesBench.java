@@ -9,6 +9,8 @@ import java.util.List;
 
 /** Measures pipelines under faults, overload and outages, and the cost of cascades and frames. */
 public final class SourcesBench extends MeshBenchmark<PlantAndCloud> {
+  private static final String LOOP = "a Python loop";
+
   /** Creates the benchmark for a full or quick run. */
   public SourcesBench(Scale scale) {
     super(
@@ -51,14 +53,18 @@ public final class SourcesBench extends MeshBenchmark<PlantAndCloud> {
         findings.atMost("age_ms", 2.0 * FrameAgeRow.RUN_MILLIS + 500, "overload.oldest_ms"),
         findings.atMost("accuracy_gap", 1, "cascade.accuracy_gap"),
         findings.atMost("uplink_share", 1.0 / 3, "cascade.uplink_share"),
-        findings.atLeast("idf1_ratio", 1, "tracking.full_ratio", "tracking.slow_ratio"),
+        findings
+            .atLeast("idf1_ratio", 1, "tracking.full_ratio", "tracking.slow_ratio")
+            .against("ByteTrack", Figure.Better.HIGHER),
         findings.none("count_err", "crossings.count_err"),
         findings.atMost("bytes_share", 0.05, "crossings.bytes_share"),
         findings.atMost("still_share", 0.05, "still.share"),
         findings.none("still_missed", "still.missed"),
         findings.none("lost_after_outage", "outage.lost"),
-        findings.atMost("cpu_ratio", 1.05, "cpu.ratio"),
-        findings.atMost("memory_ratio", 1.5, "cpu.memory_ratio"));
+        findings.atMost("cpu_ratio", 1.05, "cpu.ratio").against(LOOP, Figure.Better.LOWER),
+        findings
+            .atMost("memory_ratio", 1.5, "cpu.memory_ratio")
+            .against(LOOP, Figure.Better.LOWER));
   }
 
   @Override

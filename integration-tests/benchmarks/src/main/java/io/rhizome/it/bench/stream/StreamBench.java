@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Measures the overhead of token streams in the mesh, and the effect of engine faults. */
 public final class StreamBench extends MeshBenchmark<EngineMesh> {
+  private static final String GATEWAYS = "the better of SMG and vllm-router";
+
   /** Two runs that lose no cache differ by up to a hundredth, because their answers differ. */
   private static final double SAME_SHARE = 0.99;
 
@@ -70,12 +72,22 @@ public final class StreamBench extends MeshBenchmark<EngineMesh> {
         found.atMost("cancel_ms", 200, "cancel_ms"),
         found.atMost("mixed_ratio", 1.15, "mixed_ratio"),
         found.atLeast("cached_share", 0.9, "cache.cached_share"),
-        found.atMost("trace_ratio", 0.85, "trace.trace_ratio"),
+        found
+            .atMost("trace_ratio", 0.85, "trace.trace_ratio")
+            .against("the router that reads no prompts", Figure.Better.LOWER),
         found.atMost("trace_oracle_ratio", 1.05, "trace.trace_oracle_ratio"),
-        found.reported("rival_first_ratio", "rival_first.rival_first_ratio"),
-        found.reported("rival_rps_ratio", "rival_rps.rival_rps_ratio"),
-        found.reported("rival_token_cpu_ratio", "rival_token_cpu.rival_token_cpu_ratio"),
-        found.reported("rival_burst_ratio", "rival_burst.rival_burst_ratio"),
+        found
+            .reported("rival_first_ratio", "rival_first.rival_first_ratio")
+            .against(GATEWAYS, Figure.Better.LOWER),
+        found
+            .reported("rival_rps_ratio", "rival_rps.rival_rps_ratio")
+            .against(GATEWAYS, Figure.Better.HIGHER),
+        found
+            .reported("rival_token_cpu_ratio", "rival_token_cpu.rival_token_cpu_ratio")
+            .against(GATEWAYS, Figure.Better.LOWER),
+        found
+            .reported("rival_burst_ratio", "rival_burst.rival_burst_ratio")
+            .against(GATEWAYS, Figure.Better.LOWER),
         found.none("needless_retries", "slow_prompts.needless_retries"));
   }
 
@@ -94,9 +106,11 @@ public final class StreamBench extends MeshBenchmark<EngineMesh> {
                 found.reported("mixed_ttft_ms", "mixed_ttft_ms"),
                 found.reported("mixed_omniscient_ttft_ms", "mixed_omniscient_ttft_ms"),
                 found.reported("trace_uncorrected_ratio", "trace.trace_uncorrected_ratio")));
-    if (Rival.SMG.isInstalled()) {
-      figures.add(found.atLeast("cached_smg_ratio", SAME_SHARE, "cache.cached_smg_ratio"));
-    }
+    Figure cached =
+        Rival.SMG.isInstalled()
+            ? found.atLeast("cached_smg_ratio", SAME_SHARE, "cache.cached_smg_ratio")
+            : Figure.skipped("cached_smg_ratio");
+    figures.add(cached.against("SMG", Figure.Better.HIGHER));
     return figures;
   }
 }

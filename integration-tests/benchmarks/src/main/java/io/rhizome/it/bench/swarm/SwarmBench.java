@@ -46,7 +46,9 @@ public final class SwarmBench extends MeshBenchmark<SwarmMesh> {
   public List<Figure> closingFigures(Findings findings) {
     return List.of(
         findings.atMost("time_ratio", 1.3, "time.ratio"),
-        findings.atMost("torrent_ratio", 1, "time.torrent_ratio"),
+        findings
+            .atMost("torrent_ratio", 1, "time.torrent_ratio")
+            .against("BitTorrent", Figure.Better.LOWER),
         findings.atMost("source_copies", 1.25, "copies.source"),
         findings.atMost("site_copies", 1.1, "copies.into_b", "copies.into_c"),
         findings.atMost("p95_added_ms", 100, "latency.p95_added_ms"),

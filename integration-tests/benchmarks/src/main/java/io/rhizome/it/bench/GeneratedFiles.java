@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.bench;
+
+import io.rhizome.it.Checkout;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** The files that follow the published results: two pages, and the list of unpublished misses. */
+final class GeneratedFiles {
+  /** The page with all tables. */
+  static final String PAGE = "docs/design/benchmarks.md";
+
+  /** The page with the headlines. */
+  static final String README = "README.md";
+
+  private static final String UNPUBLISHED_MISSES = "unpublished-misses.txt";
+
+  private GeneratedFiles() {}
+
+  /** Returns the content that each file must have for the present results. */
+  static Map<Path, String> render(Checkout checkout) throws IOException {
+    Map<String, ResultFile> results = ResultFile.readAll(checkout.results());
+    Path misses = checkout.results().resolve(UNPUBLISHED_MISSES);
+    List<UnpublishedMiss> open =
+        Files.readAllLines(misses).stream()
+            .map(UnpublishedMiss::parse)
+            .filter(miss -> miss.isOpen(results))
+            .toList();
+    Path page = checkout.root().resolve(PAGE);
+    Path readme = checkout.root().resolve(README);
+    return Map.of(
+        misses,
+        open.stream().map(miss -> miss.line() + "\n").collect(Collectors.joining()),
+        page,
+        FigureTables.update(Files.readString(page), results, open),
+        readme,
+        new MarkedPage(Files.readString(readme))
+            .with("headlines", Headlines.render(results))
+            .text());
+  }
+
+  /** Rewrites all files. */
+  static void update(Checkout checkout) throws IOException {
+    for (Map.Entry<Path, String> file : render(checkout).entrySet()) {
+      Files.writeString(file.getKey(), file.getValue());
+    }
+    System.out.println("updated " + PAGE + " and " + README + " from " + checkout.results());
+  }
+}

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.bench;
+
+import io.rhizome.it.ReleasedDistribution;
+
+/**
+ * The code with which something was measured. It tells the age of a figure without the repository's
+ * history.
+ *
+ * @param commit the id of the measured commit
+ * @param lastRelease the release that this commit knew as the last one, and therefore follows
+ */
+public record Origin(String commit, String lastRelease) {
+  private static final int SHOWN_DIGITS = 10;
+
+  /** Returns true if the commit is newer than the last release. */
+  boolean isCurrent() {
+    return lastRelease.equals(ReleasedDistribution.LAST);
+  }
+
+  /** Returns the start of the commit's id. */
+  String shortCommit() {
+    return commit.substring(0, Math.min(SHOWN_DIGITS, commit.length()));
+  }
+}
