@@ -15,6 +15,12 @@ public interface VotingPolicyStore extends PolicyStore {
   CompletionStage<Void> ready();
 
   /**
+   * Returns whether the store shows all that it showed before it was last closed or killed. That
+   * needs no other voter, so it becomes true unless the voter {@linkplain #hasStopped stops}.
+   */
+  boolean hasReplayed();
+
+  /**
    * Returns whether the directory was empty at start, so that it may be deleted if the join fails.
    */
   boolean beganAfresh();

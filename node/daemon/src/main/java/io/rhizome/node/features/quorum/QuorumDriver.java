@@ -45,10 +45,8 @@ final class QuorumDriver {
   private static final long PROMOTION_POLL_MILLIS = 100;
   private static final long REPLAY_POLL_MILLIS = 20;
 
-  /**
-   * Bounds the wait for an open voter. After a power cut it may need a leader to replay its log.
-   */
-  private static final int REPLAY_POLLS = 250;
+  /** Bounds the wait of a replayed voter for its vote, which may need a leader, to 5 s. */
+  private static final int VOTE_POLLS = 250;
 
   private static final long STOP_SECONDS = 10;
 
@@ -129,7 +127,7 @@ final class QuorumDriver {
   /** Reads the vote on disk, and follows or votes. */
   void start() {
     on(QuorumState::onStart);
-    post(() -> awaitReplay(REPLAY_POLLS));
+    post(() -> awaitReplay(VOTE_POLLS));
   }
 
   /** Waits for the running steps and begins no more, so that a closed node writes no file. */
@@ -152,20 +150,39 @@ final class QuorumDriver {
   }
 
   private void awaitReplay(int pollsLeft) {
-    boolean opening = state.state() == State.LOADING || state.state() == State.OPENING;
-    boolean replaying =
-        state.state() == State.JOINING
-            || (state.state() == State.VOTER
-                && stores.newest().snapshot().version() > stores.active().snapshot().version());
-    if (replayed.isDone() || pollsLeft == 0 || !(opening || replaying)) {
+    boolean replaying = isReplaying();
+    boolean awaitsVote = state.state() == State.JOINING && pollsLeft > 0;
+    if (replayed.isDone() || !(replaying || awaitsVote)) {
       replayed.complete(null);
       return;
     }
     var unused =
         thread.schedule(
-            () -> awaitReplay(opening ? pollsLeft : pollsLeft - 1),
+            () -> awaitReplay(replaying ? pollsLeft : pollsLeft - 1),
             REPLAY_POLL_MILLIS,
             TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Returns whether readers may lack a state that this node's voter showed before the start. That
+   * ends without any other node, so the wait needs no limit.
+   */
+  private boolean isReplaying() {
+    return switch (state.state()) {
+      case LOADING, OPENING -> true;
+      case JOINING, VOTER -> isReplaying(stores.voter());
+      case FOLLOWER, RESIGNING, RECOVERING, FAILED -> false;
+    };
+  }
+
+  private boolean isReplaying(@Nullable VotingPolicyStore voter) {
+    if (voter == null || voter.hasStopped()) {
+      return false;
+    }
+    // A voter is shown to readers only once it is promoted.
+    return !voter.hasReplayed()
+        || (voter.status().voters().contains(self)
+            && voter.snapshot().version() > stores.active().snapshot().version());
   }
 
   /** Advances time. Call on the policy thread. */

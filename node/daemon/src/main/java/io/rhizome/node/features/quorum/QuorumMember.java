@@ -101,8 +101,8 @@ public final class QuorumMember implements AutoCloseable {
   }
 
   /**
-   * Completes once {@link #store} shows what this node's log holds, or the voter has failed to get
-   * that far. The copy of a voter that was killed lacks the last seconds.
+   * Completes once {@link #store} shows all that this node's voter showed before the start, or the
+   * voter has failed. The copy of a voter that was killed lacks the last seconds.
    */
   public CompletionStage<Void> replayed() {
     return driver.replayed();

@@ -57,6 +57,7 @@ final class VirtualMember {
 
   boolean openingFails;
   boolean getsItsVote = true;
+  boolean replaysAtOnce = true;
   int attempts;
   int failuresOfMembership;
 
@@ -107,6 +108,7 @@ final class VirtualMember {
       throw new IOException(path.resolve("votes") + " is damaged");
     }
     VirtualVoter voter = new VirtualVoter(path, epoch, SELF, beside);
+    voter.replayed = replaysAtOnce;
     if (getsItsVote) {
       voter.ready.complete(null);
     }

@@ -33,6 +33,7 @@ final class VirtualVoter implements VotingPolicyStore {
   private final boolean afresh;
   private PolicyImage image;
   long ageNanos;
+  boolean replayed = true;
   boolean stopped;
   @Nullable PolicyStore standIn;
   boolean closed;
@@ -62,6 +63,11 @@ final class VirtualVoter implements VotingPolicyStore {
   @Override
   public CompletionStage<Void> ready() {
     return ready;
+  }
+
+  @Override
+  public boolean hasReplayed() {
+    return replayed;
   }
 
   @Override

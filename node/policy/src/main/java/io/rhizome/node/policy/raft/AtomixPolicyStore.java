@@ -92,6 +92,11 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
   }
 
   @Override
+  public boolean hasReplayed() {
+    return supervisor.voter().hasReplayed();
+  }
+
+  @Override
   public boolean beganAfresh() {
     return supervisor.voter().beganAfresh();
   }

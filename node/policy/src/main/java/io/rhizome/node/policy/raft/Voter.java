@@ -97,6 +97,7 @@ final class Voter implements AutoCloseable {
   private final ScheduledFuture<?> measuring;
   private final LostVote lostVote;
   private final CommittedFile committed;
+  private final LogReplay replay;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
   private volatile @Nullable Leaving leaving;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -143,6 +144,7 @@ final class Voter implements AutoCloseable {
     proposer = new Proposer(self, protocol, replica);
     UnforcedSegments.remove(config.directory());
     raft = open();
+    replay = new LogReplay(raft, shown, failure);
     votes.resumeIn(raft.getTerm());
     afresh = raft.getCluster().getConfiguration() == null;
     entries.attach(raft);
@@ -255,8 +257,7 @@ final class Voter implements AutoCloseable {
   }
 
   private void begin(Runnable serve) throws IOException {
-    long known = committed.load();
-    raft.getThreadContext().execute(() -> applyKnown(known));
+    replay.start(committed.load());
     boolean hadVote = hasVote();
     raft.awaitState(
         RaftContext.State.READY,
@@ -283,16 +284,6 @@ final class Voter implements AutoCloseable {
               }
               return afresh ? join.joinWithTimeout(ready) : join.joinWithRetries();
             }));
-  }
-
-  /** Applies the entries that were committed before this start, without waiting for a leader. */
-  private void applyKnown(long known) {
-    long index = Math.min(known, raft.getLogWriter().getLastIndex());
-    if (index > 0) {
-      shown.resumeAt(index);
-      raft.setCommitIndex(index);
-      raft.getServiceManager().applyAll(index);
-    }
   }
 
   /**
@@ -365,6 +356,10 @@ final class Voter implements AutoCloseable {
 
   boolean beganAfresh() {
     return afresh;
+  }
+
+  boolean hasReplayed() {
+    return replay.isDone();
   }
 
   CompletableFuture<Void> ready() {

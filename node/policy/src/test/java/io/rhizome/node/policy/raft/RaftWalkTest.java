@@ -51,6 +51,7 @@ class RaftWalkTest {
         "start on a full disk",
         "compaction",
         "replay",
+        "replay of a snapshot",
         "broken link",
         "hand-over",
         "hand-over to release 0.3",

@@ -39,6 +39,7 @@ public final class WalkScenarios extends WalkedMesh {
             case "all disks full" -> scenarios.allDisksFull();
             case "compaction" -> scenarios.compaction();
             case "replay" -> scenarios.replay();
+            case "replay of a snapshot" -> scenarios.replayOfASnapshot();
             case "broken link" -> scenarios.brokenLink();
             case "hand-over" -> scenarios.handOver(100 * MILLIS);
             case "hand-over to release 0.3" -> {
@@ -121,6 +122,25 @@ public final class WalkScenarios extends WalkedMesh {
     kill(voter(away));
     disks.lose(directory(away));
     restartHalfWay(away, 0);
+  }
+
+  /**
+   * All voters are killed after a snapshot of their last write. One returns alone, and shows it.
+   */
+  private void replayOfASnapshot() {
+    WalkingVoter first = leader();
+    while (!first.raft.getLog().isCompactable(last(first))) { write(first, LARGE_BYTES); }
+    pass(60 * SECONDS, "it has compacted its log", () -> first.firstIndex() > 1);
+    check(
+        first.raft.getSnapshotStore().getCurrentSnapshot().index() == last(first),
+        "entries follow the snapshot");
+    List.copyOf(voters.values()).forEach(this::kill);
+    startAgain(first.node);
+    WalkingVoter alone = voter(first.node);
+    check(!alone.store.hasReplayed(), "it has replayed before it began");
+    pass(SECONDS, "it has replayed", alone.store::hasReplayed);
+    check(alone.version() == sequence.version(), "it restarts at version %d", alone.version());
+    check(alone.store.ready().toCompletableFuture().isDone(), "it is not ready");
   }
 
   private void restartHalfWay(NodeId node, long shown) {
