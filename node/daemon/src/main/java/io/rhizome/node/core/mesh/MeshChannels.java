@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -65,6 +66,9 @@ public final class MeshChannels implements AutoCloseable {
       Status.UNAVAILABLE.withDescription("no path leads to the node");
 
   private static final int FLOW_CONTROL_WINDOW = 1 << 20;
+
+  /** The key of the event loop that carries the control lane. */
+  private static final int CONTROL_LOOP = 0;
 
   /** Exceeds the time for which a relay waits for the other end of a circuit. */
   private static final Duration CHECK_TIME = Duration.ofSeconds(6);
@@ -147,7 +151,7 @@ public final class MeshChannels implements AutoCloseable {
    */
   private @Nullable ManagedChannel over(PeerPath path, Lane lane) {
     boolean perLoop = path.isDirect() && lane != Lane.CONTROL;
-    Key key = new Key(path, lane, perLoop ? loops.current() : loops.of(path.peer()));
+    Key key = new Key(path, lane, perLoop ? loops.current() : sharedLoop(path, lane));
     PeerConnection connection = connections.get(key);
     if (connection != null && !connection.isStuck(loops.runtime().nanos())) {
       return connection.channel();
@@ -174,6 +178,24 @@ public final class MeshChannels implements AutoCloseable {
       return null;
     }
     return made.channel();
+  }
+
+  /** Control traffic is small and periodic, so one loop has all of it, and the others can sleep. */
+  private EventLoop sharedLoop(PeerPath path, Lane lane) {
+    return loops.of(lane == Lane.CONTROL ? CONTROL_LOOP : path.peer());
+  }
+
+  /**
+   * Runs a short task later: on the calling event loop, or else on that of control traffic. Does
+   * nothing once the loops have shut down.
+   */
+  public Future<?> scheduleControl(Runnable task, long delayNanos) {
+    EventLoop loop = loops.isCurrentThread() ? loops.current() : loops.of(CONTROL_LOOP);
+    try {
+      return loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException e) {
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   /** Drops the connections that no longer lead to a usable member. */

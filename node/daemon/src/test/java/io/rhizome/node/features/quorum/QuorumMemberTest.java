@@ -27,6 +27,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -78,7 +81,7 @@ class QuorumMemberTest {
           onOpening.run();
           return AtomixPolicyStore.start(
               VoterConfig.of(path, SELF, beside, welcome, gone),
-              new NobodyThere(),
+              new NobodyThere(thread),
               (policy, proposal) -> {},
               thread,
               System::nanoTime);
@@ -154,10 +157,15 @@ class QuorumMemberTest {
     assertThat(openedIn).isEmpty();
   }
 
-  private static final class NobodyThere implements VoterTransport {
+  private record NobodyThere(ScheduledExecutorService timers) implements VoterTransport {
     @Override
     public CompletionStage<byte[]> call(NodeId to, String subject, byte[] body, long timeout) {
       return CompletableFuture.failedFuture(new ConnectException("nobody"));
+    }
+
+    @Override
+    public Future<?> schedule(Runnable task, long delayNanos) {
+      return timers.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
     }
 
     @Override

@@ -34,7 +34,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -76,6 +78,11 @@ class RetiredVoterTest {
             return handler == null
                 ? CompletableFuture.failedFuture(new ConnectException("nobody"))
                 : handler.handle(self, subject, body);
+          }
+
+          @Override
+          public Future<?> schedule(Runnable task, long delayNanos) {
+            return thread.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
           }
 
           @Override

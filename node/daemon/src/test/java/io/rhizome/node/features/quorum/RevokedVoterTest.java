@@ -35,7 +35,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -73,6 +75,11 @@ class RevokedVoterTest {
         return handler == null || (revoked && !to.equals(self))
             ? CompletableFuture.failedFuture(new ConnectException("nobody"))
             : handler.handle(self, subject, body);
+      }
+
+      @Override
+      public Future<?> schedule(Runnable task, long delayNanos) {
+        return thread.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
       }
 
       @Override

@@ -83,8 +83,11 @@ final class AdaptiveTimeouts {
     return Math.max(leastNanos, Math.round(ROUND_TRIPS_OF_ANSWER * slowest()));
   }
 
-  /** Ignores a voter with a single sample, which may be that of an outage. */
-  private long slowest() {
+  /**
+   * Returns the slowest voter's round trip in nanoseconds. Ignores a voter with a single sample,
+   * which may be that of an outage.
+   */
+  synchronized long slowest() {
     return lastNanos.values().stream()
         .filter(samples -> samples.size() > 1)
         .mapToLong(AdaptiveTimeouts::median)

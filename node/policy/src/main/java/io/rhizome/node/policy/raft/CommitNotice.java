@@ -52,17 +52,21 @@ final class CommitNotice implements RaftInterceptor {
     if (leader.getRole() != RaftServer.Role.LEADER || index > leader.getCommitIndex()) {
       return;
     }
-    AppendRequest notice =
-        AppendRequest.builder()
-            .withTerm(leader.getTerm())
-            .withLeader(leader.getCluster().getMember().memberId())
-            .withPrevLogIndex(index)
-            .withPrevLogTerm(leader.getTerm())
-            .withEntries(new ArrayList<>()) // Atomix cannot serialize List.of().
-            .withCommitIndex(index)
-            .build();
+    AppendRequest notice = emptyAppendAfter(leader, index);
     for (RaftMemberContext voter : leader.getCluster().getActiveMemberStates()) {
       var unused = sender.send(voter.getMember().memberId(), RaftRpc.APPEND.subject(), notice);
     }
+  }
+
+  /** Builds an append without entries that follows a committed entry of the leader's own term. */
+  static AppendRequest emptyAppendAfter(RaftContext leader, long index) {
+    return AppendRequest.builder()
+        .withTerm(leader.getTerm())
+        .withLeader(leader.getCluster().getMember().memberId())
+        .withPrevLogIndex(index)
+        .withPrevLogTerm(leader.getTerm())
+        .withEntries(new ArrayList<>()) // Atomix cannot serialize List.of().
+        .withCommitIndex(index)
+        .build();
   }
 }

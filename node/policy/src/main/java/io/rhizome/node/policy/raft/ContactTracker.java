@@ -61,6 +61,11 @@ final class ContactTracker implements RaftInterceptor {
         .orElse(Long.MAX_VALUE);
   }
 
+  /** Records that a voter acknowledged an append that this leader sent at the given time. */
+  void onFollowed(MemberId voter, long sentNanos) {
+    followedNanos.merge(voter, sentNanos, (one, other) -> other - one > 0 ? other : one);
+  }
+
   @Override
   public void install(RaftDispatcher dispatcher) {
     dispatcher.onSend(RaftRpc.APPEND, this::sendAppend);
@@ -76,7 +81,7 @@ final class ContactTracker implements RaftInterceptor {
               if (error == null
                   && response.status() == RaftResponse.Status.OK
                   && response.term() <= request.term()) {
-                followedNanos.put(to, sent);
+                onFollowed(to, sent);
               }
             });
   }

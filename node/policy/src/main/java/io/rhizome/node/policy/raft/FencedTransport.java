@@ -8,6 +8,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 
 /**
  * Restricts communication to voters of the same epoch. Every request and response carries the
@@ -68,6 +69,11 @@ public final class FencedTransport implements VoterTransport {
       return CompletableFuture.failedFuture(
           new ConnectException("node " + from.shortName() + " sent a malformed response"));
     }
+  }
+
+  @Override
+  public Future<?> schedule(Runnable task, long delayNanos) {
+    return transport.schedule(task, delayNanos);
   }
 
   @Override

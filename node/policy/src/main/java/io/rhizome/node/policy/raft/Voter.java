@@ -51,7 +51,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -76,7 +75,6 @@ final class Voter implements AutoCloseable {
   private static final Duration JOINING = Duration.ofSeconds(4);
 
   private static final long CLOSE_SECONDS = 5;
-  private static final long MEASURE_MILLIS = 1_000;
 
   private final VoterConfig config;
   private final ScheduledExecutorService executor;
@@ -94,7 +92,8 @@ final class Voter implements AutoCloseable {
   private final RaftContext raft;
   private final VoterProbes probes;
   private final AdaptiveTimeouts timeouts;
-  private final ScheduledFuture<?> measuring;
+  private final IdleHeartbeats heartbeats;
+  private final RaftThreads threads;
   private final LostVote lostVote;
   private final CommittedFile committed;
   private final LogReplay replay;
@@ -136,7 +135,9 @@ final class Voter implements AutoCloseable {
     early = new EarlyVoteGuard();
     StaleEntryGuard entries = new StaleEntryGuard();
     contacts = new ContactTracker(nanoTime);
-    probes = new VoterProbes(transport, this::others, nanoTime, timeouts);
+    probes = new VoterProbes(transport, this::others, nanoTime, timeouts, this::onMeasured);
+    heartbeats =
+        new IdleHeartbeats(this::server, transport, wire::send, contacts, probes, nanoTime);
     heard = new HeardLeaderGuard(nanoTime, () -> server().getElectionTimeout());
     handOver = new HandOver(this::server, transport, heard, probes, executor, nanoTime);
     interceptors(guard, votes, entries, wire).forEach(each -> each.install(wire.dispatcher()));
@@ -144,6 +145,7 @@ final class Voter implements AutoCloseable {
     proposer = new Proposer(self, protocol, replica);
     UnforcedSegments.remove(config.directory());
     raft = open();
+    threads = new RaftThreads(raft, heartbeats.thread(), transport);
     replay = new LogReplay(raft, shown, failure);
     votes.resumeIn(raft.getTerm());
     afresh = raft.getCluster().getConfiguration() == null;
@@ -151,12 +153,7 @@ final class Voter implements AutoCloseable {
     early.attach(raft);
     raft.getCluster().addListener(this::onMembers);
     lostVote = new LostVote(config, probes, protocol, executor, failure);
-    measuring =
-        executor.scheduleWithFixedDelay(
-            () -> probes.measure(this::onMeasured),
-            MEASURE_MILLIS,
-            MEASURE_MILLIS,
-            TimeUnit.MILLISECONDS);
+    probes.start();
     begin(
         () ->
             transport.serve(VoterProbes.answering(this::voters, handOver.answering(wire::handle))));
@@ -180,7 +177,8 @@ final class Voter implements AutoCloseable {
         new StepDownGuard(),
         early,
         entries,
-        contacts);
+        contacts,
+        heartbeats);
   }
 
   private RaftContext server() {
@@ -225,6 +223,7 @@ final class Voter implements AutoCloseable {
             public void setLastApplied(long index) {
               shown.onApplied(index, getCommitIndex());
               super.setLastApplied(index);
+              threads.onApplied();
             }
           };
       opened.setElectionTimeout(config.election());
@@ -438,6 +437,7 @@ final class Voter implements AutoCloseable {
   private record Leaving(MemberId leader, long term) {}
 
   private void onMembers(RaftClusterEvent event) {
+    probes.hurry();
     MemberId member = event.subject().memberId();
     if (event.type() == RaftClusterEvent.Type.LEAVE && member.equals(contacts.lastLeader())) {
       leaving = new Leaving(member, raft.getTerm());
@@ -513,7 +513,7 @@ final class Voter implements AutoCloseable {
       return;
     }
     failure.close();
-    measuring.cancel(false);
+    probes.close();
     lostVote.close();
     ready.completeExceptionally(new IllegalStateException("closed"));
     CompletableFuture<Void> inactive = new CompletableFuture<>();

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param directory its own directory, on a real disk
  * @param seeds the voters to join; empty to bootstrap or to use the stored configuration
  * @param election the minimum election time-out; several round trips or more
- * @param heartbeat the leader's heartbeat interval
+ * @param heartbeat the leader's heartbeat interval; at most a quarter of {@code election}, because
+ *     an idle leader doubles it
  * @param call the time-out of an RPC to another voter
  * @param propose how long a proposal is retried
  * @param mayVote tests for nodes that may join

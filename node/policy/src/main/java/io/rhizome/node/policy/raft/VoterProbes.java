@@ -7,19 +7,46 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Probes other voters for liveness, round-trip time and their voter sets. Thread-safe. */
+/**
+ * Probes other voters for liveness, round-trip time and their voter sets. Thread-safe.
+ *
+ * <p>Round trips are measured each second. While all are short, the time-outs have their minimum
+ * and the probes <em>rest</em>: they come every 8 s, until one is slow or {@link #hurry} reports a
+ * late heartbeat.
+ */
 final class VoterProbes {
   static final String SUBJECT = "voters";
+
+  /**
+   * A round trip up to this time is short: it leaves room for a retransmission between slow
+   * heartbeats.
+   */
+  static final long SHORT_NANOS = 50_000_000L;
+
+  private static final long PAUSE_NANOS = 1_000_000_000L;
+
+  /** Shorter than the silence after which a connection sends pings of its own. */
+  private static final long REST_NANOS = 8_000_000_000L;
+
+  /**
+   * Ends the answer of a voter that takes slow heartbeats. Voters up to release 0.3 neither send
+   * nor read it.
+   */
+  private static final byte TAKES_SLOW_HEARTBEATS = 1;
+
   private static final int MAX_VOTERS = 64;
   private static final long CALL_NANOS = 500_000_000L;
   private static final long MEASURED_NANOS = 5_000_000_000L;
@@ -32,30 +59,95 @@ final class VoterProbes {
   private @Nullable CompletableFuture<List<NodeId>> asked;
   private long askedNanos;
 
+  private final Runnable measured;
+
+  /**
+   * The voters that answered their last probe in a short time, and whether each takes slow
+   * heartbeats.
+   */
+  private final Map<NodeId, Boolean> near = new ConcurrentHashMap<>();
+
+  private @Nullable Future<?> timer;
+  private volatile boolean resting;
+  private boolean closed;
+
+  /** Creates idle probes. {@code measured} runs after each periodic measurement. */
   VoterProbes(
       VoterTransport transport,
       Supplier<SortedSet<NodeId>> others,
       LongSupplier nanoTime,
-      AdaptiveTimeouts timeouts) {
+      AdaptiveTimeouts timeouts,
+      Runnable measured) {
+    this.measured = measured;
     this.transport = transport;
     this.timeouts = timeouts;
     this.others = others;
     this.nanoTime = nanoTime;
   }
 
-  /** Measures the round trip to each of the other voters; {@code measured} runs after each. */
-  void measure(Runnable measured) {
-    SortedSet<NodeId> all = others.get();
-    if (all.isEmpty()) {
-      return;
-    }
-    timeouts.onVoters(all);
-    for (NodeId node : all) {
-      var unused = measured(node, MEASURED_NANOS).thenRun(measured);
+  /** Starts the periodic measurements. */
+  void start() {
+    measureAfter(PAUSE_NANOS, false);
+  }
+
+  /** Ends the rest, because a link or the set of voters may have changed. */
+  void hurry() {
+    if (resting) {
+      near.clear();
+      measureAfter(0, false);
     }
   }
 
-  private CompletionStage<byte[]> measured(NodeId node, long limitNanos) {
+  /** Returns whether all other voters are near, and take slow heartbeats. */
+  boolean allowSlowHeartbeats() {
+    return areNear(others.get()) && !near.containsValue(false);
+  }
+
+  private boolean areNear(SortedSet<NodeId> voters) {
+    return near.keySet().containsAll(voters) && timeouts.slowest() <= SHORT_NANOS;
+  }
+
+  private synchronized void measureAfter(long nanos, boolean rest) {
+    if (timer != null) {
+      timer.cancel(false);
+    }
+    resting = rest;
+    timer = closed ? null : transport.schedule(this::measure, nanos);
+  }
+
+  private void measure() {
+    SortedSet<NodeId> all = others.get();
+    boolean rest = !all.isEmpty() && areNear(all); // A new voter may not know the others yet.
+    measureAfter(rest ? REST_NANOS : PAUSE_NANOS, rest);
+    timeouts.onVoters(all);
+    near.keySet().retainAll(all);
+    for (NodeId node : all) {
+      long sentNanos = nanoTime.getAsLong();
+      var unused =
+          probe(node, MEASURED_NANOS)
+              .whenComplete((answer, error) -> onMeasured(node, sentNanos, answer));
+    }
+  }
+
+  private void onMeasured(NodeId node, long sentNanos, byte @Nullable [] answer) {
+    if (answer != null && nanoTime.getAsLong() - sentNanos <= SHORT_NANOS) {
+      near.put(node, answer.length % NodeId.BYTES != 0);
+    } else {
+      near.remove(node);
+      hurry();
+    }
+    if (answer != null) {
+      measured.run();
+    }
+  }
+
+  /** Ends the periodic measurements. */
+  synchronized void close() {
+    closed = true;
+    measureAfter(0, false);
+  }
+
+  private CompletionStage<byte[]> probe(NodeId node, long limitNanos) {
     long sent = nanoTime.getAsLong();
     return transport
         .call(node, SUBJECT, new byte[0], limitNanos)
@@ -97,7 +189,7 @@ final class VoterProbes {
     List<CompletableFuture<?>> calls = new ArrayList<>();
     for (NodeId node : nodes) {
       calls.add(
-          measured(node, limitNanos)
+          probe(node, limitNanos)
               .<@Nullable Void>handle(
                   (answer, error) -> {
                     if (error == null) {
@@ -120,9 +212,9 @@ final class VoterProbes {
 
   /** The answer to {@link #SUBJECT}. */
   static byte[] encode(Collection<NodeId> voters) {
-    ByteBuffer out = ByteBuffer.allocate(voters.size() * NodeId.BYTES);
+    ByteBuffer out = ByteBuffer.allocate(voters.size() * NodeId.BYTES + 1);
     voters.forEach(node -> out.put(node.bytes()));
-    return out.array();
+    return out.put(TAKES_SLOW_HEARTBEATS).array();
   }
 
   private static SortedSet<NodeId> decode(byte[] answer) {

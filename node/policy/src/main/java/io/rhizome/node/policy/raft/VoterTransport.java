@@ -3,6 +3,7 @@ package io.rhizome.node.policy.raft;
 
 import io.rhizome.gossip.NodeId;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 
 /**
  * Carries RPCs between voters. May lose, delay, duplicate and reorder them, but never fabricates
@@ -16,6 +17,12 @@ public interface VoterTransport {
    *     java.util.concurrent.TimeoutException}, in which case the handler may still have run
    */
   CompletionStage<byte[]> call(NodeId to, String subject, byte[] body, long timeoutNanos);
+
+  /**
+   * Runs a short task later, on a thread that carries calls: the calling thread, if it is one.
+   * Timers and heartbeats thus wake no other thread. The task must not block.
+   */
+  Future<?> schedule(Runnable task, long delayNanos);
 
   /** Sets the handler for inbound calls, replacing the previous one. */
   void serve(Handler handler);

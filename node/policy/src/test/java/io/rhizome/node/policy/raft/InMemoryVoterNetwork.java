@@ -10,6 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /** In-process transports for all voters. A partitioned voter can neither send nor receive. */
@@ -22,6 +24,7 @@ final class InMemoryVoterNetwork implements AutoCloseable {
   private volatile long oneWayMillis;
   private volatile int lostOf;
   private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final ScheduledExecutorService timers = Executors.newSingleThreadScheduledExecutor();
 
   /**
    * Delays every message, and drops {@value #IN_A_ROW} consecutive ones in every {@code of} per
@@ -63,6 +66,11 @@ final class InMemoryVoterNetwork implements AutoCloseable {
       public CompletionStage<byte[]> call(
           NodeId to, String subject, byte[] body, long timeoutNanos) {
         return InMemoryVoterNetwork.this.call(self, to, subject, body, timeoutNanos);
+      }
+
+      @Override
+      public Future<?> schedule(Runnable task, long delayNanos) {
+        return timers.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
       }
 
       @Override
@@ -118,5 +126,6 @@ final class InMemoryVoterNetwork implements AutoCloseable {
   @Override
   public void close() {
     threads.shutdownNow();
+    timers.shutdownNow();
   }
 }

@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.simulator.SimNetwork;
 import java.net.ConnectException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -12,6 +13,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +32,7 @@ final class VirtualWires {
   private final List<Runnable> held = new ArrayList<>();
   private Weather weather = Weather.CALM;
   private BiPredicate<NodeId, String> lostAnswer = (from, subject) -> false;
-  private int installs;
+  private final SortedMap<String, Integer> delivered = new TreeMap<>();
 
   VirtualWires(VirtualWorld world) {
     this.world = world;
@@ -60,6 +63,12 @@ final class VirtualWires {
     network.reordering(now.late() / 1000.0, now.lateNanos());
   }
 
+  /** Sets the least time that a message takes, without jitter. */
+  void latency(long nanos) {
+    network.topology((one, other) -> nanos);
+    network.jitter(0);
+  }
+
   void cut(NodeId node) {
     network.mute(node.toString(), true);
     network.deaf(node.toString(), true);
@@ -73,7 +82,10 @@ final class VirtualWires {
     network.partition(List.of(one.toString()), List.of(other.toString()));
   }
 
-  /** Makes all nodes reject the subjects that release 0.3 does not know, as it does. */
+  /**
+   * Makes all nodes reject the subjects that release 0.3 does not know, and answer probes as it
+   * does.
+   */
   void actAsRelease03() {
     unknownSubjects = List.of("resigned", "campaign");
   }
@@ -107,7 +119,12 @@ final class VirtualWires {
 
   /** Returns the number of delivered snapshot chunks. */
   int installs() {
-    return installs;
+    return delivered("install");
+  }
+
+  /** Returns the number of delivered requests with a subject. */
+  int delivered(String subject) {
+    return delivered.getOrDefault(subject, 0);
   }
 
   void gone(NodeId node) {
@@ -120,6 +137,11 @@ final class VirtualWires {
       public CompletionStage<byte[]> call(
           NodeId to, String subject, byte[] body, long timeoutNanos) {
         return VirtualWires.this.call(self, process, to, subject, body, timeoutNanos);
+      }
+
+      @Override
+      public Future<?> schedule(Runnable task, long delayNanos) {
+        return new VirtualExecutor(world, process).schedule(task, delayNanos, TimeUnit.NANOSECONDS);
       }
 
       @Override
@@ -185,17 +207,24 @@ final class VirtualWires {
       byte[] body,
       CompletableFuture<byte[]> answer) {
     world.note(subject);
-    installs += subject.equals("install") ? 1 : 0;
+    delivered.merge(subject, 1, Integer::sum);
     var unused =
         server
             .handler
             .handle(from, subject, body)
+            .thenApply(got -> asReleased(subject, got))
             .whenComplete(
                 (got, error) -> {
                   if (!isLost(to, subject)) {
                     send(to, from, caller, () -> answer(answer, got, error));
                   }
                 });
+  }
+
+  private byte[] asReleased(String subject, byte[] answer) {
+    return subject.equals(VoterProbes.SUBJECT) && !unknownSubjects.isEmpty()
+        ? Arrays.copyOf(answer, answer.length / NodeId.BYTES * NodeId.BYTES)
+        : answer;
   }
 
   private static void answer(

@@ -38,6 +38,7 @@ final class VirtualWorld {
   private final Queue<Event> due = new ArrayDeque<>();
 
   private long trace;
+  private long contextTasks;
   private @Nullable Incarnation process;
 
   VirtualWorld(long seed) {
@@ -131,6 +132,11 @@ final class VirtualWorld {
     return trace;
   }
 
+  /** Returns the number of tasks that have run on the threads of Atomix. */
+  long contextTasks() {
+    return contextTasks;
+  }
+
   void note(Object what) {
     trace = trace * 31 + what.hashCode();
   }
@@ -192,6 +198,7 @@ final class VirtualWorld {
     ThreadContext contextBefore = thread.getContext();
     Incarnation processBefore = process;
     process = event.process;
+    contextTasks += event.context == null ? 0 : 1;
     thread.setContext(event.context);
     MDC.put("at", TimeUnit.NANOSECONDS.toMicros(nowNanos()) + " us in " + process);
     try {

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +41,14 @@ public final class WalkScenarios extends WalkedMesh {
             case "compaction" -> scenarios.compaction();
             case "replay" -> scenarios.replay();
             case "replay of a snapshot" -> scenarios.replayOfASnapshot();
+            case "idle" -> scenarios.idle(2);
+            case "idle beside release 0.3" -> {
+              scenarios.wires.actAsRelease03();
+              scenarios.idle(4);
+            }
+            case "idle leader is lost" -> scenarios.idleLeaderIsLost();
+            case "idle leader is cut off" -> scenarios.idleLeaderIsCutOff();
+            case "idle links turn slow" -> scenarios.idleLinksTurnSlow();
             case "broken link" -> scenarios.brokenLink();
             case "hand-over" -> scenarios.handOver(100 * MILLIS);
             case "hand-over to release 0.3" -> {
@@ -129,7 +138,9 @@ public final class WalkScenarios extends WalkedMesh {
    */
   private void replayOfASnapshot() {
     WalkingVoter first = leader();
-    while (!first.raft.getLog().isCompactable(last(first))) { write(first, LARGE_BYTES); }
+    while (!first.raft.getLog().isCompactable(last(first))) {
+      write(first, LARGE_BYTES);
+    }
     pass(60 * SECONDS, "it has compacted its log", () -> first.firstIndex() > 1);
     check(
         first.raft.getSnapshotStore().getCurrentSnapshot().index() == last(first),
@@ -172,6 +183,76 @@ public final class WalkScenarios extends WalkedMesh {
     write(first, 9);
     kill(first);
     pass(5 * SECONDS, "another leads", () -> voters.values().stream().anyMatch(v -> v.leads()));
+  }
+
+  /**
+   * Idle voters keep their leader and a current policy, with few messages and no task for Atomix.
+   */
+  private void idle(int heartbeatsPerSecond) {
+    WalkingVoter first = leader();
+    write(first, 9);
+    pass(30 * SECONDS);
+    int appends = wires.delivered("append");
+    int probes = wires.delivered(VoterProbes.SUBJECT);
+    long tasks = world.contextTasks();
+
+    for (int i = 0; i < 400; i++) {
+      pass(100 * MILLIS);
+      check(
+          voters.values().stream().allMatch(v -> v.voter.ageNanos() < 510 * MILLIS),
+          "a policy is old");
+    }
+
+    appends = wires.delivered("append") - appends;
+    probes = wires.delivered(VoterProbes.SUBJECT) - probes;
+    check(appends == 2 * 40 * heartbeatsPerSecond, "%d appends in 40 s", appends);
+    check(probes == 6 * 5, "%d probes in 40 s", probes);
+    check(world.contextTasks() == tasks, "a thread of Atomix had work");
+    check(first.leads() && first.voter.term() == 1, "somebody else leads");
+  }
+
+  /** A follower notices within two election time-outs that its idle leader is dead or hangs. */
+  private void idleLeaderIsLost() {
+    for (int i = 0; i < 6; i++) {
+      pass(20 * SECONDS + i * 83L * MILLIS);
+      WalkingVoter first = leader();
+      if (i % 2 == 0) {
+        kill(first);
+      } else {
+        first.process.hangUntil(world.nowNanos() + 10 * SECONDS);
+      }
+      pass(2 * SECONDS);
+      check(
+          voters.values().stream()
+              .allMatch(
+                  v -> v == first || !v.voter.leader().equals(Optional.of(first.voter.self()))),
+          "the leader is still followed");
+      startAll();
+    }
+  }
+
+  private void idleLeaderIsCutOff() {
+    WalkingVoter first = leader();
+    pass(20 * SECONDS);
+    wires.cut(first.node);
+    pass(5_100 * MILLIS);
+    check(!first.leads(), "it leads after three time-outs");
+  }
+
+  /**
+   * The probes end their rest at the first late heartbeat, so the time-outs adapt within seconds.
+   */
+  private void idleLinksTurnSlow() {
+    WalkingVoter first = leader();
+    pass(20 * SECONDS);
+    int probes = wires.delivered(VoterProbes.SUBJECT);
+    pass(10 * SECONDS, "a probe is sent", () -> wires.delivered(VoterProbes.SUBJECT) > probes);
+    wires.latency(300 * MILLIS);
+    pass(
+        6 * SECONDS,
+        "all adapt",
+        () -> voters.values().stream().allMatch(v -> v.voter.electionMillis() > 4_000));
+    check(first.leads() && first.voter.term() == 1, "somebody else leads");
   }
 
   /** Each leader in turn is stopped during a write, which still commits. */

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -87,6 +88,11 @@ public final class GrpcVoterTransport implements VoterTransport {
                         error.getMessage());
                   }
                 });
+  }
+
+  @Override
+  public Future<?> schedule(Runnable task, long delayNanos) {
+    return channels.scheduleControl(task, delayNanos);
   }
 
   @Override
