@@ -401,7 +401,10 @@ public final class Swim {
       return next;
     }
     next = Math.min(next, Math.min(detector.nextDeadlineNanos(), seeds.nextDeadlineNanos()));
-    return table.nextDeadlineNanos(bridges.nextDeadlineNanos(Math.min(next, reviewNanos)));
+    if (table.sites().wasEverMetered()) {
+      next = Math.min(next, reviewNanos); // Until then, the ticks of the probes are often enough.
+    }
+    return table.nextDeadlineNanos(bridges.nextDeadlineNanos(next));
   }
 
   /** The membership as of now; the same object until something changes. */

@@ -6,8 +6,8 @@ import java.util.OptionalLong;
 
 /**
  * What the driver knows of the sites of nodes and of the links to them. {@code Swim} asks about
- * each member once a second, so the methods must not block. The answers may change at any time, and
- * the two ends of a link need not agree.
+ * each member about once a second, so the methods must not block. The answers may change at any
+ * time, and the two ends of a link need not agree.
  */
 public interface SiteLinks {
   /** A mesh of one site. */
