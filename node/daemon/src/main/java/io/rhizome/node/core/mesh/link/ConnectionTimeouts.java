@@ -29,11 +29,15 @@ import org.jspecify.annotations.Nullable;
  * silent peer. Drives {@link Liveness}. It replaces gRPC's keepalive, whose times are fixed, and
  * which does not count the bytes of an incomplete frame as a sign of life. It reports the trouble
  * of an outbound connection to its {@link PathWatch}.
+ *
+ * <p>It ticks each second while anybody waits for the peer. Otherwise it sleeps until a ping may be
+ * due.
  */
 public final class ConnectionTimeouts extends ChannelDuplexHandler {
   /** The message of the failure that closes a silent connection. */
   public static final String SILENCE = "the peer stopped answering";
 
+  private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Duration CONNECT_TIME = Duration.ofSeconds(2);
 
   /** A packet that TCP had to send again so often in a row was hardly lost by chance. */
@@ -43,7 +47,13 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
   private final PathWatch watch;
   private final @Nullable CallTimeouts calls;
   private final Liveness liveness = new Liveness();
-  private @Nullable Future<?> ticks;
+  private @Nullable Future<?> timer;
+
+  /** The time up to which ticks are counted, and the number of ticks from then until the timer. */
+  private long countedNanos;
+
+  private int ticksUntilTimer;
+  private @Nullable ChannelHandlerContext http;
   private boolean tlsSeen;
 
   private ConnectionTimeouts(
@@ -133,22 +143,55 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
   }
 
   private void startTicks(ChannelHandlerContext context) {
-    if (ticks == null) {
-      ticks =
-          context.executor().scheduleWithFixedDelay(() -> tick(context), 1, 1, TimeUnit.SECONDS);
+    if (timer == null) {
+      countedNanos = nanos(context);
+      setTimer(context, 1);
+    }
+  }
+
+  private static long nanos(ChannelHandlerContext context) {
+    return context.executor().ticker().nanoTime();
+  }
+
+  private void setTimer(ChannelHandlerContext context, int ticks) {
+    if (timer != null) {
+      timer.cancel(false);
+    }
+    ticksUntilTimer = ticks;
+    long delayNanos = countedNanos + ticks * TICK_NANOS - nanos(context);
+    timer = context.executor().schedule(() -> tick(context), delayNanos, TimeUnit.NANOSECONDS);
+  }
+
+  /** Counts the ticks that have passed in sleep, but leaves the last to the timer. */
+  private void countSkippedTicks(ChannelHandlerContext context) {
+    if (ticksUntilTimer > 1) {
+      int ticks = (int) Math.min(ticksUntilTimer - 1, (nanos(context) - countedNanos) / TICK_NANOS);
+      liveness.skipTicks(ticks);
+      countedNanos += ticks * TICK_NANOS;
+      ticksUntilTimer -= ticks;
+    }
+  }
+
+  /** Falls asleep or wakes up. A sleep that ends too early does no harm, so it is left alone. */
+  private void adjustTimer(ChannelHandlerContext context) {
+    int due = liveness.ticksUntilDue(use());
+    if (timer != null && (due == 1) != (ticksUntilTimer == 1)) {
+      setTimer(context, due);
     }
   }
 
   @Override
   public void handlerRemoved(ChannelHandlerContext context) {
-    if (ticks != null) {
-      ticks.cancel(false);
+    if (timer != null) {
+      timer.cancel(false);
+      timer = null;
     }
   }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (message instanceof ByteBuf bytes) {
+      countSkippedTicks(context);
       liveness.onRead(bytes.readableBytes());
       if (calls != null) {
         calls.onRead(bytes);
@@ -158,9 +201,17 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
   }
 
   @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    context.fireChannelReadComplete();
+    adjustTimer(context);
+  }
+
+  @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
     if (message instanceof ByteBuf bytes) {
+      countSkippedTicks(context);
       liveness.onWrite(bytes.readableBytes());
+      adjustTimer(context);
       if (calls != null) {
         calls.onWrite(bytes.readableBytes());
         liftHandshakeLimit(context);
@@ -178,10 +229,17 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
     }
   }
 
+  private Liveness.Use use() {
+    return http == null ? Liveness.Use.CALL : calls == null ? Liveness.Use.SERVER : calls.use();
+  }
+
   private void tick(ChannelHandlerContext context) {
-    ChannelHandlerContext http = context.pipeline().context(Http2ConnectionHandler.class);
-    Liveness.Use use =
-        http == null ? Liveness.Use.CALL : calls == null ? Liveness.Use.SERVER : calls.use();
+    if (http == null) {
+      http = context.pipeline().context(Http2ConnectionHandler.class);
+    }
+    liveness.skipTicks(ticksUntilTimer - 1);
+    countedNanos = nanos(context);
+    setTimer(context, 1);
     LinkProfile profile = link.get();
     // A transfer fills the queue of a thin link, which then drops packets while it works.
     if (calls != null
@@ -190,7 +248,7 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
         && losesPackets(context.channel())) {
       watch.onTrouble();
     }
-    switch (liveness.onTick(use, profile, watch.trust())) {
+    switch (liveness.onTick(use(), profile, watch.trust())) {
       case NONE -> {}
       case PING -> ping(http);
       case CLOSE -> {
@@ -199,6 +257,7 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
         var unused = context.close();
       }
     }
+    adjustTimer(context);
   }
 
   /** Asks the kernel, on Linux. Unlike a time-out, this does not depend on the peer's load. */

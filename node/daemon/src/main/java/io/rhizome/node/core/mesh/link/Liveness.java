@@ -86,6 +86,27 @@ public final class Liveness {
     return writtenSinceRead > 0;
   }
 
+  /**
+   * Returns the number of ticks until the next that can matter, if no bytes pass. It is 1 while
+   * anybody waits for the peer.
+   */
+  int ticksUntilDue(Use use) {
+    boolean waits =
+        use == Use.CALL
+            || use == Use.STREAM
+            || ticksSincePing >= 0
+            || ticksSinceEarlyPing >= 0
+            || readSinceWrite >= TRANSFER_BYTES;
+    // The quiet times of the other uses are all multiples of the short one.
+    return waits ? 1 : SHORT_QUIET_TICKS - silentTicks % SHORT_QUIET_TICKS;
+  }
+
+  /** Counts ticks that were not {@linkplain #ticksUntilDue due}. */
+  void skipTicks(int ticks) {
+    silentTicks += ticks;
+    ticksSinceWrite += ticks;
+  }
+
   Action onTick(Use use, LinkProfile link, Trust trust) {
     silentTicks++;
     ticksSinceWrite++;

@@ -46,6 +46,13 @@ final class ConnectionTimeoutsTest {
   }
 
   @Test
+  void sleepsUntilItsNextPingWhileNobodyWaits() {
+    run(3, true);
+
+    assertThat(server.runScheduledPendingTasks()).isGreaterThan(TimeUnit.SECONDS.toNanos(5));
+  }
+
+  @Test
   void keepsAnIdleConnectionWhosePeerAnswersAndClosesItOnceItIsSilent() {
     run(600, true);
     assertThat(server.isOpen()).isTrue();

@@ -74,6 +74,27 @@ final class LivenessTest {
   }
 
   @Test
+  void skipsTicksOnlyWhileNobodyWaitsAndPingsAtTheSameTime() {
+    assertThat(liveness.ticksUntilDue(Use.CALL)).isOne();
+    assertThat(liveness.ticksUntilDue(Use.STREAM)).isOne();
+
+    int seconds = 0;
+    int ticks = 0;
+    for (Action action = Action.NONE; action == Action.NONE; ticks++) {
+      int due = liveness.ticksUntilDue(Use.IDLE);
+      seconds += due;
+      liveness.skipTicks(due - 1);
+      action = liveness.onTick(Use.IDLE, PRICED, trust);
+    }
+
+    assertThat(seconds).isEqualTo(150);
+    assertThat(ticks).isEqualTo(15);
+    assertThat(liveness.ticksUntilDue(Use.IDLE)).as("while its ping is unanswered").isOne();
+    liveness.onRead(8_000);
+    assertThat(liveness.ticksUntilDue(Use.SERVER)).as("while it owes a receipt").isOne();
+  }
+
+  @Test
   void sendsReceiptsForAnUploadBehindWhichTheSendersPingWaits() {
     liveness.onRead(8_000);
 
