@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -28,7 +27,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class FollowerPolicyStore implements PolicyStore {
   private static final Logger log = LoggerFactory.getLogger(FollowerPolicyStore.class);
+
+  /** The time between ticks. A store that is current and saved has none. */
   private static final long TICK_MILLIS = 100;
+
   private static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The silence after which a voter counts as stalled if it owes a committed version. */
@@ -41,7 +43,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   private final PolicyMachine machine;
   private final PolicyFeed feed;
   private final FollowerState following;
-  private final ScheduledFuture<?> ticks;
+
   private volatile List<NodeId> voters;
   private final LastConfirmed confirmed = new LastConfirmed();
   private volatile long expectedAgeNanos;
@@ -60,6 +62,8 @@ public final class FollowerPolicyStore implements PolicyStore {
   private long savedAtNanos;
   private @Nullable Runnable cancelStream;
   private @Nullable Stream stream;
+  private boolean ticking = true;
+  private boolean closed;
 
   /**
    * Loads the copy and starts following.
@@ -86,7 +90,7 @@ public final class FollowerPolicyStore implements PolicyStore {
     this.following = new FollowerState(random, nanoTime.getAsLong());
     this.voters = saved.voters();
     following.onVoters(voters);
-    this.ticks = thread.scheduleWithFixedDelay(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    thread.execute(this::tick);
   }
 
   /** Writes the copy that the next store on this file loads. */
@@ -116,7 +120,7 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   /** Sets the voters if none are known. A voter's own report replaces them. */
   public void onVoters(List<NodeId> known) {
-    thread.execute(
+    post(
         () -> {
           if (voters.isEmpty()) {
             voters(known);
@@ -126,7 +130,7 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   /** Replaces the voters unconditionally and ends the current stream. */
   public void onNewVoters(List<NodeId> only) {
-    thread.execute(
+    post(
         () -> {
           voters(only);
           Stream following = stream;
@@ -138,7 +142,7 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   /** Tries these voters next, unless a voter with a majority, or one of them, is being followed. */
   public void onReferral(List<NodeId> referred) {
-    thread.execute(
+    post(
         () -> {
           if (stream != null && !current && !referred.contains(stream.voter)) {
             stream.end("other voters have replaced it");
@@ -154,7 +158,51 @@ public final class FollowerPolicyStore implements PolicyStore {
     following.onVoters(voters);
   }
 
+  /** Handles an event on the store's thread. */
+  private void post(Runnable event) {
+    thread.execute(
+        () -> {
+          try {
+            event.run();
+          } finally {
+            tickIfWaiting();
+          }
+        });
+  }
+
+  private void tickIfWaiting() {
+    if (!ticking && !closed && isWaiting()) {
+      ticking = true;
+      var unused = thread.schedule(this::tick, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  /** Returns whether time alone can bring anything: a connection, a change of voter, or a save. */
+  private boolean isWaiting() {
+    return stream == null
+        || !current
+        || currentUntilNotified
+        || stream.owesSinceNanos.isPresent()
+        || !isSaved(image());
+  }
+
+  private boolean isSaved(PolicyImage image) {
+    return image.snapshot().version() == saved.image().snapshot().version()
+        && voters.equals(saved.voters());
+  }
+
   private void tick() {
+    ticking = false;
+    try {
+      if (!closed) {
+        advance();
+      }
+    } finally {
+      tickIfWaiting();
+    }
+  }
+
+  private void advance() {
     if (stream != null && following.shouldLeave(nanoTime.getAsLong())) {
       stream.end("it has no majority");
     }
@@ -179,8 +227,7 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   /** Rewrites the whole copy, so calls are throttled. After a failure the store keeps serving. */
   private void save(PolicyImage image) {
-    if (image.snapshot().version() == saved.image().snapshot().version()
-        && voters.equals(saved.voters())) {
+    if (isSaved(image)) {
       return;
     }
     savedAtNanos = nanoTime.getAsLong();
@@ -294,7 +341,7 @@ public final class FollowerPolicyStore implements PolicyStore {
     }
 
     private void runIfCurrent(Runnable event) {
-      thread.execute(
+      post(
           () -> {
             if (stream == this) {
               following.onProgress();
@@ -337,7 +384,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   @Override
   public CompletionStage<Long> propose(Proposal proposal) {
     return VoterRound.propose(source, proposal, voters, thread)
-        .thenApplyAsync(this::onCommitted, thread);
+        .thenApplyAsync(this::onCommitted, this::post);
   }
 
   private long onCommitted(long version) {
@@ -391,7 +438,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   public void close() {
     thread.execute(
         () -> {
-          ticks.cancel(false);
+          closed = true;
           stream = null;
           stopStream();
           save(image());
