@@ -36,6 +36,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -76,6 +77,8 @@ public final class MeshChannels implements AutoCloseable {
   /** Keeps a link that fails now and then from costing a new circuit each time. */
   private static final long MIN_DETOUR_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  private static final Duration REVIEW_INTERVAL = Duration.ofMillis(500);
+  private static final Duration FIRST_REVIEW = Duration.ofMillis(250);
   private static final Duration OPEN_CIRCUIT_TIME = Duration.ofSeconds(3);
 
   private final EventLoops loops;
@@ -88,6 +91,10 @@ public final class MeshChannels implements AutoCloseable {
   private final PathChecks checks;
   private volatile @Nullable OwnRelay ownRelay;
   private volatile boolean closed;
+
+  /** True while a review is scheduled, and until {@link #startReviews}. */
+  private final AtomicBoolean reviewDue = new AtomicBoolean(true);
+
   private volatile Consumer<PeerPath> troubled = path -> {};
 
   private record Key(PeerPath path, Lane lane, EventLoop loop) {}
@@ -177,6 +184,9 @@ public final class MeshChannels implements AutoCloseable {
       made.channel().shutdown();
       return null;
     }
+    if (!path.isDirect()) {
+      reviewAfter(REVIEW_INTERVAL);
+    }
     return made.channel();
   }
 
@@ -200,6 +210,7 @@ public final class MeshChannels implements AutoCloseable {
 
   /** Drops the connections that no longer lead to a usable member. */
   public void onMembershipChange(MembershipView view) {
+    reviewAfter(FIRST_REVIEW);
     contexts.keySet().retainAll(view.members().keySet());
     connections.forEach(
         (key, connection) -> {
@@ -214,8 +225,35 @@ public final class MeshChannels implements AutoCloseable {
         });
   }
 
-  /** Starts the checks that are due, and ends needless detours. Call about twice a second. */
-  public void reviewPaths() {
+  /**
+   * Reviews the paths from now on: soon after any trouble or change, and then twice a second while
+   * a path is in doubt or a detour is open.
+   */
+  public void startReviews() {
+    reviewDue.set(false);
+    reviewAfter(FIRST_REVIEW);
+  }
+
+  private void reviewAfter(Duration delay) {
+    if (!closed && reviewDue.compareAndSet(false, true)) {
+      loops.runtime().delayed(delay).execute(this::review);
+    }
+  }
+
+  private void review() {
+    reviewDue.set(false);
+    try {
+      reviewPaths();
+    } finally {
+      if (checks.needsTicks()
+          || connections.keySet().stream().anyMatch(key -> !key.path().isDirect())) {
+        reviewAfter(REVIEW_INTERVAL);
+      }
+    }
+  }
+
+  /** Starts the checks that are due, and ends needless detours. */
+  private void reviewPaths() {
     MembershipView view = membership.get();
     checks.onTick(loops.runtime().nanos(), view).forEach(this::run);
     connections.forEach(
@@ -368,6 +406,7 @@ public final class MeshChannels implements AutoCloseable {
     @Override
     public void onTrouble() {
       checks.onTrouble(loops.runtime().nanos(), path);
+      reviewAfter(FIRST_REVIEW);
       troubled.accept(path);
     }
 
@@ -449,6 +488,7 @@ public final class MeshChannels implements AutoCloseable {
               && (cause instanceof ConnectTimeoutException
                   || cause instanceof NoRouteToHostException);
       checks.onFailed(loops.runtime().nanos(), path);
+      reviewAfter(FIRST_REVIEW);
     }
 
     @Override

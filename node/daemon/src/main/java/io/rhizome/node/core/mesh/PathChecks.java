@@ -123,6 +123,11 @@ final class PathChecks {
     state.findings = state.findings.withBroken(path.firstHop());
   }
 
+  /** Returns whether any peer has trouble or a broken path, so that ticks are needed. */
+  boolean needsTicks() {
+    return !peers.isEmpty();
+  }
+
   /** Returns the checks to start now. */
   synchronized List<Check> onTick(long nowNanos, MembershipView view) {
     for (Member member : view.members().values()) {

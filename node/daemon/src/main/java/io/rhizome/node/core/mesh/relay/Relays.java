@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Relays implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Relays.class);
-  private static final Duration TICK = Duration.ofMillis(500);
+  private static final Duration TICK = Duration.ofSeconds(1);
   private static final Duration DIAL_BACK_TIME = Duration.ofSeconds(30);
 
   /** A peer behind a broken link would fail to dial back, and this node would assume a NAT. */
@@ -101,8 +101,20 @@ public final class Relays implements AutoCloseable {
       Executor blocking,
       BiPredicate<Member, Member> mayCarry) {
     serve(server, blocking);
-    ticks.add(loops.runtime().every(TICK, () -> tick(gossip, mayCarry)));
-    ticks.add(loops.runtime().every(TICK, channels::reviewPaths));
+    Runnable tick = () -> tick(gossip, mayCarry);
+    ticks.add(
+        loops
+            .runtime()
+            .every(
+                TICK,
+                () -> {
+                  tick.run();
+                  if (needsRelays()) { // A lost stream to a relay cuts this node off, so it looks
+                                       // twice as often.
+                    loops.runtime().delayed(TICK.dividedBy(2)).execute(tick);
+                  }
+                }));
+    channels.startReviews();
   }
 
   /** Starts the part that needs no gossip. */
@@ -168,6 +180,10 @@ public final class Relays implements AutoCloseable {
       logged = relays;
       logRelays(view, own);
     }
+  }
+
+  private synchronized boolean needsRelays() {
+    return !advice.equals(RelayAdvice.NONE) || !logged.isEmpty();
   }
 
   private static Set<NodeId> members(MembershipView view, Predicate<Member> which) {

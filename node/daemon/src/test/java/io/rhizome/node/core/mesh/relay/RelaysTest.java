@@ -354,11 +354,8 @@ class RelaysTest {
     assertThatThrownBy(caller.call(second.id, Lane.CONTROL, options)::get)
         .hasMessageContaining("UNAVAILABLE");
 
-    await(
-        () -> {
-          caller.channels.reviewPaths();
-          return first.streams.isOpen(second.id);
-        });
+    caller.channels.startReviews();
+    await(() -> first.streams.isOpen(second.id));
     await(
         () -> {
           var answer = caller.call(second.id, Lane.CONTROL, options);
