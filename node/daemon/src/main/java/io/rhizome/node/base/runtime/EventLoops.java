@@ -5,7 +5,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
@@ -48,7 +47,7 @@ public final class EventLoops implements AutoCloseable {
 
   EventLoops(int threads, NodeRuntime runtime) {
     this.runtime = runtime;
-    group = new MultiThreadIoEventLoopGroup(threads, runtime.threads("rhizome-io"), io);
+    group = new SleepingLoops(threads, runtime.threads("rhizome-io"), io);
     for (EventExecutor loop : group) {
       loops.add((EventLoop) loop);
       timers.add(new LoopTimers(loop));
@@ -92,7 +91,7 @@ public final class EventLoops implements AutoCloseable {
 
   /** Creates an acceptor loop that the caller shuts down. Shutdown skips the quiet period. */
   public EventLoopGroup acceptor(String name) {
-    return new MultiThreadIoEventLoopGroup(1, runtime.threads(name), io) {
+    return new SleepingLoops(1, runtime.threads(name), io) {
       @Override
       public Future<?> shutdownGracefully(long quietPeriod, long timeout, TimeUnit unit) {
         return super.shutdownGracefully(0, timeout, unit);

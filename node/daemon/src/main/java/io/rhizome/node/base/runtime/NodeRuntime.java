@@ -11,6 +11,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
@@ -170,6 +171,14 @@ public final class NodeRuntime {
   /** Creates an idle driver of rounds. Its name appears in errors. */
   public RoundDriver rounds(String name, RoundDriver.Rounds rounds) {
     return new RoundDriver(name, rounds, grid, shared);
+  }
+
+  /**
+   * Creates a scheduler that runs one task at a time, for a module that knows only the JDK's
+   * interface. Its name appears in errors.
+   */
+  public ScheduledExecutorService serialScheduler(String name) {
+    return new SerialScheduler(name, System::nanoTime, this::schedule, grid, shared);
   }
 
   /** Creates a thread called {@code rhizome-NAME}, without starting it. */

@@ -24,7 +24,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -62,7 +61,7 @@ public final class QuorumMember implements AutoCloseable {
         config,
         ports,
         blocking,
-        Executors.newSingleThreadScheduledExecutor(ports.runtime().threads("rhizome-policy")),
+        ports.runtime().serialScheduler("policy"),
         ports.runtime()::nanos,
         new ElapsedTime(ports.runtime()::nanos, ports.runtime()::wallMillis));
   }

@@ -48,6 +48,7 @@ public final class RestConnections {
     server
         .workerGroup(loops.group(), false)
         .bossGroupFactory(loops::acceptor)
+        .startStopExecutor(loops.runtime().serialScheduler("HTTP port"))
         .http1MaxHeaderSize(MAX_HEADER_BYTES)
         .maxNumConnections(MAX_CONNECTIONS)
         .idleTimeout(IDLE_LIMIT)

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.base.runtime;
+
+import io.netty.channel.IoEventLoop;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SingleThreadIoEventLoop;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Event loops that sleep while they have nothing to do. Netty wakes a loop without a timer every
+ * second, so each gets a distant one when its thread starts.
+ */
+class SleepingLoops extends MultiThreadIoEventLoopGroup {
+  SleepingLoops(int count, ThreadFactory threads, IoHandlerFactory io) {
+    super(count, threads, io);
+  }
+
+  @Override
+  protected IoEventLoop newChild(
+      Executor executor, IoHandlerFactory io, Object... unusedArguments) {
+    return new SingleThreadIoEventLoop(this, executor, io) {
+      @Override
+      protected void run() {
+        var unused = scheduleWithFixedDelay(() -> {}, 1, 1, TimeUnit.HOURS);
+        super.run();
+      }
+    };
+  }
+}
