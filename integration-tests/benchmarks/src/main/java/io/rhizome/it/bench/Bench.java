@@ -67,6 +67,7 @@ public final class Bench {
         new IdleBench(scale),
         new RestBench(scale.quick()),
         new FetchBench(scale.quick()),
+        new RegressionBench(scale),
         new ContainerBench(scale.quick()),
         new PolicyBench(scale.quick()),
         new GossipBench(scale),

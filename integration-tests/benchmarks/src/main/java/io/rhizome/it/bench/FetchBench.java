@@ -52,8 +52,7 @@ final class FetchBench implements Benchmark {
   }
 
   /** The measurements of one fetch. */
-  private record Fetched(
-      long bytes, double seconds, double cpuSeconds, double firstAnswerSeconds) {}
+  record Fetched(long bytes, double seconds, double cpuSeconds, double firstAnswerSeconds) {}
 
   @Override
   public String name() {
@@ -139,7 +138,7 @@ final class FetchBench implements Benchmark {
         rows);
   }
 
-  private static void force(Path file) throws IOException {
+  static void force(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       channel.force(true);
     }
@@ -153,7 +152,8 @@ final class FetchBench implements Benchmark {
     }
   }
 
-  private static Fetched fetch(LocalMesh mesh, OperatorKey operator, String model, Digits digits)
+  /** Makes the second node fetch and load a model that the first holds. */
+  static Fetched fetch(LocalMesh mesh, OperatorKey operator, String model, Digits digits)
       throws IOException {
     long firstChunk = 0;
     double cpuBefore = cpuSeconds(mesh);
@@ -175,7 +175,8 @@ final class FetchBench implements Benchmark {
         Long.parseLong(logged.group(2)), Long.parseLong(logged.group(3)) / 1e3, cpu, firstAnswer);
   }
 
-  private static double cpuSeconds(LocalMesh mesh) throws IOException {
+  /** Returns the CPU time that all nodes have used. */
+  static double cpuSeconds(LocalMesh mesh) throws IOException {
     double seconds = 0;
     for (NodeProcess node : mesh.nodes()) {
       seconds += ProcessCounters.cpuSeconds(node.pid());

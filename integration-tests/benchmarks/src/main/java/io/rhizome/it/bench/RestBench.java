@@ -97,7 +97,8 @@ final class RestBench implements Benchmark {
     }
   }
 
-  private static HttpLoadClient http(int port, ModelInferRequest request) {
+  /** Returns a client that sends the request's image as a binary tensor. */
+  static HttpLoadClient http(int port, ModelInferRequest request) {
     ByteString pixels = request.getRawInputContents(0);
     String head =
         "{\"inputs\":[{\"name\":\"pixels\",\"shape\":[1,1,8,8],\"datatype\":\"FP32\","

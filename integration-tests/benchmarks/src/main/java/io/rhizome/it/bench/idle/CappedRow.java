@@ -65,7 +65,10 @@ final class CappedRow implements IdleRow {
     ChatLoads.Outcome chats;
     try (SteadyLoad load = new SteadyLoad(Digits.read(meshes.checkout().digitsTest()))) {
       digits = load.enter(mesh.client(1), MODEL_CLIENTS, false);
-      chats = meshes.chats().loop(mesh.node(1).httpPort(), CHAT_CLIENTS, duration(scale));
+      chats =
+          meshes
+              .chats()
+              .loop(mesh.node(1).httpPort(), CHAT_CLIENTS, ChatLoads.TOKENS, duration(scale));
     }
     digits.failures().stream().distinct().forEach(this::note);
     Readings readings =

@@ -73,7 +73,7 @@ final class IdleMeshes implements MeshRow.Mesh {
 
   /** Starts a mock engine, and attaches it to node i of the build's mesh. */
   void attachEngine(int i) throws IOException, InterruptedException {
-    ChatLoads started = new ChatLoads();
+    ChatLoads started = ChatLoads.paced();
     onClose(started::close);
     chats = started;
     of(Version.BUILD).operateInOwnProcess(i, "engine", "add", started.url());

@@ -12,11 +12,8 @@ public final class ChatLoads implements AutoCloseable {
   /** The number of streams in a burst, all of which the engine runs at once. */
   public static final int BURST_STREAMS = 256;
 
-  /** The length of each answer. */
+  /** The length of an answer in a burst. */
   public static final int TOKENS = 200;
-
-  /** The time between two tokens. */
-  public static final int STEP_MILLIS = 20;
 
   private static final Duration DRAIN_LIMIT = Duration.ofMinutes(1);
 
@@ -25,11 +22,20 @@ public final class ChatLoads implements AutoCloseable {
   /** The numbers of complete answers and of all others. */
   public record Outcome(long answered, long failed) {}
 
-  /** Starts the engine. */
-  public ChatLoads() throws IOException {
+  private ChatLoads(int stepMillis) throws IOException {
     engine =
         new EngineProcess(
-            "models=" + RivalRow.MODEL, "stepMillis=" + STEP_MILLIS, "slots=" + BURST_STREAMS);
+            "models=" + RivalRow.MODEL, "stepMillis=" + stepMillis, "slots=" + BURST_STREAMS);
+  }
+
+  /** Starts an engine that sends a token every 20 ms. */
+  public static ChatLoads paced() throws IOException {
+    return new ChatLoads(20);
+  }
+
+  /** Starts an engine that answers at once. */
+  public static ChatLoads immediate() throws IOException {
+    return new ChatLoads(0);
   }
 
   /** Returns the engine's URL, for {@code rhizome engine add}. */
@@ -44,23 +50,26 @@ public final class ChatLoads implements AutoCloseable {
     }
   }
 
-  /** Starts all streams of a burst at once, and returns when each has its complete answer. */
-  public void burst(int port) {
+  /** Starts all streams of a burst at once, and returns the tokens of their complete answers. */
+  public long burst(int port) {
     try (ChatClient client = new ChatClient()) {
-      var unused = ChatBurst.run(client, port, BURST_STREAMS, TOKENS);
+      return ChatBurst.run(client, port, BURST_STREAMS, TOKENS).stream()
+          .mapToLong(ChatBurst.Answer::tokens)
+          .sum();
     }
   }
 
   /** Runs closed-loop clients that never retry. */
-  public Outcome loop(int port, int clients, Duration duration) throws InterruptedException {
-    ChatRequest request = new ChatRequest(RivalRow.MODEL, 0, 20, TOKENS);
+  public Outcome loop(int port, int clients, int tokens, Duration duration)
+      throws InterruptedException {
+    ChatRequest request = new ChatRequest(RivalRow.MODEL, 0, 20, tokens);
     try (ChatClient client = new ChatClient();
         ChatLoop loop = new ChatLoop(client, port, clients, request)) {
       Thread.sleep(duration.toMillis());
       int unfinished = loop.drain(DRAIN_LIMIT);
       long answered =
           loop.ended().stream()
-              .filter(chat -> chat.ending() == Chat.Ending.DONE && chat.tokens() == TOKENS)
+              .filter(chat -> chat.ending() == Chat.Ending.DONE && chat.tokens() == tokens)
               .count();
       return new Outcome(answered, loop.ended().size() - answered + unfinished);
     }
