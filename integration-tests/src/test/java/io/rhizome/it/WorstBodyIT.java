@@ -88,6 +88,9 @@ import org.junit.jupiter.api.TestInstance;
  *
  * <p>Each row gets its largest body from every caller. Its other bodies are left out only if a
  * probe shows that the node refuses that caller or that size before it parses anything.
+ *
+ * <p>Only a nightly build sends all these bodies. Other builds visit every row, but send a seeded
+ * sample of its bodies. Each body that they send goes to all its callers.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class WorstBodyIT {
@@ -857,6 +860,9 @@ final class WorstBodyIT {
       Route row, Body body, Set<Integer> sizes, Set<String> keys, List<String> faults)
       throws Exception {
     for (int size : sizes) {
+      if (!Nightly.orSampled(row.route() + " " + body.name() + " " + size)) {
+        continue;
+      }
       byte[] bytes = body.bytes().apply(size);
       for (String key : keys) {
         String name =
@@ -934,6 +940,10 @@ final class WorstBodyIT {
       List<String> faults)
       throws Exception {
     for (int size : sizes) {
+      if (!Nightly.orSampled(
+          row.method().getFullMethodName() + " " + variant.name() + " " + size)) {
+        continue;
+      }
       byte[] message = variant.bytes().apply(size).toByteArray();
       for (Needs shown : callers) {
         String name = "%s, %d bytes, as %s".formatted(variant.name(), message.length, shown);

@@ -15,11 +15,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.function.Executable;
 
 /** Upgrades a mesh from each earlier release to the current build, one node at a time. */
 @Order(1)
 final class RollingUpgradeIT {
+  private static final String NIGHTLY =
+      "takes minutes, and is not the last release: mvn -Pnightly verify";
   private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
   private static final int ITEMS = 400;
   private static final String NUMBER =
@@ -41,6 +44,7 @@ final class RollingUpgradeIT {
   private final Checkout checkout = Checkout.find();
 
   @Test
+  @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
   void losesNothingFromTheFirstRelease() throws Throwable {
     Release release = new Release(checkout, Release.FIRST);
     byte[] number = NUMBER.getBytes(StandardCharsets.UTF_8);
@@ -50,6 +54,7 @@ final class RollingUpgradeIT {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
   void losesNothingFromTheSecondRelease() throws Throwable {
     Release release = new Release(checkout, Release.SECOND);
     try (LocalMesh mesh = release.storedMesh();
