@@ -35,6 +35,7 @@ interface IdleRow extends MeshRow<IdleMeshes> {
       setUp(meshes);
       return meshes;
     } catch (Throwable e) {
+      System.out.println(meshes.logTails());
       meshes.close();
       throw e;
     }
