@@ -40,9 +40,12 @@ if not defined OMP_WAIT_POLICY set "OMP_WAIT_POLICY=PASSIVE"
 if not defined ORT_DISABLE_TELEMETRY set "ORT_DISABLE_TELEMETRY=1"
 set "CUDA_DEVICE_ORDER=PCI_BUS_ID"
 set /a "direct=2*%heap:~0,-1%"
-set "flags=-Xms%heap% -Xmx%heap% -XX:MaxDirectMemorySize=%direct%%heap:~-1% -XX:NewRatio=4 -XX:MetaspaceSize=96m"
+set "flags=-Xms32m -Xmx%heap% -XX:MaxDirectMemorySize=%direct%%heap:~-1% -XX:NewSize=8m -XX:NewRatio=8"
+set "flags=%flags% -XX:-ShrinkHeapInSteps -XX:MarkSweepDeadRatio=0 -XX:SoftRefLRUPolicyMSPerMB=50"
+set "flags=%flags% -XX:MetaspaceSize=96m -XX:CompileThresholdScaling=4 -XX:-UsePerfData"
 set "flags=%flags% -XX:+ExitOnOutOfMemoryError -Dai.djl.offline=true -Dbrotli4j.library.path=none"
 set "flags=%flags% -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.level=disabled"
+set "flags=%flags% -Dio.grpc.netty.useCustomAllocator=false"
 for %%p in (java.base/java.io java.base/java.lang java.base/java.lang.invoke java.base/java.lang.reflect) do call :open %%p
 for %%p in (java.base/java.math java.base/java.net java.base/java.nio java.base/java.text) do call :open %%p
 for %%p in (java.base/java.time java.base/java.util java.base/java.util.concurrent) do call :open %%p

@@ -358,6 +358,14 @@ public final class Node implements AutoCloseable {
     return requests.metrics;
   }
 
+  /**
+   * Gives free memory back to the operating system whenever the node has become quiet. Call it only
+   * if the node has the process to itself.
+   */
+  public void reclaimMemoryWhenQuiet() {
+    shutdown.add(requests.startReclaimer(cluster.runtime));
+  }
+
   /** Completes with the cause if a GPU has become unusable until the process restarts. */
   public CompletionStage<String> gpuLoss() {
     return gpuLoss;

@@ -7,10 +7,13 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.config.HeapShares;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.base.memory.MemoryReclaimer;
 import io.rhizome.node.base.outbound.Authorities;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.queue.DiskQueue;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.base.runtime.PeriodicTask;
 import io.rhizome.node.base.runtime.ProcessMemory;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.base.runtime.Version;
@@ -35,6 +38,7 @@ import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.Tracing;
 import io.rhizome.node.request.serving.forward.GrpcForwarder;
 import io.rhizome.node.request.serving.names.ModelNames;
+import io.rhizome.node.request.serving.stats.RequestCounters;
 import io.rhizome.node.request.telemetry.Metrics;
 import io.rhizome.node.request.telemetry.OtlpTracing;
 import io.rhizome.node.request.telemetry.SlowRequestLog;
@@ -190,6 +194,14 @@ final class ServingWiring {
       cluster.shutdown.add(
           cluster.runtime.every(StatsdExport.PERIOD, () -> export.mirror(metrics.scrape())));
     }
+  }
+
+  PeriodicTask startReclaimer(NodeRuntime runtime) {
+    RequestCounters counters = serving.counters();
+    return MemoryReclaimer.start(
+        runtime,
+        serving::activeRequests,
+        () -> counters.served() + counters.forwarded() + counters.failed());
   }
 
   static ExecutorConfig executorConfig(NodeConfig config) {

@@ -38,6 +38,15 @@ class LaunchersTest {
   }
 
   @Test
+  void bothLaunchersStartANodeWithTheHeapThatItsSizingExpects(@TempDir Path javaHome)
+      throws IOException {
+    String[] flags = {"-Xms32m", "-XX:NewSize=8m", "-XX:NewRatio=8", "-XX:-ShrinkHeapInSteps"};
+
+    assertThat(javaArguments(javaHome, "Linux", "up")).contains(flags).doesNotContain("FreeRatio");
+    assertThat(Path.of("src/main/dist/bin/rhizome.cmd")).content().contains(flags);
+  }
+
+  @Test
   void mapsThreadPrioritiesToNiceValuesOnLinuxOnly(@TempDir Path javaHome) throws IOException {
     assertThat(javaArguments(javaHome, "Linux", "up"))
         .contains("-XX:ThreadPriorityPolicy=1", "-XX:JavaPriority9_To_OSPriority=0");

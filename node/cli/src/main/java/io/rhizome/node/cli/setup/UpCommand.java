@@ -195,6 +195,7 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   private static int serve(Node node, PrintWriter out) throws Exception {
+    node.reclaimMemoryWhenQuiet();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node), "rhizome-stop"));
     out.println(readyLine(node));
     // The node runs on its own threads. Block until a signal ends the process, or a GPU is lost.

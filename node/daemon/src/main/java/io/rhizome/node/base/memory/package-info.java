@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The budget for the memory that calls in flight take, and the gRPC hooks that charge it. Depends
- * only on {@code runtime}. Start reading at {@link io.rhizome.node.base.memory.InFlightBytes}.
+ * The budget for the memory that calls in flight take, and the gRPC hooks that charge it. Start
+ * reading at {@link io.rhizome.node.base.memory.InFlightBytes}. {@link
+ * io.rhizome.node.base.memory.MemoryReclaimer} gives a quiet node's free memory back. Of the
+ * daemon, the package depends only on {@code runtime}.
  */
 @NullMarked
 package io.rhizome.node.base.memory;

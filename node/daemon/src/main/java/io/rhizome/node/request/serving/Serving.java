@@ -629,4 +629,9 @@ public final class Serving {
   public RequestCounters counters() {
     return counters;
   }
+
+  /** The requests and streams that have been admitted and have not ended. */
+  public int activeRequests() {
+    return activeRequests.get();
+  }
 }

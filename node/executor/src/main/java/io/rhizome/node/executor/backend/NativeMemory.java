@@ -7,7 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Returns freed native memory to the operating system. */
-final class NativeMemory {
+public final class NativeMemory {
   private static final Logger log = LoggerFactory.getLogger(NativeMemory.class);
 
   private NativeMemory() {}
@@ -16,7 +16,7 @@ final class NativeMemory {
    * Calls glibc's {@code malloc_trim(0)}. Does nothing with another C library, or if JNA cannot
    * load, for example from a {@code noexec} temporary directory.
    */
-  static void trim() {
+  public static void trim() {
     try {
       Function trim = NativeLibrary.getInstance("c").getFunction("malloc_trim");
       trim.invokeInt(new Object[] {0L});

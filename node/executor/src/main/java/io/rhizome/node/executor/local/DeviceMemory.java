@@ -13,7 +13,7 @@ import java.util.List;
  * Reports used and free memory per device: main memory for the CPU, or a GPU's memory. Thread-safe.
  */
 final class DeviceMemory {
-  /** Memory reserved for running requests. */
+  /** Memory reserved for running requests, and for the growth of the Java heap that they cause. */
   private static final long RESERVE_BYTES = 64 << 20;
 
   /**
@@ -39,9 +39,7 @@ final class DeviceMemory {
     if (device.isGpu()) {
       return gpu(gpus.read(), device).freeBytes() - GPU_RESERVE_BYTES;
     }
-    // The Java heap may grow to its limit.
-    Runtime java = Runtime.getRuntime();
-    return machine.bytes() - (java.maxMemory() - java.totalMemory()) - RESERVE_BYTES;
+    return machine.bytes() - RESERVE_BYTES;
   }
 
   /** Fails with {@code OUT_OF_MEMORY} if the model does not fit. */

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.base.memory;
+
+import com.sun.management.OperatingSystemMXBean;
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.base.runtime.PeriodicTask;
+import io.rhizome.node.base.runtime.ProcessMemory;
+import io.rhizome.node.executor.backend.NativeMemory;
+import java.lang.management.ManagementFactory;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gives the free memory of the Java heap and the C heap back to the operating system, at the times
+ * that {@link QuietPeriods} chooses. It acts on the whole process, so a process has only one.
+ */
+public final class MemoryReclaimer {
+  private static final Logger log = LoggerFactory.getLogger(MemoryReclaimer.class);
+
+  private final HotSpotCollector collector = new HotSpotCollector();
+  private final HeapSizing heap =
+      new HeapSizing(
+          collector,
+          ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize());
+  private final QuietPeriods quiet = new QuietPeriods();
+  private final IntSupplier activeRequests;
+  private final LongSupplier endedRequests;
+
+  private MemoryReclaimer(IntSupplier activeRequests, LongSupplier endedRequests) {
+    this.activeRequests = activeRequests;
+    this.endedRequests = endedRequests;
+  }
+
+  /** Starts watching the process. The samples share the wake-ups of other periodic tasks. */
+  public static PeriodicTask start(
+      NodeRuntime runtime, IntSupplier activeRequests, LongSupplier endedRequests) {
+    MemoryReclaimer reclaimer = new MemoryReclaimer(activeRequests, endedRequests);
+    reclaimer.heap.allowGrowth();
+    return runtime.every(QuietPeriods.SAMPLE_PERIOD, reclaimer::check);
+  }
+
+  private void check() {
+    QuietPeriods.Sample before = sample();
+    switch (quiet.onSample(before)) {
+      case WAIT -> {}
+      case TRIM -> NativeMemory.trim();
+      case SHRINK -> {
+        heap.shrink();
+        NativeMemory.trim();
+        QuietPeriods.Sample after = sample();
+        quiet.onShrunk(after);
+        log.debug("gave memory back: from {} to {} MiB", before.bytes() >> 20, after.bytes() >> 20);
+      }
+    }
+  }
+
+  private QuietPeriods.Sample sample() {
+    long resident = ProcessMemory.rssBytes();
+    return new QuietPeriods.Sample(
+        activeRequests.getAsInt(),
+        endedRequests.getAsLong(),
+        collector.collections(),
+        // Only Linux reports resident memory. On other systems, the heap's size shows growth.
+        resident > 0 ? resident : Runtime.getRuntime().totalMemory(),
+        ManagementFactory.getThreadMXBean().getThreadCount());
+  }
+}

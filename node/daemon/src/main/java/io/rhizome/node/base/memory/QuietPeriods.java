@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.base.memory;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a node gives memory back. Shrinking the Java heap pauses the node, so two conditions
+ * must hold for 30 seconds: the node is quiet, and it has something to give back. A node that stays
+ * idle therefore pauses once.
+ *
+ * <p>Trimming the C heap needs no pause, so it is tried first. It is also repeated at doubling
+ * intervals after a shrink, because the JIT compiler frees its memory later. Not thread-safe.
+ */
+final class QuietPeriods {
+  /** The time between two samples. */
+  static final Duration SAMPLE_PERIOD = Duration.ofSeconds(10);
+
+  /** The quiet samples with a surplus, in a row, that lead to a shrink. */
+  private static final int SURPLUS_SAMPLES = 3;
+
+  /** An idle node fills its young generation now and then. More collections mean work. */
+  private static final int IDLE_COLLECTIONS = 3;
+
+  /** The growth that is worth a pause. */
+  private static final long GROWTH_BYTES = 6 << 20;
+
+  /**
+   * A subsystem that closes, such as the job store, leaves garbage without growth. The end of this
+   * many threads shows it. Pools vary by fewer.
+   */
+  private static final int ENDED_THREADS = 8;
+
+  /**
+   * The state of the process at one time.
+   *
+   * @param activeRequests the requests that run now
+   * @param endedRequests the requests that have ended since the start
+   * @param collections the garbage collections since the start
+   * @param bytes the memory that the process takes
+   * @param threads the live threads
+   */
+  record Sample(
+      int activeRequests, long endedRequests, long collections, long bytes, int threads) {}
+
+  /** The action that a sample calls for. */
+  enum Step {
+    WAIT,
+    /** Returns the free pages of the C heap. */
+    TRIM,
+    /** Collects and shrinks the Java heap, and then trims. */
+    SHRINK
+  }
+
+  private @Nullable Sample previous;
+  private long samplesSinceShrink;
+  private int surplusSamples;
+
+  /** The least memory since the last shrink; 0 at first, because a start leaves garbage. */
+  private long settledBytes;
+
+  private int settledThreads;
+
+  /** Takes the next sample. Call {@link #onShrunk} after a {@link Step#SHRINK}. */
+  Step onSample(Sample now) {
+    boolean quiet = isQuiet(now);
+    previous = now;
+    samplesSinceShrink++;
+    settledBytes = Math.min(settledBytes, now.bytes());
+    surplusSamples = quiet && hasSurplus(now) ? surplusSamples + 1 : 0;
+    if (surplusSamples >= SURPLUS_SAMPLES) {
+      return Step.SHRINK;
+    }
+    boolean trimDue = surplusSamples > 0 || Long.bitCount(samplesSinceShrink) == 1;
+    return quiet && trimDue ? Step.TRIM : Step.WAIT;
+  }
+
+  /** Records the state that a shrink has left. */
+  void onShrunk(Sample after) {
+    previous = after;
+    samplesSinceShrink = 0;
+    surplusSamples = 0;
+    settledBytes = after.bytes();
+    settledThreads = after.threads();
+  }
+
+  private boolean isQuiet(Sample now) {
+    return previous != null
+        && now.activeRequests() == 0
+        && now.endedRequests() == previous.endedRequests()
+        && now.collections() - previous.collections() <= IDLE_COLLECTIONS;
+  }
+
+  private boolean hasSurplus(Sample now) {
+    return now.bytes() - settledBytes >= GROWTH_BYTES
+        || settledThreads - now.threads() >= ENDED_THREADS;
+  }
+}

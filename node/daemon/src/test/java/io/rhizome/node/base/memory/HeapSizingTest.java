@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.base.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class HeapSizingTest {
+  private final FakeCollector collector = new FakeCollector();
+
+  @Test
+  void growsInOneStepUnderLoad() {
+    new HeapSizing(collector, 512L << 20).allowGrowth();
+    collector.collect();
+
+    assertThat(collector.sizes).containsExactly(200);
+  }
+
+  @Test
+  void shrinksToTheLiveObjectsThenLeavesRoomAndGrowsAgainUnderLoad() {
+    new HeapSizing(collector, 512L << 20).shrink();
+    collector.collect();
+
+    assertThat(collector.sizes).containsExactly(20, 50, 200);
+  }
+
+  @Test
+  void staysSmallUnderAMemoryLimitThatTheHeapCouldExceed() {
+    new HeapSizing(collector, 192L << 20).shrink();
+    collector.collect();
+
+    assertThat(collector.sizes).containsExactly(20, 33, 33);
+  }
+
+  /** Resizes an old generation with 20 MiB of live objects, as the serial collector does. */
+  private static final class FakeCollector implements HeapSizing.Collector {
+    private static final int LIVE_MIB = 20;
+
+    final List<Integer> sizes = new ArrayList<>();
+    private int size = 100;
+    private int minPercent;
+    private int maxPercent;
+
+    @Override
+    public void keepFree(int minPercent, int maxPercent) {
+      this.minPercent = minPercent;
+      this.maxPercent = maxPercent;
+    }
+
+    @Override
+    public void collect() {
+      size = Math.max(size, LIVE_MIB * 100 / (100 - minPercent));
+      if (maxPercent < 100) {
+        size = Math.min(size, LIVE_MIB * 100 / (100 - maxPercent));
+      }
+      sizes.add(size);
+    }
+  }
+}
