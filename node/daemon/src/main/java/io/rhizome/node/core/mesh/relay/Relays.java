@@ -109,8 +109,8 @@ public final class Relays implements AutoCloseable {
                 TICK,
                 () -> {
                   tick.run();
-                  if (needsRelays()) { // A lost stream to a relay cuts this node off, so it looks
-                                       // twice as often.
+                  // A lost stream to a relay cuts this node off, so it looks twice as often.
+                  if (needsRelays()) {
                     loops.runtime().delayed(TICK.dividedBy(2)).execute(tick);
                   }
                 }));
