@@ -12,12 +12,13 @@ exit /b 1
 
 :choose
 set "heap=%RHIZOME_HEAP%"
-set "flags=-Xms16m -Xmx256m -XX:TieredStopAtLevel=1 -Drhizome.terminal=false"
+set "flags=-Xms64m -Xmx256m -Xmn48m -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Drhizome.terminal=false"
 call :find_command %*
 if "%command%"=="up" call :node_flags
 if "%command%"=="prepare" call :node_flags
 if "%command%"=="seal" call :node_flags
 if "%command%"=="sim" call :simulator_flags
+set "flags=%flags% -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.level=disabled -Dbrotli4j.library.path=none"
 "%java%" -XX:+UseSerialGC -Xlog:disable --enable-native-access=ALL-UNNAMED %flags% %RHIZOME_JAVA_OPTS% -cp "%~dp0..\lib\*" io.rhizome.node.cli.Main %*
 exit /b %ERRORLEVEL%
 
@@ -43,8 +44,7 @@ set /a "direct=2*%heap:~0,-1%"
 set "flags=-Xms32m -Xmx%heap% -XX:MaxDirectMemorySize=%direct%%heap:~-1% -XX:NewSize=8m -XX:NewRatio=8"
 set "flags=%flags% -XX:-ShrinkHeapInSteps -XX:MarkSweepDeadRatio=0 -XX:SoftRefLRUPolicyMSPerMB=50"
 set "flags=%flags% -XX:MetaspaceSize=96m -XX:CompileThresholdScaling=4 -XX:-UsePerfData"
-set "flags=%flags% -XX:+ExitOnOutOfMemoryError -Dai.djl.offline=true -Dbrotli4j.library.path=none"
-set "flags=%flags% -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.level=disabled"
+set "flags=%flags% -XX:+ExitOnOutOfMemoryError -Dai.djl.offline=true"
 set "flags=%flags% -Dio.grpc.netty.useCustomAllocator=false"
 for %%p in (java.base/java.io java.base/java.lang java.base/java.lang.invoke java.base/java.lang.reflect) do call :open %%p
 for %%p in (java.base/java.math java.base/java.net java.base/java.nio java.base/java.text) do call :open %%p

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli;
 
 import io.grpc.Status;
+import io.rhizome.client.calls.CommandLoops;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.TerminalWriter;
@@ -14,6 +15,7 @@ import java.security.Security;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
@@ -32,12 +34,6 @@ import picocli.CommandLine.UnmatchedArgumentException;
     description = "A peer-to-peer mesh for AI inference.",
     versionProvider = VersionCommand.class)
 public final class Main implements Runnable {
-  /*
-   * A strong reference: java.util.logging loses the level of a garbage-collected logger.
-   */
-  private static final Logger GRPC_LOG = Logger.getLogger("io.grpc");
-  private static final Logger CHANNEL_LOG = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
-
   @Spec CommandSpec spec = CommandSpec.create();
 
   @Option(
@@ -64,27 +60,37 @@ public final class Main implements Runnable {
 
   /** Runs one command and ends the process with its exit status. */
   public static void main(String[] args) {
-    // Commands that run no node log only warnings. Must be set before logging initialises.
-    if (!runsNode(args)) {
+    boolean runsNode = runsNode(args);
+    Preloader.start(runsNode);
+    // Commands that run no node log only warnings. Must be set before Logback initialises.
+    if (!runsNode) {
       System.setProperty("rhizome.log", "warn");
-      GRPC_LOG.setLevel(Level.OFF);
     }
-    // The channel logs a stack trace for every failed DNS lookup; callers report it once.
-    CHANNEL_LOG.setLevel(Level.OFF);
     // The JVM caches failed DNS lookups for 10 s, too long for a node that regains its network.
     // Callers limit their own lookup rate.
     Security.setProperty("networkaddress.cache.negative.ttl", "0");
     PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
     PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-    System.exit(run(out, err, args));
+    Main main = new Main();
+    CommandLine commands = commands(main, commandName(args).orElse(""));
+    // This waits for the preloader's first step, so it follows the building of the commands.
+    GrpcLogs.silence(runsNode);
+    IntSupplier command = () -> main.execute(commands, out, err, args);
+    // A node would keep the loops of its join for as long as it runs.
+    System.exit(runsNode ? command.getAsInt() : CommandLoops.run(command));
   }
 
   /** Runs one command in this process. */
   public static int run(PrintWriter standardOut, PrintWriter standardError, String... args) {
-    PrintWriter out = new TerminalWriter(standardOut);
-    PrintWriter err = new TerminalWriter(standardError);
     Main main = new Main();
     CommandLine commands = commands(main, commandName(args).orElse(""));
+    return main.execute(commands, standardOut, standardError, args);
+  }
+
+  private int execute(
+      CommandLine commands, PrintWriter standardOut, PrintWriter standardError, String... args) {
+    PrintWriter out = new TerminalWriter(standardOut);
+    PrintWriter err = new TerminalWriter(standardError);
     commands.setOut(out);
     commands.setErr(err);
     commands.setCaseInsensitiveEnumValuesAllowed(true);
@@ -102,7 +108,7 @@ public final class Main implements Runnable {
     commands.setExecutionExceptionHandler(
         (e, command, parsed) -> {
           unreachable.set(Status.fromThrowable(e).getCode() == Status.Code.UNAVAILABLE);
-          if (main.debug) {
+          if (debug) {
             StringWriter trace = new StringWriter();
             e.printStackTrace(new PrintWriter(trace, true));
             trace.toString().lines().forEach(line -> err.println(line.replace("\t", "    ")));
@@ -166,5 +172,19 @@ public final class Main implements Runnable {
       return;
     }
     err.println("try: " + command.getCommandSpec().qualifiedName(" ") + " --help");
+  }
+
+  /** Holds gRPC's loggers: java.util.logging loses the level of a garbage-collected logger. */
+  private static final class GrpcLogs {
+    private static final Logger ALL = Logger.getLogger("io.grpc");
+    private static final Logger CHANNEL = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
+
+    static void silence(boolean runsNode) {
+      if (!runsNode) {
+        ALL.setLevel(Level.OFF);
+      }
+      // The channel logs a stack trace for every failed DNS lookup; callers report it once.
+      CHANNEL.setLevel(Level.OFF);
+    }
   }
 }

@@ -108,8 +108,9 @@ public final class NodeClient implements AutoCloseable {
     this.trust = speaksTls() ? new NodeTrust(address, credentials.known()) : null;
     this.connection =
         secured(
-                NettyChannelBuilder.forAddress(
-                    address.endpoint().host(), address.endpoint().port()))
+                CommandLoops.assignTo(
+                    NettyChannelBuilder.forAddress(
+                        address.endpoint().host(), address.endpoint().port())))
             .directExecutor()
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
             .intercept(

@@ -16,6 +16,7 @@ import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
+import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPrivateKey;
 import java.security.interfaces.ECPublicKey;
@@ -147,10 +148,26 @@ public final class Identity {
     }
   }
 
+  /** Does the one-time work of reading a key and signing: providers, classes and curve tables. */
+  public static void preload() {
+    try {
+      var unusedKeys = KeyFactory.getInstance("EC");
+      var unusedPoint = multiplyGenerator(BigInteger.ONE);
+      var unusedCertificates = CertificateFactory.getInstance("X.509");
+      var unusedProvider = Signature.getInstance("SHA256withECDSA").getProvider();
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every JDK has P-256", e);
+    }
+  }
+
+  private static org.bouncycastle.math.ec.ECPoint multiplyGenerator(BigInteger scalar) {
+    var curve = CustomNamedCurves.getByName("P-256");
+    return new FixedPointCombMultiplier().multiply(curve.getG(), scalar).normalize();
+  }
+
   private static ECPublicKey publicKeyOf(ECPrivateKey key) throws GeneralSecurityException {
     // The JDK reads a private key without its public half, so it is computed: d * G.
-    var curve = CustomNamedCurves.getByName("P-256");
-    var point = new FixedPointCombMultiplier().multiply(curve.getG(), key.getS()).normalize();
+    var point = multiplyGenerator(key.getS());
     BigInteger x = point.getAffineXCoord().toBigInteger();
     BigInteger y = point.getAffineYCoord().toBigInteger();
     ECPublicKeySpec spec = new ECPublicKeySpec(new ECPoint(x, y), key.getParams());
