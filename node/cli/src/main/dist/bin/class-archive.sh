@@ -14,16 +14,22 @@ class_cache=${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/rhizome-classes
 min_memory_kib=1048576
 min_disk_kib=1048576
 
+# Prints the name, size and time of each file that an archive depends on. The text must depend neither on the locale
+# nor on the links that lead to Java, or a service and a terminal would replace each other's archive.
+describe_inputs() (
+  LC_ALL=C
+  # A reproducible build gives all jars the same time, but it writes the list anew.
+  set -- "$jdk/bin/java" "$jdk/lib/modules" "$class_list" "$home"/lib/*.jar
+  case $system in
+    Linux) stat -L -c '%n %s %Y' "$@" ;;
+    *) stat -L -f '%N %z %m' "$@" ;;
+  esac
+)
+
 # Sets archive_name, and sets archive to the file of that name, or to nothing if there is none.
 find_archive() {
   archive=
-  # A reproducible build gives all jars the same time, but it writes the list anew.
-  set -- "$java" "$jdk/lib/modules" "$class_list" "$home"/lib/*.jar
-  case $system in
-    Linux) set -- -c '%n %s %Y' "$@" ;;
-    *) set -- -f '%N %z %m' "$@" ;;
-  esac
-  checksum=$(stat -L "$@" 2>/dev/null | cksum)
+  checksum=$(describe_inputs 2>/dev/null | cksum)
   archive_name=classes-$major-${checksum%% *}.jsa
   if [ -r "$home/lib/$archive_name" ]; then
     archive=$home/lib/$archive_name

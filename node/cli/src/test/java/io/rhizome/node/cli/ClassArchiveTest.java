@@ -90,6 +90,16 @@ class ClassArchiveTest {
   }
 
   @Test
+  void usesOneArchiveWhicheverLinkLeadsToJava() throws Exception {
+    Path link = Files.createSymbolicLink(dir.resolve("default-java"), jdk);
+    run("prepare");
+
+    assertThat(runWith(List.of("JAVA_HOME=" + link), "prepare"))
+        .contains("-XX:SharedArchiveFile=" + lib);
+    assertThat(dumps()).isOne();
+  }
+
+  @Test
   void repeatsAFailedAttemptOnlyInAnotherHour() throws Exception {
     Files.createFile(jdk.resolve("broken"));
     run("nodes");
