@@ -139,7 +139,8 @@ make_archive_later() {
     exec </dev/null >/dev/null 2>&1 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&-
     {
       trap '' HUP
-      for other in "$archive_directory"/classes-attempt-*; do
+      # The pattern spares the attempt of a running `prepare`, whose name has no hour.
+      for other in "$archive_directory"/classes-attempt-*-*; do
         [ "$other" = "$attempt" ] || rm -rf "$other"
       done
       # If memory runs out after all, the kernel kills this process rather than a node.

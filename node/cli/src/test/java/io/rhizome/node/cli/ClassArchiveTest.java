@@ -140,6 +140,22 @@ class ClassArchiveTest {
   }
 
   @Test
+  void aBackgroundAttemptDeletesEarlierOnesButNotThatOfPrepare() throws Exception {
+    Path earlier = Files.createDirectory(lib.resolve("classes-attempt-17-2029123123"));
+    Path ofPrepare = Files.createDirectory(lib.resolve("classes-attempt-Ab3dEf"));
+    Files.createFile(jdk.resolve("hold"));
+    try {
+      run("nodes");
+      Patience.await().until(() -> dumps() == 1);
+
+      assertThat(classFiles(lib)).contains(ofPrepare).doesNotContain(earlier);
+    } finally {
+      Files.delete(jdk.resolve("hold"));
+    }
+    awaitOnlyAnArchive();
+  }
+
+  @Test
   void keepsThreeArchivesInTheCacheIfTheInstallationIsAnothers() throws Exception {
     disownInstallation();
     for (int size = 1; size <= 4; size++) {
