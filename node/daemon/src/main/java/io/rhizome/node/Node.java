@@ -114,10 +114,12 @@ public final class Node implements AutoCloseable {
     shutdown.add(DirectoryLock.acquire(config.data()));
     Housekeeping.attempt(() -> PrivateDirectory.create(config.data().resolve("models")));
     Housekeeping.attempt(() -> PrivateDirectory.create(config.data().resolve("jobs")));
+    NodeRuntime runtime = NodeRuntime.system();
     LocalExecutor executor =
-        shutdown.add(LocalExecutor.start(ServingWiring.executorConfig(config)));
+        shutdown.add(
+            LocalExecutor.start(ServingWiring.executorConfig(config), runtime::atNormalPriority));
     gpuLoss = executor.gpuLoss();
-    cluster = new ClusterWiring(config, shutdown, NodeRuntime.system());
+    cluster = new ClusterWiring(config, shutdown, runtime);
     revocation = new RevocationNotice(cluster.state, cluster.id, cluster.runtime::nanos);
     events = new PendingEvents(cluster.name(), cluster.traffic.site(), cluster.runtime::wallMillis);
     policy = new PolicyWiring(cluster, revocation);

@@ -47,7 +47,7 @@ public final class EventLoops implements AutoCloseable {
 
   EventLoops(int threads, NodeRuntime runtime) {
     this.runtime = runtime;
-    group = new SleepingLoops(threads, runtime.threads("rhizome-io"), io);
+    group = new SleepingLoops(threads, "rhizome-io", runtime, io);
     for (EventExecutor loop : group) {
       loops.add((EventLoop) loop);
       timers.add(new LoopTimers(loop));
@@ -91,7 +91,7 @@ public final class EventLoops implements AutoCloseable {
 
   /** Creates an acceptor loop that the caller shuts down. Shutdown skips the quiet period. */
   public EventLoopGroup acceptor(String name) {
-    return new SleepingLoops(1, runtime.threads(name), io) {
+    return new SleepingLoops(1, name, runtime, io) {
       @Override
       public Future<?> shutdownGracefully(long quietPeriod, long timeout, TimeUnit unit) {
         return super.shutdownGracefully(0, timeout, unit);

@@ -3,6 +3,7 @@ package io.rhizome.node.base.runtime;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.node.executor.OnDemandPool;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -68,7 +69,7 @@ public final class NodeRuntime {
     timer.setRemoveOnCancelPolicy(true);
     timer.setKeepAliveTime(TIMER_IDLE_SECONDS, TimeUnit.SECONDS);
     timer.allowCoreThreadTimeOut(true);
-    shared =
+    Executor pool =
         new ThreadPoolExecutor(
             0,
             Integer.MAX_VALUE,
@@ -76,6 +77,7 @@ public final class NodeRuntime {
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
             threads("rhizome-shared"));
+    shared = task -> atNormalPriority(() -> pool.execute(task));
     grid = new TimerGrid(System::nanoTime, this::schedule, shared);
   }
 
@@ -140,6 +142,18 @@ public final class NodeRuntime {
       var unused = future.whenComplete((value, failure) -> pending.cancel());
     }
     return future;
+  }
+
+  /**
+   * Runs a short step that may start a thread: at once, or on the timer thread if the caller has a
+   * low priority. See {@link OnDemandPool} for the reason.
+   */
+  public void atNormalPriority(Runnable step) {
+    if (OnDemandPool.callerHasLowPriority()) {
+      timer.execute(step);
+    } else {
+      step.run();
+    }
   }
 
   /** Returns an executor that runs each task after a delay. The tasks must not block. */

@@ -14,8 +14,13 @@ import java.util.concurrent.TimeUnit;
  * second, so each gets a distant one when its thread starts.
  */
 class SleepingLoops extends MultiThreadIoEventLoopGroup {
-  SleepingLoops(int count, ThreadFactory threads, IoHandlerFactory io) {
-    super(count, threads, io);
+  SleepingLoops(int count, String name, NodeRuntime runtime, IoHandlerFactory io) {
+    super(count, starter(runtime, runtime.threads(name)), io);
+  }
+
+  /** A loop's thread starts with its first task, which may come from a job's thread. */
+  private static Executor starter(NodeRuntime runtime, ThreadFactory threads) {
+    return loop -> runtime.atNormalPriority(() -> threads.newThread(loop).start());
   }
 
   @Override

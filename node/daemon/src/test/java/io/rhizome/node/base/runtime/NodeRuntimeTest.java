@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
@@ -13,6 +14,35 @@ class NodeRuntimeTest {
   private static final Duration SOON = Duration.ofMillis(1);
 
   private final NodeRuntime runtime = NodeRuntime.system();
+
+  @Test
+  void aThreadOfLowPriorityStartsNeitherASharedThreadNorALoop() {
+    runtime.completeOnTimeout(new CompletableFuture<>(), "the timer runs", SOON).join();
+
+    try (ShutdownSequence shutdown = new ShutdownSequence();
+        EventLoops loops = runtime.eventLoops(1)) {
+      assertThat(inheritsFromAJob(runtime.blockingPool(shutdown, "pool"))).isFalse();
+      assertThat(inheritsFromAJob(loops.current())).isFalse();
+    }
+  }
+
+  /**
+   * Java cannot read the priority that Linux passes on, but it passes a thread-local on as well.
+   */
+  @SuppressWarnings({"ThreadPriorityCheck", "ThreadLocalUsage"})
+  private static boolean inheritsFromAJob(Executor executor) {
+    ThreadLocal<String> origin = new InheritableThreadLocal<>();
+    CompletableFuture<Boolean> inherited = new CompletableFuture<>();
+    Thread job =
+        new Thread(
+            () -> {
+              origin.set("job");
+              executor.execute(() -> inherited.complete(origin.get() != null));
+            });
+    job.setPriority(Thread.MIN_PRIORITY);
+    job.start();
+    return inherited.join();
+  }
 
   @Test
   void failsAFutureThatOutlastsItsLimit() {

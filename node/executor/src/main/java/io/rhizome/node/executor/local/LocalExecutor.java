@@ -6,6 +6,7 @@ import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ModelServer;
+import io.rhizome.node.executor.OnDemandPool;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
 import io.rhizome.node.executor.backend.Backend;
@@ -96,8 +97,10 @@ public final class LocalExecutor implements Executor {
    * model, and only then unpacks its native libraries, of which PyTorch has 432 MB.
    *
    * <p>The environment should set {@code OMP_WAIT_POLICY=PASSIVE}.
+   *
+   * @param starter starts threads for callers of low priority; see {@link OnDemandPool}
    */
-  public static LocalExecutor start(ExecutorConfig config) {
+  public static LocalExecutor start(ExecutorConfig config, java.util.concurrent.Executor starter) {
     return new LocalExecutor(
         config,
         List.of(
@@ -107,7 +110,8 @@ public final class LocalExecutor implements Executor {
             new EchoBackend(),
             new TimerBackend()),
         GpuMonitor.start(System.getenv()),
-        ExecutorClocks.SYSTEM);
+        ExecutorClocks.SYSTEM,
+        starter);
   }
 
   /**
@@ -125,11 +129,15 @@ public final class LocalExecutor implements Executor {
 
   /** An executor on a machine without GPUs. */
   LocalExecutor(ExecutorConfig config, List<Backend> backends) {
-    this(config, backends, GpuMonitor.start(Map.of()), ExecutorClocks.SYSTEM);
+    this(config, backends, GpuMonitor.start(Map.of()), ExecutorClocks.SYSTEM, Runnable::run);
   }
 
   LocalExecutor(
-      ExecutorConfig config, List<Backend> backends, GpuMonitor gpus, ExecutorClocks clocks) {
+      ExecutorConfig config,
+      List<Backend> backends,
+      GpuMonitor gpus,
+      ExecutorClocks clocks,
+      java.util.concurrent.Executor starter) {
     this.config = config;
     this.clocks = clocks;
     this.gpus = gpus;
@@ -140,8 +148,8 @@ public final class LocalExecutor implements Executor {
             new FreeMemory()::totalBytes,
             this::replaceWaitingWorkers);
     this.backends = List.copyOf(backends);
-    this.workers = threads(config.workers(), "rhizome-executor-");
-    this.loader = threads(1, "rhizome-loader-");
+    this.workers = threads(config.workers(), "rhizome-executor-", starter);
+    this.loader = threads(1, "rhizome-loader-", starter);
     // After close: an unload frees on the calling thread, and a load finds the executor closed.
     this.loader.setRejectedExecutionHandler((task, pool) -> task.run());
   }
@@ -155,7 +163,8 @@ public final class LocalExecutor implements Executor {
     workers.setMaximumPoolSize(size);
   }
 
-  private static ThreadPoolExecutor threads(int count, String name) {
+  private static ThreadPoolExecutor threads(
+      int count, String name, java.util.concurrent.Executor starter) {
     AtomicInteger number = new AtomicInteger();
     ThreadFactory factory =
         task -> {
@@ -164,11 +173,7 @@ public final class LocalExecutor implements Executor {
           return thread;
         };
     // The queue is bounded by the limit on inFlight.
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            count, count, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), factory);
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
+    return new OnDemandPool(count, IDLE_SECONDS, new LinkedBlockingQueue<>(), factory, starter);
   }
 
   /** The available backends by the names that manifests use. */

@@ -66,7 +66,7 @@ class OnnxBackendTest {
 
   @BeforeAll
   static void start() {
-    executor = LocalExecutor.start(new ExecutorConfig(2, 100));
+    executor = LocalExecutor.start(new ExecutorConfig(2, 100), Runnable::run);
   }
 
   @AfterAll

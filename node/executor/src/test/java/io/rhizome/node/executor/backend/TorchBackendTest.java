@@ -63,7 +63,7 @@ class TorchBackendTest {
 
   @BeforeAll
   static void load() throws Exception {
-    executor = LocalExecutor.start(new ExecutorConfig(2, 4 * IMAGES));
+    executor = LocalExecutor.start(new ExecutorConfig(2, 4 * IMAGES), Runnable::run);
     await(executor.load(id("digits"), DIGITS, ModelFixtures.DEPLOYED, Device.CPU));
     await(executor.load(id("pair"), PAIR, ModelFixtures.RESOURCES, Device.CPU));
     test = new ObjectMapper().readTree(ModelFixtures.DEPLOYED.resolve("digits-test.json").toFile());

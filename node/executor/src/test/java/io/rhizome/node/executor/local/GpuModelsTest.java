@@ -80,7 +80,8 @@ class GpuModelsTest {
             new ExecutorConfig(1, 1),
             List.of(new CudaEngine(), new EchoBackend()),
             GpuMonitor.start(Map.of("PATH", directory.toString())),
-            ExecutorClocks.SYSTEM);
+            ExecutorClocks.SYSTEM,
+            Runnable::run);
   }
 
   @AfterEach

@@ -19,7 +19,8 @@ final class SteppedClocks {
         config,
         List.of(backends),
         GpuMonitor.start(Map.of()),
-        new ExecutorClocks(elapsedNanos::get, cpuNanos::get));
+        new ExecutorClocks(elapsedNanos::get, cpuNanos::get),
+        Runnable::run);
   }
 
   long nowNanos() {

@@ -51,7 +51,7 @@ class TextTasksTest {
 
   @BeforeAll
   static void start() {
-    executor = LocalExecutor.start(new ExecutorConfig(2, 100));
+    executor = LocalExecutor.start(new ExecutorConfig(2, 100), Runnable::run);
   }
 
   @AfterAll

@@ -3,6 +3,7 @@ package io.rhizome.node.core.models.support;
 
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.support.ModelException.Code;
+import io.rhizome.node.executor.OnDemandPool;
 import java.io.IOException;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -23,14 +24,12 @@ public final class ModelOperationQueue implements AutoCloseable {
   public ModelOperationQueue(String name, int count, int maxQueued, NodeRuntime runtime) {
     this.name = name;
     threads =
-        new ThreadPoolExecutor(
-            count,
+        new OnDemandPool(
             count,
             IDLE_SECONDS,
-            TimeUnit.SECONDS,
             new ArrayBlockingQueue<>(maxQueued),
-            runtime.threads(name));
-    threads.allowCoreThreadTimeOut(true);
+            runtime.threads(name),
+            runtime::atNormalPriority);
   }
 
   /** The body of an operation. Checked failures reach the caller as {@link ModelException}. */
