@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=sh disable=SC2154
 # Finds and makes the class data sharing archive, with which the JVM maps classes instead of loading them.
-# The launcher sources this file, after it has set home, java, jdk, major and CLASSPATH.
+# The launcher sources this file, after it has defined fail and has_memory, and set home, system, java, jdk, major and
+# CLASSPATH.
 #
 # The build lists the classes in lib/classes.list. The archive of them lies in lib/ if the owner of the
 # installation made it, and otherwise in the user's cache. Its name is a checksum of Java and the jars, so
@@ -71,29 +72,6 @@ choose_archive_directory() {
   fi
 }
 
-# Succeeds unless the machine or a control group of this process has too little memory.
-has_spare_memory() {
-  [ -r /proc/meminfo ] || return 0
-  while read -r field kib _; do
-    [ "$field" != MemAvailable: ] || [ "$kib" -ge $min_memory_kib ] || return 1
-  done </proc/meminfo
-  [ -r /proc/self/cgroup ] || return 0
-  while IFS=: read -r _ controller group; do
-    case $controller in
-      '') mount=/sys/fs/cgroup file=memory.max ;;
-      memory) mount=/sys/fs/cgroup/memory file=memory.limit_in_bytes ;;
-      *) continue ;;
-    esac
-    group=$group/
-    while [ -n "$group" ]; do
-      group=${group%/*}
-      if [ -r "$mount$group/$file" ] && read -r bytes <"$mount$group/$file" && [ "$bytes" != max ]; then
-        [ "$bytes" -ge $((min_memory_kib * 1024)) ] || return 1
-      fi
-    done
-  done </proc/self/cgroup
-}
-
 has_spare_disk() {
   [ "$(df -Pk "$archive_directory" | awk 'NR == 2 { print $4 }')" -ge $min_disk_kib ]
 }
@@ -130,7 +108,7 @@ make_archive_now() {
 # Starts a process that makes the archive for later starts, unless one was started within this hour. The attempt's
 # directory is the lock among concurrent starts, and it stays as the record of a failure.
 make_archive_later() {
-  has_spare_memory && choose_archive_directory || return 0
+  has_memory MemAvailable $min_memory_kib && choose_archive_directory || return 0
   attempt=$archive_directory/classes-attempt-${checksum%% *}-$(date -u +%Y%m%d%H)
   mkdir -m 700 "$attempt" 2>/dev/null || return 0
   [ ! -t 2 ] || echo "rhizome: making a class archive in the background, once, for faster starts" >&2

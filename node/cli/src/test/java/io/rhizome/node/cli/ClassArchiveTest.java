@@ -54,6 +54,7 @@ class ClassArchiveTest {
     writeProgram("date", "echo 2030010100");
     writeProgram("df", "echo; echo disk 0 0 9000000");
     // The machine's own memory must not decide a test.
+    readMachineFrom(bin.resolve("rhizome"));
     readMachineFrom(bin.resolve("class-archive.sh"));
     writeMachineFile("proc/meminfo", "MemAvailable: 4000000 kB");
     writeMachineFile("proc/self/cgroup", "0::/slice/unit");
@@ -153,6 +154,20 @@ class ClassArchiveTest {
       Files.delete(jdk.resolve("hold"));
     }
     awaitOnlyAnArchive();
+  }
+
+  @Test
+  void aNodeWithLittleMemoryRunsWithoutTheOptimisingCompiler() throws Exception {
+    String quickCompilerOnly = "-XX:TieredStopAtLevel=1";
+    writeMachineFile("sys/fs/cgroup/slice/memory.max", "268435456");
+    assertThat(run("up")).doesNotContain(quickCompilerOnly);
+
+    writeMachineFile("sys/fs/cgroup/slice/memory.max", "201326592");
+    assertThat(run("up")).contains(quickCompilerOnly);
+
+    writeMachineFile("proc/self/cgroup", "0::/");
+    writeMachineFile("proc/meminfo", "MemTotal: 240000 kB\nMemAvailable: 200000 kB");
+    assertThat(run("up")).contains(quickCompilerOnly);
   }
 
   @Test
