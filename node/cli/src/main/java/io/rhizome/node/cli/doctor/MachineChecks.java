@@ -29,7 +29,7 @@ record MachineChecks(Function<List<String>, Optional<ProgramAnswer>> programs) {
   private static final Pattern OLD_FFMPEG =
       Pattern.compile("ffmpeg version n?([0-4]\\.\\d+|5\\.0)\\b");
 
-  /** An idle node takes 200 MB, and its heap may grow to 256 MiB. */
+  /** A node's heap may grow to 256 MiB, and its code, its buffers and its models need room too. */
   private static final long LEAST_MEMORY_MIB = 512;
 
   private Optional<ProgramAnswer> run(String... command) {
