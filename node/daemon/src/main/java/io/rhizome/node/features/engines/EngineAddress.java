@@ -75,10 +75,18 @@ record EngineAddress(boolean secure, String host, int port, String path) {
     return THIS_MACHINE.matcher(host).matches();
   }
 
+  /** The value of the header {@code Host}. */
+  String authority() {
+    return port == (secure ? HTTPS_PORT : HTTP_PORT) ? hostInUrl() : hostInUrl() + ":" + port;
+  }
+
+  private String hostInUrl() {
+    return host.contains(":") ? "[" + host + "]" : host;
+  }
+
   /** The normalized URL. */
   @Override
   public String toString() {
-    String shown = host.contains(":") ? "[" + host + "]" : host;
-    return (secure ? "https://" : "http://") + shown + ":" + port + path;
+    return (secure ? "https://" : "http://") + hostInUrl() + ":" + port + path;
   }
 }

@@ -1,36 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines;
 
-import com.linecorp.armeria.client.ClientFactory;
-import com.linecorp.armeria.client.Endpoint;
-import com.linecorp.armeria.client.ResponseTimeoutException;
-import com.linecorp.armeria.client.UnprocessedRequestException;
-import com.linecorp.armeria.client.WebClient;
-import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpHeaderNames;
-import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.common.HttpRequest;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.MediaType;
-import com.linecorp.armeria.common.RequestHeaders;
-import com.linecorp.armeria.common.RequestHeadersBuilder;
-import com.linecorp.armeria.common.SessionProtocol;
-import com.linecorp.armeria.common.util.Exceptions;
-import com.linecorp.armeria.common.util.ReleasableHolder;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
-import io.rhizome.node.base.outbound.HostResolver;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpVersion;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.StreamHandle;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP connections to engines. Requests have no time limit here: an engine may load a model for
+ * The HTTP client for engines. It speaks only HTTP/1.1: many engines know no other, and stop their
+ * work when the connection closes. Requests have no time limit here: an engine may load a model for
  * minutes before its first byte.
  *
  * <p>A request uses a connection of the caller's event loop, and its response arrives on that loop.
@@ -39,59 +31,24 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; does not block.
  */
 final class EngineHttp implements AutoCloseable {
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
-
-  /**
-   * Less than the five seconds after which common engines close an idle connection, so that no
-   * request meets one that is just being closed.
-   */
-  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(2);
+  /** The headers that concern one connection, and so pass in neither direction. */
+  static final Set<String> CONNECTION_HEADERS =
+      Set.of("connection", "keep-alive", "transfer-encoding", "upgrade", "expect", "te", "host");
 
   /** The timeout of one probe request. */
   private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(4);
 
-  private static final int MAX_PAGE_BYTES = 4 << 20;
-
   private final EventLoops loops;
-  private final Executor blocking;
-  private @Nullable CompletableFuture<ClientFactory> connections;
+  private final EngineConnections connections;
 
   /**
-   * Connections driven by these loops.
+   * Creates a client whose connections these loops drive.
    *
-   * @param blocking creates the client and looks up the hosts' names
+   * @param blocking looks up the hosts' names, and reads the trusted certificates
    */
   EngineHttp(EventLoops loops, Executor blocking) {
     this.loops = loops;
-    this.blocking = blocking;
-  }
-
-  /**
-   * Creates the client on first use, because its TLS setup would add a quarter to every node's
-   * start time.
-   */
-  private synchronized CompletableFuture<ClientFactory> connections() {
-    if (connections == null) {
-      connections = CompletableFuture.supplyAsync(this::newFactory, blocking);
-    }
-    return connections;
-  }
-
-  private ClientFactory newFactory() {
-    return ClientFactory.builder()
-        .workerGroup(loops.group(), false)
-        .eventLoopSchedulerFactory(
-            group -> (protocol, endpoints, endpoint) -> new SharedLoop(loops.current()))
-        .addressResolverGroupFactory(group -> new HostResolver(blocking))
-        .connectTimeout(CONNECT_TIMEOUT)
-        .idleTimeout(IDLE_TIMEOUT)
-        .build();
-  }
-
-  /** A loop that outlives the request, and so needs no release. */
-  private record SharedLoop(EventLoop get) implements ReleasableHolder<EventLoop> {
-    @Override
-    public void release() {}
+    this.connections = new EngineConnections(loops, blocking);
   }
 
   /**
@@ -100,16 +57,10 @@ final class EngineHttp implements AutoCloseable {
    * @param key the engine's API key; empty for none
    */
   StreamHandle send(EngineAddress engine, String key, EngineRequest request, EngineListener reply) {
-    RequestHeadersBuilder headers =
-        RequestHeaders.builder(
-            HttpMethod.valueOf(request.method()), engine.path() + request.path());
-    request.headers().forEach(headers::set);
-    headers.remove(EngineRequest.INSIST);
     EventLoop loop = loops.current();
-    HttpResponse response = execute(loop, engine, key, headers, request.body(), Duration.ZERO, 0);
-    EngineResponseReader stream = new EngineResponseReader(engine.toString(), response, reply);
-    response.subscribe(stream, loop);
-    return stream;
+    EngineResponseReader reader = new EngineResponseReader(engine, loop, reply);
+    send(loop, engine, key, request, reader);
+    return reader;
   }
 
   /** Returns a client for the status endpoints of an engine. */
@@ -118,11 +69,7 @@ final class EngineHttp implements AutoCloseable {
       @Override
       public CompletableFuture<EnginePage> get(String path) {
         return page(
-            engine,
-            key,
-            RequestHeaders.builder(HttpMethod.GET, engine.path() + path),
-            "",
-            PAGE_TIMEOUT);
+            engine, key, new EngineRequest("GET", path, Map.of(), new byte[0]), PAGE_TIMEOUT);
       }
 
       @Override
@@ -135,75 +82,65 @@ final class EngineHttp implements AutoCloseable {
   /** Sends a small request of the node's own. The future never fails. */
   CompletableFuture<EnginePage> post(
       EngineAddress engine, String key, String path, String json, Duration timeout) {
-    RequestHeadersBuilder headers =
-        RequestHeaders.builder(HttpMethod.POST, engine.path() + path).contentType(MediaType.JSON);
-    return page(engine, key, headers, json, timeout);
+    Map<String, String> headers = Map.of("content-type", "application/json");
+    byte[] body = json.getBytes(StandardCharsets.UTF_8);
+    return page(engine, key, new EngineRequest("POST", path, headers, body), timeout);
   }
 
   private CompletableFuture<EnginePage> page(
-      EngineAddress engine,
-      String key,
-      RequestHeadersBuilder headers,
-      String body,
-      Duration timeout) {
-    byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
-    return execute(loops.current(), engine, key, headers, bytes, timeout, MAX_PAGE_BYTES)
-        .aggregate()
-        .thenApply(page -> EnginePage.answered(page.status().code(), page.contentUtf8()))
-        .exceptionally(EngineHttp::withoutAnswer);
+      EngineAddress engine, String key, EngineRequest request, Duration timeout) {
+    EventLoop loop = loops.current();
+    EnginePageReader reader = new EnginePageReader(loop, timeout);
+    send(loop, engine, key, request, reader);
+    return reader.page();
   }
 
-  private static EnginePage withoutAnswer(Throwable error) {
-    Throwable cause = Exceptions.peel(error);
-    if (cause instanceof ResponseTimeoutException) {
-      String why = "it does not answer within " + PAGE_TIMEOUT.toSeconds() + " s";
-      return new EnginePage(EngineState.SILENT, 0, why);
-    }
-    if (cause instanceof UnprocessedRequestException) {
-      return new EnginePage(EngineState.UNREACHABLE, 0, EngineResponseReader.reason(cause));
-    }
-    return new EnginePage(
-        EngineState.UNSUPPORTED, 0, "it does not speak HTTP there; is that the right port?");
-  }
-
-  /** Sends a request; zero stands for no limit. */
-  private HttpResponse execute(
+  private void send(
       EventLoop loop,
       EngineAddress engine,
       String key,
-      RequestHeadersBuilder headers,
-      byte[] body,
-      Duration timeout,
-      long maxBytes) {
+      EngineRequest request,
+      EngineConnection.Receiver receiver) {
+    FullHttpRequest message;
+    try {
+      message = message(engine, key, request);
+    } catch (IllegalArgumentException e) {
+      // Netty's own message may quote the key.
+      receiver.onUnsent(new IllegalArgumentException("a header or the path is not valid in HTTP"));
+      return;
+    }
+    connections.send(loop, engine, message, receiver);
+  }
+
+  private static FullHttpRequest message(EngineAddress engine, String key, EngineRequest request) {
+    FullHttpRequest message =
+        new DefaultFullHttpRequest(
+            HttpVersion.HTTP_1_1,
+            HttpMethod.valueOf(request.method()),
+            engine.path().concat(request.path()),
+            Unpooled.wrappedBuffer(request.body()));
+    HttpHeaders headers = message.headers();
+    for (Map.Entry<String, String> header : request.headers().entrySet()) {
+      String name = header.getKey();
+      if (!CONNECTION_HEADERS.contains(name) && !name.equals(EngineRequest.INSIST)) {
+        headers.add(name, header.getValue());
+      }
+    }
+    headers.set(HttpHeaderNames.HOST, engine.authority());
+    headers.set(HttpHeaderNames.USER_AGENT, "rhizome");
+    if (request.body().length > 0 || request.method().equals("POST")) {
+      headers.setInt(HttpHeaderNames.CONTENT_LENGTH, request.body().length);
+    } else {
+      headers.remove(HttpHeaderNames.CONTENT_LENGTH);
+    }
     if (!key.isEmpty()) {
       headers.set(HttpHeaderNames.AUTHORIZATION, "Bearer " + key);
     }
-    // HTTP/1 only: many engines know no other, and stop their work when the connection closes.
-    SessionProtocol protocol = engine.secure() ? SessionProtocol.H1 : SessionProtocol.H1C;
-    Endpoint endpoint = Endpoint.of(engine.host(), engine.port());
-    HttpRequest request = HttpRequest.of(headers.build(), HttpData.wrap(body));
-    return HttpResponse.of(
-        connections()
-            .thenApplyAsync(
-                factory ->
-                    WebClient.builder(protocol, endpoint)
-                        .factory(factory)
-                        .responseTimeout(timeout)
-                        .writeTimeout(timeout)
-                        .maxResponseLength(maxBytes)
-                        .build()
-                        .execute(request),
-                loop));
+    return message;
   }
 
   @Override
   public void close() {
-    CompletableFuture<ClientFactory> created;
-    synchronized (this) {
-      created = connections;
-    }
-    if (created != null) {
-      var unused = created.thenAccept(ClientFactory::close);
-    }
+    connections.close();
   }
 }

@@ -1,30 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines;
 
-import com.linecorp.armeria.client.UnprocessedRequestException;
-import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpObject;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.MediaType;
-import com.linecorp.armeria.common.ResponseHeaders;
-import io.grpc.SynchronizationContext;
-import io.netty.channel.ConnectTimeoutException;
+import io.netty.channel.EventLoop;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpUtil;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineFailure.Kind;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.core.engines.StreamHandle;
 import java.io.ByteArrayOutputStream;
-import java.net.ConnectException;
-import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
-import org.reactivestreams.Subscriber;
-import org.reactivestreams.Subscription;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,9 +27,10 @@ import org.slf4j.LoggerFactory;
  * can still be retried. An error response is read completely, to decide whether to retry. So is a
  * small answer without streaming, which the engine may have aborted.
  *
- * <p>The state changes in the {@link SynchronizationContext} only.
+ * <p>The connection is not read while chunks wait for demand. The state changes on the event loop
+ * only.
  */
-final class EngineResponseReader implements Subscriber<HttpObject>, StreamHandle {
+final class EngineResponseReader implements EngineConnection.Receiver, StreamHandle {
   private static final Logger log = LoggerFactory.getLogger(EngineResponseReader.class);
   private static final int FIRST_ERROR_STATUS = 400;
 
@@ -46,226 +40,205 @@ final class EngineResponseReader implements Subscriber<HttpObject>, StreamHandle
   /** Bounds the work for an opening that arrives in tiny pieces. */
   private static final int MAX_INSPECTIONS = 64;
 
-  private final String engine;
-  private final HttpResponse response;
+  private final EngineAddress engine;
+  private final EventLoop loop;
   private final EngineListener reply;
-  private final SynchronizationContext context =
-      new SynchronizationContext((thread, error) -> onDefect(error));
+  private final Queue<byte[]> chunks = new ArrayDeque<>(2);
+  private final Map<String, String> headers = new HashMap<>();
 
-  private final Queue<byte[]> chunks = new ArrayDeque<>();
-
-  /** The start of the body, until the head is passed on. */
-  private ByteArrayOutputStream held = new ByteArrayOutputStream(0);
+  /** The start of the body; null once it is released. */
+  private @Nullable ByteArrayOutputStream held = new ByteArrayOutputStream(0);
 
   private StreamStart start = StreamStart.UNDECIDED;
   private int inspections;
-  private @Nullable Subscription source;
-  private @Nullable ResponseHeaders head;
+
+  /** Null before the request is sent, and after the last byte of its response. */
+  private @Nullable EngineConnection connection;
+
+  private int status;
+  private boolean smallDocument;
   private boolean headPassed;
+
+  /** The failure to report once the chunks before it have passed. */
+  private @Nullable EngineFailure failure;
+
   private boolean complete;
   private boolean ended;
+  private boolean paused;
+
+  /** True during a call of {@link #reply}, which may ask for more chunks. */
+  private boolean forwarding;
 
   /** The caller's outstanding demand, in chunks. */
   private long allowed;
 
-  /** The demand outstanding at the source, in objects. */
-  private long asked;
-
-  EngineResponseReader(String engine, HttpResponse response, EngineListener reply) {
+  EngineResponseReader(EngineAddress engine, EventLoop loop, EngineListener reply) {
     this.engine = engine;
-    this.response = response;
+    this.loop = loop;
     this.reply = reply;
   }
 
   @Override
   public void request(int count) {
-    context.execute(
-        () -> {
-          allowed += count;
-          forwardChunks();
-        });
+    if (loop.inEventLoop()) {
+      allowed += count;
+      forward();
+    } else {
+      executeLater(() -> request(count));
+    }
   }
 
   @Override
   public void cancel() {
-    context.execute(() -> fail(Kind.CANCELLED, "the request was cancelled"));
+    executeLater(() -> abort(Kind.CANCELLED, "the request was cancelled"));
   }
 
-  @Override
-  public void onSubscribe(Subscription subscription) {
-    context.execute(
-        () -> {
-          source = subscription;
-          prefetch();
-        });
-  }
-
-  @Override
-  public void onNext(HttpObject object) {
-    context.execute(
-        () -> {
-          asked--;
-          if (object instanceof ResponseHeaders headers) {
-            head = headers.status().isInformational() ? head : headers;
-          } else if (object instanceof HttpData data && !data.isEmpty()) {
-            onBytes(data.array());
-          }
-          forwardChunks();
-        });
-  }
-
-  @Override
-  public void onError(Throwable error) {
-    context.execute(() -> fail(error));
-  }
-
-  @Override
-  public void onComplete() {
-    context.execute(
-        () -> {
-          complete = true;
-          ResponseHeaders found = head;
-          if (!headPassed && found != null && !ended) {
-            onWholeResponse(found);
-          }
-          forwardChunks();
-        });
-  }
-
-  private boolean isError(ResponseHeaders found) {
-    return found.status().code() >= FIRST_ERROR_STATUS || start == StreamStart.ERROR;
-  }
-
-  private void onBytes(byte[] bytes) {
-    ResponseHeaders found = head;
-    if (headPassed || found == null) {
-      chunks.add(bytes);
-      return;
+  private void executeLater(Runnable task) {
+    try {
+      loop.execute(task);
+    } catch (RejectedExecutionException stopped) {
+      // The loop has closed its connections, which ended the request.
     }
-    if (held.size() + bytes.length > MAX_HELD_BYTES) {
+  }
+
+  @Override
+  public boolean onConnected(EngineConnection given) {
+    connection = ended ? null : given;
+    return !ended;
+  }
+
+  @Override
+  public void onHead(HttpResponse head) {
+    status = head.status().code();
+    for (Map.Entry<String, String> header : head.headers()) {
+      String name = header.getKey().toLowerCase(Locale.ROOT);
+      if (!EngineHttp.CONNECTION_HEADERS.contains(name)) {
+        headers.putIfAbsent(name, header.getValue());
+      }
+    }
+    long length = HttpUtil.getContentLength(head, -1L);
+    smallDocument = length >= 0 && length <= MAX_HELD_BYTES && isJson(HttpUtil.getMimeType(head));
+  }
+
+  private static boolean isJson(@Nullable CharSequence mimeType) {
+    String type = String.valueOf(mimeType).strip().toLowerCase(Locale.ROOT);
+    return type.equals("application/json") || type.endsWith("+json");
+  }
+
+  private boolean isError() {
+    return status >= FIRST_ERROR_STATUS || start == StreamStart.ERROR;
+  }
+
+  @Override
+  public void onBytes(byte[] bytes) {
+    ByteArrayOutputStream opening = held;
+    if (opening == null || opening.size() + bytes.length > MAX_HELD_BYTES) {
       releaseHeld();
       chunks.add(bytes);
-      return;
+    } else {
+      opening.writeBytes(bytes);
+      if (!isError()) {
+        start =
+            ++inspections > MAX_INSPECTIONS
+                ? StreamStart.ANSWER
+                : StreamStart.of(opening.toByteArray());
+      }
+      if (start == StreamStart.ANSWER && !smallDocument) {
+        releaseHeld();
+      }
     }
-    held.writeBytes(bytes);
-    if (!isError(found)) {
-      start =
-          ++inspections > MAX_INSPECTIONS ? StreamStart.ANSWER : StreamStart.of(held.toByteArray());
-    }
-    if (start == StreamStart.ANSWER && !isSmallDocument(found)) {
-      releaseHeld();
-    }
-  }
-
-  private static boolean isSmallDocument(ResponseHeaders found) {
-    MediaType type = found.contentType();
-    return type != null
-        && type.isJson()
-        && found.contentLength() >= 0
-        && found.contentLength() <= MAX_HELD_BYTES;
+    forward();
   }
 
   private void releaseHeld() {
-    if (held.size() > 0) {
+    if (held != null && held.size() > 0) {
       chunks.add(held.toByteArray());
-      held = new ByteArrayOutputStream(0);
     }
+    held = null;
   }
 
-  /** Handles a response that ended before its head was passed on. */
-  private void onWholeResponse(ResponseHeaders found) {
-    Optional<EngineFailure> failure =
-        isError(found)
-            ? EngineErrors.failure(
-                new ErrorResponse(found.status().code(), headers(found), held.toByteArray()))
-            : Optional.empty();
-    if (failure.isPresent()) {
-      end();
-      reply.onFailed(failure.get());
-    } else if (!isError(found) && WholeAnswers.isAborted(held.toByteArray())) {
-      fail(Kind.BROKEN, "the engine" + EngineErrors.ABORTED);
-    } else {
+  @Override
+  public void onEnd() {
+    connection = null;
+    failure = held == null ? null : failureOf(held.toByteArray()).orElse(null);
+    if (failure == null) {
+      complete = true;
       releaseHeld();
     }
+    forward();
   }
 
-  /** Forwards buffered chunks as far as demand allows, then requests more. */
-  private void forwardChunks() {
-    if (ended) {
+  /** Judges a response that ended before its head was passed on. */
+  private Optional<EngineFailure> failureOf(byte[] body) {
+    if (isError()) {
+      return EngineErrors.failure(new ErrorResponse(status, headers, body));
+    }
+    return WholeAnswers.isAborted(body)
+        ? Optional.of(new EngineFailure(Kind.BROKEN, "the engine" + EngineErrors.ABORTED, 0))
+        : Optional.empty();
+  }
+
+  @Override
+  public void onUnsent(Throwable cause) {
+    fail(Kind.REFUSED, "the engine cannot be reached; `rhizome engine ls` says why");
+  }
+
+  @Override
+  public void onBroken() {
+    fail(Kind.BROKEN, "the engine" + EngineErrors.CLOSED_EARLY);
+  }
+
+  /** Closes the connection, and fails without the chunks that still wait. */
+  private void abort(Kind kind, String why) {
+    if (connection != null) {
+      connection.close();
+    }
+    chunks.clear();
+    complete = false;
+    fail(kind, why);
+  }
+
+  private void fail(Kind kind, String why) {
+    connection = null;
+    failure = new EngineFailure(kind, why, 0);
+    forward();
+  }
+
+  private void forward() {
+    if (ended || forwarding) {
       return;
     }
-    if (!headPassed && head != null && (!chunks.isEmpty() || complete)) {
+    forwarding = true;
+    try {
+      forwardChunks();
+    } catch (RuntimeException e) {
+      log.error("unexpected error in the response of {}", engine, e);
+      executeLater(() -> abort(Kind.BROKEN, "internal error"));
+    } finally {
+      forwarding = false;
+    }
+  }
+
+  /** Forwards chunks as far as demand allows, and after the last one the end. */
+  private void forwardChunks() {
+    if (!headPassed && (!chunks.isEmpty() || complete)) {
       headPassed = true;
-      reply.onHead(head.status().code(), headers(head));
+      reply.onHead(status, headers);
     }
     while (allowed > 0 && !chunks.isEmpty()) {
       allowed--;
       reply.onChunk(chunks.remove());
     }
-    if (!complete) {
-      prefetch();
-    } else if (chunks.isEmpty()) {
+    if (connection != null && paused == chunks.isEmpty()) {
+      paused = !paused;
+      connection.setReading(!paused);
+    }
+    if (chunks.isEmpty() && complete) {
       ended = true;
       reply.onCompleted();
+    } else if (chunks.isEmpty() && failure != null) {
+      ended = true;
+      reply.onFailed(failure);
     }
-  }
-
-  /** Prefetches one chunk beyond the caller's demand. */
-  private void prefetch() {
-    long missing = allowed + 1 - asked - chunks.size();
-    if (source != null && missing > 0) {
-      asked += missing;
-      source.request(missing);
-    }
-  }
-
-  private static Map<String, String> headers(ResponseHeaders head) {
-    Map<String, String> headers = new HashMap<>();
-    head.forEach(
-        (name, value) -> {
-          if (name.charAt(0) != ':') {
-            headers.putIfAbsent(name.toString(), value);
-          }
-        });
-    return headers;
-  }
-
-  private void onDefect(Throwable error) {
-    log.error("unexpected error in the response of {}", engine, error);
-    context.execute(() -> fail(Kind.BROKEN, "internal error"));
-  }
-
-  private void fail(Throwable error) {
-    if (error instanceof UnprocessedRequestException) {
-      fail(Kind.REFUSED, "the engine cannot be reached; `rhizome engine ls` says why");
-    } else {
-      fail(Kind.BROKEN, "the engine" + EngineErrors.CLOSED_EARLY);
-    }
-  }
-
-  /** The reason why a request was not sent, for people. */
-  static String reason(Throwable unsent) {
-    Throwable cause = unsent.getCause() == null ? unsent : unsent.getCause();
-    if (cause instanceof UnknownHostException) {
-      return "no such host";
-    }
-    if (cause instanceof ConnectTimeoutException) {
-      return "its machine does not answer";
-    }
-    return cause instanceof ConnectException ? "nothing listens there" : String.valueOf(cause);
-  }
-
-  private void fail(Kind kind, String why) {
-    if (!ended) {
-      end();
-      reply.onFailed(new EngineFailure(kind, why, 0));
-    }
-  }
-
-  private void end() {
-    ended = true;
-    chunks.clear();
-    // Closes the connection: HTTP/1 has no other way to cancel a response.
-    response.abort();
   }
 }

@@ -6,7 +6,8 @@
  *
  * <p>A chat at its engine: {@code EngineRegistry}, with {@code EngineChoice} -> {@code
  * EngineAttempts} -> {@code AttachedEngine} -> {@code EngineQueue} -> {@code Admission}, limited by
- * {@code EngineSlots}; once admitted, {@code EngineHttp} -> {@code EngineResponseReader}.
+ * {@code EngineSlots}; once admitted, {@code EngineHttp} -> {@code EngineConnections} -> {@code
+ * EngineConnection} -> {@code EngineResponseReader}.
  *
  * <p>A chat in another API: {@code EngineAttempts} -> {@code EngineAdapter}, with {@code
  * Translator} for Ollama's API and {@code StoredResponses} for response ids, which {@code

@@ -7,15 +7,23 @@ import static io.rhizome.node.features.engines.ScriptedServer.chunk;
 import static io.rhizome.node.features.engines.ScriptedServer.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.server.Server;
 import io.netty.channel.EventLoop;
 import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.StreamHandle;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -36,13 +44,17 @@ class EngineHttpTest {
   }
 
   private StreamHandle send(ScriptedServer server) {
+    return send(server.address());
+  }
+
+  private StreamHandle send(EngineAddress engine) {
     EngineRequest request =
         new EngineRequest(
             "POST",
             "/v1/chat/completions",
             Map.of("content-type", "application/json", "authorization", "Bearer of-the-client"),
             "{\"model\":\"a\"}".getBytes(StandardCharsets.UTF_8));
-    return HTTP.send(server.address(), "secret", request, reply);
+    return HTTP.send(engine, "secret", request, reply);
   }
 
   @Test
@@ -166,6 +178,85 @@ class EngineHttpTest {
       assertThat(reply.next()).startsWith("head 200");
       assertThat(reply.next()).isEqualTo("chunk one");
       assertThat(reply.next()).startsWith("BROKEN the engine closed");
+    }
+  }
+
+  @Test
+  void skipsAnInterimResponseAndReadsABodyThatEndsWithItsConnection() throws Exception {
+    String answer =
+        "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.0 200 OK\r\nContent-Type: text/plain\r\n\r\nall";
+    try (ScriptedServer server = new ScriptedServer((out, self) -> write(out, answer))) {
+      send(server).request(10);
+
+      assertThat(reply.next()).isEqualTo("head 200 text/plain");
+      assertThat(reply.next()).isEqualTo("chunk all");
+      assertThat(reply.next()).isEqualTo("completed");
+    }
+  }
+
+  @Test
+  void sendsTheNextRequestOnTheSameConnectionAndClosesItWhenIdle() throws Exception {
+    try (ServerSocket port = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      EngineAddress engine = EngineAddress.parse("http://127.0.0.1:" + port.getLocalPort());
+      EngineInspector.Pages pages = HTTP.pages(engine, "");
+      CompletableFuture<EnginePage> second =
+          CompletableFuture.completedFuture("/first")
+              .thenComposeAsync(pages::get, LOOPS.of(0))
+              .thenCompose(first -> pages.get("/second"));
+
+      try (Socket connection = port.accept()) {
+        connection.setSoTimeout((int) TimeUnit.SECONDS.toMillis(Patience.LIMIT_SECONDS));
+        for (String path : List.of("/first", "/second")) {
+          assertThat(ScriptedServer.readRequest(connection.getInputStream()))
+              .startsWith("GET " + path);
+          write(connection.getOutputStream(), STREAM_HEAD + chunk(path) + chunk(""));
+        }
+
+        assertThat(second.get().body()).isEqualTo("/second");
+        assertThat(connection.getInputStream().read()).isEqualTo(-1);
+      }
+    }
+  }
+
+  @Test
+  void tellsASilentServerFromOneThatSpeaksNoHttp() throws Exception {
+    try (ScriptedServer silent = new ScriptedServer((out, self) -> self.clientLeft.get());
+        ScriptedServer other = new ScriptedServer((out, self) -> write(out, "SSH-2.0\r\n\r\n"))) {
+      assertThat(HTTP.post(silent.address(), "", "/", "{}", Duration.ofMillis(1)).get().state())
+          .isEqualTo(EngineState.SILENT);
+      assertThat(HTTP.pages(other.address(), "").get("/").get().state())
+          .isEqualTo(EngineState.UNSUPPORTED);
+    }
+  }
+
+  @Test
+  void sendsNothingToAServerWhoseCertificateIsNotTrusted() throws Exception {
+    try (Server server =
+        Server.builder()
+            .https(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .tlsSelfSigned()
+            .serviceUnder("/", (ctx, request) -> HttpResponse.of(200))
+            .build()) {
+      server.start().join();
+      EngineAddress engine = EngineAddress.parse("https://127.0.0.1:" + server.activeLocalPort());
+
+      send(engine);
+
+      assertThat(reply.next()).startsWith("REFUSED the engine cannot be reached");
+      assertThat(
+              HTTP.post(engine, "", "/", "{}", Duration.ofSeconds(Patience.LIMIT_SECONDS))
+                  .get()
+                  .body())
+          .contains("SSLHandshakeException");
+    }
+  }
+
+  @Test
+  void refusesAKeyThatIsNoValidHeaderWithoutQuotingIt() throws Exception {
+    try (ScriptedServer server = new ScriptedServer((out, self) -> {})) {
+      EnginePage page = HTTP.pages(server.address(), "secret\r\nother: 1").get("/").get();
+
+      assertThat(page.body()).contains("not valid in HTTP").doesNotContain("secret");
     }
   }
 
