@@ -7,6 +7,8 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.CombinedChannelDuplexHandler;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.flush.FlushConsolidationHandler;
+import io.netty.handler.logging.LoggingHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.rhizome.node.core.access.PortAuthenticator;
@@ -90,6 +92,11 @@ final class Http1Detector {
     if (codec != null) {
       pipeline.addAfter(codec.name(), null, new Http1Handler());
       pipeline.addAfter(codec.name(), null, new RefusedBodyPace());
+      pipeline.addAfter(codec.name(), null, new WriteBatcher());
+      // Each token would pass these. The batcher does the work of the first; the second only
+      // traces.
+      pipeline.remove(FlushConsolidationHandler.class);
+      pipeline.remove(LoggingHandler.class);
     }
   }
 }

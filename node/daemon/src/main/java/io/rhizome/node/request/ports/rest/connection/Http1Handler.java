@@ -29,7 +29,6 @@ import java.net.InetSocketAddress;
  *       connection serves one request. {@code Host} is optional.
  *   <li>{@code Upgrade} together with {@code Expect} is not followed: the client would wait for the
  *       permission to send its body, and the server for the body.
- *   <li>A short answer leaves in one packet, not with its head in one and its body in another.
  *   <li>After the last answer the client reads the end of the stream at once, while what it still
  *       sends is read and dropped: closing the connection now could destroy the answer on its way.
  * </ul>
@@ -73,10 +72,6 @@ final class Http1Handler extends ChannelDuplexHandler {
         written.addListener(done -> endOutput(context.channel()));
       }
       var unused = context.write(message, written);
-    } else if (message instanceof HttpResponse) {
-      // Armeria writes the body once the head is written: now, so that one packet carries both.
-      var unused = context.write(message);
-      promise.trySuccess();
     } else {
       var unused = context.write(message, promise);
     }

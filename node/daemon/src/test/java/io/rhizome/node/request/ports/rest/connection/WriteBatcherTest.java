@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ports.rest.connection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.LastHttpContent;
+import org.junit.jupiter.api.Test;
+
+class WriteBatcherTest {
+  private int flushes;
+
+  /** A connection whose client reads nothing. */
+  private final EmbeddedChannel channel =
+      new EmbeddedChannel(
+          new ChannelOutboundHandlerAdapter() {
+            @Override
+            public void write(ChannelHandlerContext context, Object part, ChannelPromise promise) {}
+
+            @Override
+            public void flush(ChannelHandlerContext context) {
+              flushes++;
+            }
+          },
+          new WriteBatcher());
+
+  private ChannelFuture send(int bytes) {
+    return channel
+        .pipeline()
+        .writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(new byte[bytes])));
+  }
+
+  @Test
+  void flushesThePartsOfOneRoundTogether() {
+    assertThat(send(10).isSuccess()).isTrue();
+    assertThat(send(20).isSuccess()).isTrue();
+    assertThat(channel.pipeline().writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT).isDone())
+        .isFalse();
+
+    channel.runPendingTasks();
+
+    assertThat(flushes).isEqualTo(1);
+  }
+
+  @Test
+  void stopsTheAnswerOfAClientThatReadsNothing() {
+    assertThat(send(WriteBatcher.MAX_UNCONFIRMED_BYTES).isSuccess()).isTrue();
+    assertThat(send(1).isDone()).isFalse();
+  }
+
+  @Test
+  void flushesConfirmedPartsBeforeItCloses() {
+    var unused =
+        channel.pipeline().write(new DefaultHttpContent(Unpooled.wrappedBuffer(new byte[1])));
+
+    unused = channel.close();
+
+    assertThat(flushes).isEqualTo(1);
+  }
+}
