@@ -57,10 +57,14 @@ public record ResponseOrigin(String node, String engine, String model) {
     return Optional.of(new ResponseOrigin(suffix.group(1), suffix.group(2), model));
   }
 
+  /** Returns whether a path is one of a stored response. */
+  public static boolean isStoredPath(String path) {
+    return path.startsWith("/v1/responses/") && PATH.matcher(path).matches();
+  }
+
   /** Returns the origin of the response that a path names. */
   public static Optional<ResponseOrigin> inPath(String path) {
-    Matcher stored = PATH.matcher(path);
-    return stored.matches() ? inId(stored.group(1)) : Optional.empty();
+    return isStoredPath(path) ? inId(PATH.matcher(path).replaceFirst("$1")) : Optional.empty();
   }
 
   /** Returns the origin of the response that a request names or continues. Reads the body. */

@@ -10,7 +10,7 @@ import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.SynchronizationContext;
+import io.rhizome.node.base.runtime.SerialContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -43,8 +43,7 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
   private final CallOptions options;
   private final Paths paths;
   private final Context context = Context.current();
-  private final SynchronizationContext serial =
-      new SynchronizationContext((thread, error) -> abort(error));
+  private final SerialContext serial = new SerialContext(this::abort);
 
   /** What the caller did so far, for the next path. Guarded by {@link #serial}. */
   private final List<Consumer<ClientCall<Q, R>>> history = new ArrayList<>();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines;
 
-import io.grpc.SynchronizationContext;
+import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.core.engines.AdaptedRequest;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineFailure.Kind;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Gives one request to the engines of this node, one after the other, until one begins to answer.
- * The state changes in the {@link SynchronizationContext} only.
+ * The state changes in the {@link SerialContext} only.
  */
 final class EngineAttempts implements StreamHandle {
   private static final Logger log = LoggerFactory.getLogger(EngineAttempts.class);
@@ -38,9 +38,8 @@ final class EngineAttempts implements StreamHandle {
   private final Requester requester;
   private final EngineAdapter adapter;
   private final EngineListener reply;
-  private final SynchronizationContext context =
-      new SynchronizationContext(
-          (thread, error) -> log.error("unexpected error in an engine attempt", error));
+  private final SerialContext context =
+      new SerialContext(error -> log.error("unexpected error in an engine attempt", error));
 
   private StreamHandle current = StreamHandle.NONE;
   private @Nullable EngineFailure failed;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines;
 
-import io.grpc.SynchronizationContext;
+import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineFailure.Kind;
@@ -57,9 +57,8 @@ final class EngineQueue {
   private final Set<Run> runs = new LinkedHashSet<>();
 
   /** Carries out decisions in order. A send that fails at once does not recurse into the next. */
-  private final SynchronizationContext decisions =
-      new SynchronizationContext(
-          (thread, error) -> log.error("unexpected error in the queue of an engine", error));
+  private final SerialContext decisions =
+      new SerialContext(error -> log.error("unexpected error in the queue of an engine", error));
 
   /** The number of {@link #runs} whose answer has begun. */
   private int answering;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ingress;
 
-import io.grpc.SynchronizationContext;
 import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.protocol.MalformedException;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Answers one request at a {@link TaskRoute} by a model that nodes run themselves. The JSON of an
  * answer can be several times the tensors' size, so it is written in pieces, as the client takes
- * them. All state changes in the {@link SynchronizationContext}.
+ * them. All state changes in the {@link SerialContext}.
  */
 final class TaskRun implements Reply, StreamHandle {
   private static final Logger log = LoggerFactory.getLogger(TaskRun.class);
@@ -42,8 +42,7 @@ final class TaskRun implements Reply, StreamHandle {
   private final TaskRequest task;
   private final DeferredCall running = new DeferredCall();
   private final InFlightBytes.Hold hold;
-  private final SynchronizationContext context =
-      new SynchronizationContext((thread, error) -> onDefect(error));
+  private final SerialContext context = new SerialContext(this::onDefect);
 
   /** The receiver of the answer; null once the request has ended. */
   private @Nullable StreamReply reply;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
-import io.grpc.SynchronizationContext;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
@@ -32,8 +32,8 @@ import org.slf4j.MDC;
  * Executes one request. A {@link DispatchDriver} starts local and remote attempts, and the client
  * receives exactly one outcome. Subclasses implement the attempts and the reply.
  *
- * <p>All state is confined to the {@link SynchronizationContext}, which runs one task at a time on
- * the threads that deliver events.
+ * <p>All state is confined to the {@link SerialContext}, which runs one task at a time on the
+ * threads that deliver events.
  */
 abstract class RequestExecution implements DispatchDriver.Port {
   private static final Logger log = LoggerFactory.getLogger(RequestExecution.class);
@@ -44,8 +44,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
 
   final ServingContext node;
   final Tracing.@Nullable Span span;
-  final SynchronizationContext context =
-      new SynchronizationContext((thread, error) -> onDefect(error));
+  final SerialContext context = new SerialContext(this::onDefect);
   final LoadDomain domain;
   private final Timers timers;
   private final Runnable release;

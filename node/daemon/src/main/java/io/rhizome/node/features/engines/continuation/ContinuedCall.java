@@ -2,7 +2,7 @@
 package io.rhizome.node.features.engines.continuation;
 
 import com.linecorp.armeria.common.util.Exceptions;
-import io.grpc.SynchronizationContext;
+import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.core.engines.AdaptedRequest;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineFailure;
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lets one engine continue an answer. The head waits for the first new event, so until then another
- * engine can still be asked. The state changes in the {@link SynchronizationContext} only.
+ * engine can still be asked. The state changes in the {@link SerialContext} only.
  */
 public final class ContinuedCall implements StreamHandle {
   private static final Logger log = LoggerFactory.getLogger(ContinuedCall.class);
@@ -35,8 +35,7 @@ public final class ContinuedCall implements StreamHandle {
   private final boolean large;
   private final Requester requester;
   private final EngineListener reply;
-  private final SynchronizationContext context =
-      new SynchronizationContext((thread, error) -> onDefect(error));
+  private final SerialContext context = new SerialContext(this::onDefect);
   private final Queue<byte[]> chunks = new ArrayDeque<>();
   private Runnable cancelCount = () -> {};
   private @Nullable Attempt attempt;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines.translate;
 
-import io.grpc.SynchronizationContext;
 import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineFailure.Kind;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * and read only as fast as the receiver takes it. Any other answer is collected first, so that
  * another engine can still be tried if it is unusable.
  *
- * <p>The state changes in the {@link SynchronizationContext} only.
+ * <p>The state changes in the {@link SerialContext} only.
  */
 final class TranslatedReply implements EngineListener, StreamHandle {
   private static final Logger log = LoggerFactory.getLogger(TranslatedReply.class);
@@ -43,8 +43,7 @@ final class TranslatedReply implements EngineListener, StreamHandle {
   private final Requester requester;
   private final ParserThreads threads;
   private final EngineListener reply;
-  private final SynchronizationContext context =
-      new SynchronizationContext((thread, error) -> onDefect(error));
+  private final SerialContext context = new SerialContext(this::onDefect);
   private final DeferredCall engine = new DeferredCall();
   private final EventReader events = new EventReader();
   private final Queue<byte[]> chunks = new ArrayDeque<>();

@@ -11,10 +11,10 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.SynchronizationContext;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.mesh.Lane;
 import io.rhizome.node.core.mesh.MeshChannels;
@@ -131,8 +131,8 @@ public final class CommandRelay extends CommandRelayServiceGrpc.CommandRelayServ
   private final class Command extends ClientCall.Listener<byte[]>
       implements StreamObserver<RelayCommandRequest> {
     private final ServerCallStreamObserver<RelayCommandResponse> client;
-    private final SynchronizationContext events =
-        new SynchronizationContext((thread, failure) -> end(Status.fromThrowable(failure)));
+    private final SerialContext events =
+        new SerialContext(failure -> end(Status.fromThrowable(failure)));
     private @Nullable RelayedCall named;
     private @Nullable ClientCall<byte[], byte[]> target;
     private boolean awaitsRequest = true;

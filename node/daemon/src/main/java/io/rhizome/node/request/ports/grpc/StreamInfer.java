@@ -6,10 +6,10 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
-import io.grpc.SynchronizationContext;
 import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RequestHead;
@@ -59,7 +59,7 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
     return new Stream(call, headers);
   }
 
-  /** A stream of requests, whose state changes in its {@link SynchronizationContext} only. */
+  /** A stream of requests, whose state changes in its {@link SerialContext} only. */
   private final class Stream extends ServerCall.Listener<byte[]> {
     private final ServerCall<byte[], InputStream> call;
     private final Metadata headers;
@@ -70,8 +70,7 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
     /** Bounded, because a request reads from its engine only as its parts are sent. */
     private final Queue<Part> parts = new ArrayDeque<>();
 
-    private final SynchronizationContext context =
-        new SynchronizationContext((thread, error) -> onDefect(error));
+    private final SerialContext context = new SerialContext(this::onDefect);
     private boolean halfClosed;
     private boolean closed;
 

@@ -54,12 +54,18 @@ final class EngineEndpoint implements HttpService {
     return answer.response();
   }
 
+  /** Returns a request's path without a trailing slash. */
+  static String path(ServiceRequestContext ctx) {
+    String path = ctx.path();
+    return path.endsWith("/") ? path.substring(0, path.length() - 1) : path;
+  }
+
   /** An id without an origin leads to no engine, unless a body names the model. */
   private static boolean namesUnknownResponse(ServiceRequestContext ctx) {
-    String path = ctx.path().replaceFirst("/$", "");
+    String path = path(ctx);
     boolean bodiless =
         ctx.method() != HttpMethod.POST
-            || (ResponseOrigin.PATH.matcher(path).matches()
+            || (ResponseOrigin.isStoredPath(path)
                 && ctx.request().headers().contentLength() <= 0
                 && !ctx.request().headers().contains("transfer-encoding"));
     return bodiless && ResponseOrigin.inPath(path).isEmpty();

@@ -10,7 +10,7 @@ import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.common.stream.ClosedStreamException;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.grpc.SynchronizationContext;
+import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.core.engines.EngineRequest;
@@ -33,7 +33,6 @@ import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.text.Excerpt;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -44,7 +43,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A request for an engine, and the answer on its way to the client. All state is touched in its
- * {@link SynchronizationContext} only.
+ * {@link SerialContext} only.
  */
 final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   private static final Logger log = LoggerFactory.getLogger(LanguageModelCall.class);
@@ -58,13 +57,9 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   /** Proxies close connections on which nothing came for a minute, some after half of that. */
   private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  /** The headers that are forwarded between clients and engines. */
+  /** The headers that are forwarded between clients and engines, besides four families. */
   private static final Set<String> PASSED =
       Set.of("content-type", "accept", "retry-after", "request-id", "x-request-id");
-
-  /** Prefixes of further forwarded headers. */
-  private static final List<String> PASSED_FAMILIES =
-      List.of("openai-", "anthropic-", "x-ratelimit-", "rhizome-");
 
   private final EngineEndpoint endpoint;
   private final InferEndpoint.Dependencies parts;
@@ -73,8 +68,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   private final String path;
   private final ApiRoute route;
   private final HttpResponseWriter out = HttpResponse.streaming();
-  private final SynchronizationContext context =
-      new SynchronizationContext((thread, error) -> onDefect(error));
+  private final SerialContext context = new SerialContext(this::onDefect);
   private final Timers timers;
   private Cancellable timer = () -> {};
   private AnswerRelay relay;
@@ -97,7 +91,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
     this.ctx = ctx;
     this.headers = headers;
     this.timers = parts.threads().loops().timers();
-    String asked = ctx.path().replaceFirst("/$", "");
+    String asked = EngineEndpoint.path(ctx);
     // llama.cpp has chats at both paths, other engines only at the longer one.
     this.path =
         TaskRoute.OTHER_RERANK_PATHS.contains(asked)
@@ -235,7 +229,11 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   }
 
   private static boolean isPassed(String header) {
-    return PASSED.contains(header) || PASSED_FAMILIES.stream().anyMatch(header::startsWith);
+    return PASSED.contains(header)
+        || header.startsWith("openai-")
+        || header.startsWith("anthropic-")
+        || header.startsWith("x-ratelimit-")
+        || header.startsWith("rhizome-");
   }
 
   /** Sends keep-alive lines while the response waits for an engine. */
@@ -255,8 +253,13 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
 
   @Override
   public void onHead(int status, Map<String, String> engineHeaders) {
-    Map<String, String> passed = new HashMap<>(engineHeaders);
-    passed.keySet().removeIf(name -> !isPassed(name));
+    Map<String, String> passed = new HashMap<>();
+    engineHeaders.forEach(
+        (name, value) -> {
+          if (isPassed(name)) {
+            passed.put(name, value);
+          }
+        });
     String weights = passed.get(StreamReply.WEIGHTS);
     context.execute(
         () -> {
