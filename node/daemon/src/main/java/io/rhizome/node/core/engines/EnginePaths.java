@@ -2,6 +2,7 @@
 package io.rhizome.node.core.engines;
 
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -79,26 +80,40 @@ public final class EnginePaths {
   private static final Pattern EMBEDDING =
       Pattern.compile("/(v1|api)/(engines/[^/]+/)?(embed|embeddings|pooling)(\\?.*)?");
 
-  private static final Pattern TEXT =
-      Pattern.compile(
-          "(/api/(chat|generate)|/completion|/infill|(/v1)?/chat/completions|/v1/(completions|messages|responses))(\\?.*)?");
+  /** The paths of chats and completions. Most requests have one, and so need no pattern. */
+  private static final Set<String> TEXT =
+      Set.of(
+          "/api/chat",
+          "/api/generate",
+          "/completion",
+          "/infill",
+          "/chat/completions",
+          "/v1/chat/completions",
+          "/v1/completions",
+          "/v1/messages",
+          "/v1/responses");
 
   private EnginePaths() {}
 
   /** Returns whether a request asks for vectors, which only equal weights make comparable. */
   public static boolean embeds(EngineRequest request) {
-    return EMBEDDING.matcher(request.path()).matches();
+    return !generatesText(request) && EMBEDDING.matcher(request.path()).matches();
   }
 
   /** Returns whether a request asks for a chat or a completion. */
   public static boolean generatesText(EngineRequest request) {
-    return TEXT.matcher(request.path()).matches();
+    return TEXT.contains(withoutQuery(request));
   }
 
   /** Returns whether a request needs a slot of the engine. */
   public static boolean runsModel(EngineRequest request) {
     return request.method().equals("POST")
-        && !WITHOUT_MODEL.matcher(request.path().split("\\?", 2)[0]).matches();
+        && (generatesText(request) || !WITHOUT_MODEL.matcher(withoutQuery(request)).matches());
+  }
+
+  private static String withoutQuery(EngineRequest request) {
+    int query = request.path().indexOf('?');
+    return query < 0 ? request.path() : request.path().substring(0, query);
   }
 
   /**
@@ -106,7 +121,9 @@ public final class EnginePaths {
    * node of the engine decides whether it is allowed.
    */
   public static boolean isOpenAi(String path) {
-    return OPEN.matcher(path).matches() && !CLOSED.matcher(path).matches();
+    return TEXT.contains(path)
+        ? path.startsWith("/v1/")
+        : OPEN.matcher(path).matches() && !CLOSED.matcher(path).matches();
   }
 
   /**
@@ -122,7 +139,7 @@ public final class EnginePaths {
         && (!QUERY.matcher(parts[1]).matches() || OVERRIDE.matcher(parts[1]).find())) {
       return false;
     }
-    boolean stored = ResponseOrigin.PATH.matcher(path).matches() && !path.endsWith("/cancel");
+    boolean stored = ResponseOrigin.isStoredPath(path) && !path.endsWith("/cancel");
     if (request.method().equals("GET")) {
       return stored || METADATA.matcher(path).matches();
     }

@@ -122,7 +122,7 @@ public final class JsonRequestBody implements RequestBody {
       throw new MalformedException("the body has more than one JSON value");
     }
     if (usage == null) {
-      String options = "\"%s\":{%s}%s".formatted(STREAM_OPTIONS, USAGE_MEMBER, comma);
+      String options = "\"" + STREAM_OPTIONS + "\":{" + USAGE_MEMBER + "}" + comma;
       usage = new Usage(false, first, first, options);
     }
     return new JsonRequestBody(bytes, model, stream, usage);

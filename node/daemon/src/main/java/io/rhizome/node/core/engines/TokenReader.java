@@ -123,7 +123,7 @@ public final class TokenReader {
   /** Reads the next bytes of the answer. */
   public void read(byte[] chunk) {
     // No byte of a UTF-8 sequence is an ASCII character, so the text needs no decoding.
-    for (int at = 0; at < chunk.length; at++) {
+    for (int at = skipTextEvent(chunk); at < chunk.length; at++) {
       if (state == State.STRING) {
         at = readText(chunk, at);
       }
@@ -131,6 +131,23 @@ public final class TokenReader {
         read((char) (chunk[at] & 0xff));
       }
     }
+  }
+
+  /**
+   * Returns the length of the chunk's first line if that is a whole event that cannot have a count,
+   * and else 0. Nearly all events of a stream are such, and searching them is far cheaper.
+   */
+  private int skipTextEvent(byte[] chunk) {
+    if (state != State.LINE_START || prefixLength > 0) {
+      return 0;
+    }
+    String text = new String(chunk, StandardCharsets.ISO_8859_1);
+    return !text.startsWith(EVENT_DATA)
+            || text.contains("tokens")
+            || text.contains("eval_count")
+            || text.contains("background")
+        ? 0
+        : text.indexOf('\n') + 1;
   }
 
   /**

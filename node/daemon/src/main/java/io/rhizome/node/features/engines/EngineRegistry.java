@@ -666,8 +666,12 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
       open = keeping.isEmpty() ? open : keeping;
     }
     EngineChoice choice = new EngineChoice(open, requester.prompt());
+    // The needs choose among engines, so the body is not read for the only one.
+    boolean mayDecline = !request.insists() && isServedByPeer(model);
     RequestNeeds needs =
-        EnginePaths.runsModel(request) ? RequestNeeds.of(request.body()) : RequestNeeds.NONE;
+        EnginePaths.runsModel(request) && (mayDecline || open.size() > 1)
+            ? RequestNeeds.of(request.body())
+            : RequestNeeds.NONE;
     // The needs are an estimate, and some engines shorten a prompt. So they only set the order.
     List<Offer> ordered =
         choice.ordered().stream()
@@ -675,7 +679,7 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
             .toList();
     Offer first = ordered.get(0);
     String objection = needs.objection(first.model());
-    if (!objection.isEmpty() && !request.insists() && isServedByPeer(model)) {
+    if (!objection.isEmpty() && mayDecline) {
       return EngineFailure.declined("the engine", model, objection).report(reply);
     }
     EngineAttempts attempts =
@@ -725,10 +729,17 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
 
   private boolean isServedByPeer(String model) {
     MembershipView members = ports.membership().get();
-    return members.members().values().stream()
-        .filter(member -> member.status().usable() && !member.id().equals(members.self()))
-        .flatMap(member -> member.state().models().stream())
-        .anyMatch(held -> held.model().equals(model) && held.state().isServed());
+    for (Member member : members.members().values()) {
+      for (Residency held : member.state().models()) {
+        if (held.model().equals(model)
+            && held.state().isServed()
+            && member.status().usable()
+            && !member.id().equals(members.self())) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   /** The engines that serve a model, the one that answers soonest first. */

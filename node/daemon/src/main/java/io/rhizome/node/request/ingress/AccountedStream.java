@@ -63,7 +63,7 @@ final class AccountedStream implements StreamReply {
     this.trial = trial;
     this.reply = reply;
     EngineRequest message = inbound.message();
-    this.namesStoredResponse = ResponseOrigin.PATH.matcher(message.path()).matches();
+    this.namesStoredResponse = ResponseOrigin.isStoredPath(message.path());
     // The size of a form's files says nothing about tokens.
     int promptBytes =
         RequestBody.isForm(message.headers()) ? 0 : PromptSize.textBytes(message.body());

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 
 /**
  * Reads the {@link Prompt} of a request in the API of OpenAI, Anthropic or Ollama.
@@ -23,8 +22,9 @@ import java.util.regex.Pattern;
  * <p>Takes time linear in the body, so a large one must be read off the event loops. Thread-safe.
  */
 public final class PromptReader {
-  private static final Pattern GENERATING_PATH =
-      Pattern.compile("[^?]*/(completions?|messages|responses|chat|generate)(\\?.*)?");
+  /** The last segments of the paths that generate text. */
+  private static final Set<String> GENERATING =
+      Set.of("completion", "completions", "messages", "responses", "chat", "generate");
 
   private static final List<String> FIELDS =
       List.of("tools", "system", "instructions", "context", "messages", "input", "prompt");
@@ -44,9 +44,13 @@ public final class PromptReader {
 
   /** Returns the prompt of a tenant's request; {@link Prompt#NONE} if it generates no text. */
   public Prompt read(EngineRequest request, String tenant) {
-    return GENERATING_PATH.matcher(request.path()).matches()
-        ? read(request.body(), tenant)
-        : Prompt.NONE;
+    return isGenerating(request.path()) ? read(request.body(), tenant) : Prompt.NONE;
+  }
+
+  private static boolean isGenerating(String path) {
+    int query = path.indexOf('?');
+    int end = query < 0 ? path.length() : query;
+    return GENERATING.contains(path.substring(path.lastIndexOf('/', end) + 1, end));
   }
 
   /** Returns the prompt in a body; {@link Prompt#NONE} if it has none or is not JSON. */

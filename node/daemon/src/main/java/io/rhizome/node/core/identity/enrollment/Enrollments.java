@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +29,9 @@ public final class Enrollments implements EnrolledMembers {
   private final PolicySnapshot policy;
   private final SortedMap<NodeId, Roster.Entry> nodes = new TreeMap<>();
   private final SortedMap<NodeId, Roster.Entry> operators = new TreeMap<>();
+
+  /** Null until it is first asked for. Each chat needs it, to hash its prompt. */
+  private volatile @Nullable Bytes meshKey;
 
   private Enrollments(PolicySnapshot policy) {
     this.policy = policy;
@@ -121,10 +125,15 @@ public final class Enrollments implements EnrolledMembers {
 
   /** The key that seals gossip, 32 bytes. */
   public Optional<Bytes> meshKey() {
-    ResourceKey key = EnrollmentKind.MESH_KEY.only();
-    return policy
-        .get(key.kind(), key.name())
-        .map(resource -> MeshKeyBody.parse(key, resource.body()));
+    if (meshKey == null) {
+      ResourceKey key = EnrollmentKind.MESH_KEY.only();
+      meshKey =
+          policy
+              .get(key.kind(), key.name())
+              .map(resource -> MeshKeyBody.parse(key, resource.body()))
+              .orElse(null);
+    }
+    return Optional.ofNullable(meshKey);
   }
 
   /** The policy version that last changed the mesh key. */

@@ -22,9 +22,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -34,10 +32,9 @@ import org.jspecify.annotations.Nullable;
  * Stands between a stream of text and its client, and makes the request that continues the stream.
  * Not thread-safe.
  *
- * <p>Text passes unparsed, and its bytes are kept. They are read after a break, or when they grow
- * too many, since the text in them is fifty times smaller. The client gets only whole events. The
- * events that close an answer are held back until its last one has come, so a stream always breaks
- * within its text.
+ * <p>Text passes unparsed, and its bytes are kept. They are read after a break, or when reading
+ * more at once would delay the event loop. The client gets only whole events. The events that close
+ * an answer are held back until its last one has come, so a stream always breaks within its text.
  */
 public final class KeptAnswer implements Continuation {
   /** The request header that turns continuing off, with the value {@code false}. */
@@ -57,9 +54,6 @@ public final class KeptAnswer implements Continuation {
   /** Memory is reserved in these steps, and not for each token. */
   private static final int STEP_BYTES = 8 << 10;
 
-  /** The memory of a kept chunk besides its bytes. */
-  private static final int CHUNK_OVERHEAD_BYTES = 24;
-
   private static final String NOTE = ": " + StreamReply.WEIGHTS + " ";
   private static final byte[] NOTHING = {};
   private static final ObjectMapper JSON = new ObjectMapper(JsonRequestBody.JSON.copy());
@@ -68,12 +62,11 @@ public final class KeptAnswer implements Continuation {
   private final EngineRequest request;
   private final InFlightBytes budget;
   private final InFlightBytes.Hold hold;
-  private final List<byte[]> unread = new ArrayList<>();
   private final StringBuilder held = new StringBuilder();
   private EventSplitter events;
   private State state = State.OPAQUE;
   private String weights = "";
-  private int unreadBytes;
+  private PackedChunks unread = new PackedChunks();
   private long reservedBytes;
 
   /** Null until the request and the first events are read. */
@@ -156,10 +149,15 @@ public final class KeptAnswer implements Continuation {
       giveUp(Outcome.TOO_LONG, "an event is too long to keep");
     }
     if (state == State.UNWATCHED || state == State.COMPLETE) {
-      return held.isEmpty() ? whole : afterHeld(whole);
+      return afterHeld(whole);
     }
     String text = new String(whole, StandardCharsets.ISO_8859_1);
-    if (state != State.OPEN || !held.isEmpty() || api.mayEnd(text) || text.contains(NOTE)) {
+    boolean plain = state == State.OPEN && !text.contains(NOTE);
+    if (plain && api.endsWell(text)) {
+      state = State.COMPLETE;
+      return afterHeld(whole);
+    }
+    if (!plain || !held.isEmpty() || api.mayEnd(text)) {
       return inspect(whole);
     }
     keep(whole);
@@ -172,6 +170,9 @@ public final class KeptAnswer implements Continuation {
   }
 
   private byte[] afterHeld(byte[] more) {
+    if (held.isEmpty()) {
+      return more;
+    }
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     all.writeBytes(held.toString().getBytes(UTF_8));
     all.writeBytes(more);
@@ -225,16 +226,15 @@ public final class KeptAnswer implements Continuation {
       return;
     }
     unread.add(whole);
-    unreadBytes += whole.length + CHUNK_OVERHEAD_BYTES;
     // Unread bytes leave half of the budget to texts.
-    if (unreadBytes > MAX_UNREAD_BYTES || !reserve(budget.limit() / 2)) {
+    if (unread.unpackedBytes() > MAX_UNREAD_BYTES || !reserve(budget.limit() / 2)) {
       read();
     }
   }
 
   /** Fits the reservation to what is kept. It grows only while less than a limit is in use. */
   private boolean reserve(long limit) {
-    long bytes = unreadBytes + (progress == null ? 0 : 2L * progress.textLength());
+    long bytes = unread.memoryBytes() + (progress == null ? 0 : 2L * progress.textLength());
     long missing = (bytes / STEP_BYTES + 1) * STEP_BYTES - reservedBytes;
     if (missing > 0 && (budget.held() >= limit || !hold.grow(missing))) {
       return false;
@@ -250,7 +250,7 @@ public final class KeptAnswer implements Continuation {
   private void read() {
     AnswerProgress known = progress == null ? readRequest() : progress;
     progress = known;
-    for (byte[] whole : unread) {
+    for (byte[] whole : unread.unpack()) {
       for (TextEvent event : TextEvent.readAll(api, whole)) {
         switch (event.role()) {
           case FILLER -> {}
@@ -262,8 +262,7 @@ public final class KeptAnswer implements Continuation {
         }
       }
     }
-    unread.clear();
-    unreadBytes = 0;
+    unread = new PackedChunks();
     if (known.textLength() > MAX_TEXT_CHARACTERS || !reserve(budget.limit())) {
       giveUp(Outcome.TOO_LONG, "its text is too long to keep");
     }
@@ -384,8 +383,7 @@ public final class KeptAnswer implements Continuation {
 
   @Override
   public void close() {
-    unread.clear();
-    unreadBytes = 0;
+    unread = new PackedChunks();
     hold.close();
   }
 }

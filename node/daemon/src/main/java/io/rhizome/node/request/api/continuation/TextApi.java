@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.api.continuation;
 
+import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** The paths whose streams can be continued, and where their events have the text. */
 public enum TextApi {
@@ -14,6 +14,7 @@ public enum TextApi {
   OLLAMA_CHAT("/api/chat", "/message", "content"),
   OLLAMA_GENERATE("/api/generate", "", "response");
 
+  private static final String DONE = "data: [DONE]\n\n";
   private static final List<String> OPENAI_ENDS =
       List.of("\"error\"", "[DONE]", "\"finish_reason\":\"", "\"finish_reason\": \"");
   private static final List<String> ANTHROPIC_ENDS = List.of("\"error\"", "_stop", "message_delta");
@@ -21,12 +22,15 @@ public enum TextApi {
       List.of("\"error\"", "\"done\":true", "\"done\": true");
 
   private final String path;
-  private final String textParent;
+
+  @SuppressWarnings("ImmutableEnumChecker") // Jackson's pointers are immutable.
+  private final JsonPointer textParent;
+
   private final String textField;
 
   TextApi(String path, String textParent, String textField) {
     this.path = path;
-    this.textParent = textParent;
+    this.textParent = JsonPointer.compile(textParent);
     this.textField = textField;
   }
 
@@ -34,7 +38,12 @@ public enum TextApi {
   public static Optional<TextApi> of(String path) {
     int query = path.indexOf('?');
     String bare = query < 0 ? path : path.substring(0, query);
-    return Stream.of(values()).filter(api -> api.path.equals(bare)).findFirst();
+    for (TextApi api : values()) {
+      if (api.path.equals(bare)) {
+        return Optional.of(api);
+      }
+    }
+    return Optional.empty();
   }
 
   public String path() {
@@ -53,6 +62,16 @@ public enum TextApi {
 
   public String textField() {
     return textField;
+  }
+
+  /**
+   * Returns true if these events surely complete their stream without a fault. It parses nothing.
+   */
+  boolean endsWell(String events) {
+    return (this == CHAT || this == COMPLETION)
+        && (events.endsWith("\n\n" + DONE) || events.equals(DONE))
+        && !events.contains("error")
+        && !events.contains("abort");
   }
 
   /** Returns false if these events surely do not end their stream. It parses nothing. */

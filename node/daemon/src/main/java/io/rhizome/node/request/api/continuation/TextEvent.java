@@ -8,11 +8,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.core.engines.JsonRequestBody;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.StringJoiner;
 
 /**
  * One whole event of a stream of text.
@@ -53,21 +53,25 @@ public record TextEvent(TextApi api, Role role, String raw, ObjectNode json) {
 
   /** Reads whole events. A last one may lack its line ends. */
   public static List<TextEvent> readAll(TextApi api, byte[] events) {
-    String end = api.isOllama() ? "(?<=\n)" : "(?<=\n\r?\n)";
-    return Stream.of(new String(events, UTF_8).split(end))
-        .filter(raw -> !raw.isEmpty())
-        .map(raw -> read(api, raw))
-        .toList();
+    String text = new String(events, UTF_8);
+    List<TextEvent> all = new ArrayList<>();
+    int start = 0;
+    for (int end = text.indexOf('\n') + 1; end > 0; end = text.indexOf('\n', end) + 1) {
+      if (api.isOllama()
+          || text.startsWith("\n\n", end - 2)
+          || text.startsWith("\n\r\n", end - 3)) {
+        all.add(read(api, text.substring(start, end)));
+        start = end;
+      }
+    }
+    if (start < text.length()) {
+      all.add(read(api, text.substring(start)));
+    }
+    return all;
   }
 
   private static TextEvent read(TextApi api, String raw) {
-    String data =
-        api.isOllama()
-            ? raw.strip()
-            : raw.lines()
-                .filter(line -> line.startsWith(DATA))
-                .map(line -> line.substring(DATA.length()).strip())
-                .collect(Collectors.joining("\n"));
+    String data = api.isOllama() ? raw.strip() : data(raw);
     if (data.isEmpty() || data.equals("[DONE]")) {
       return new TextEvent(
           api, data.isEmpty() ? Role.FILLER : Role.LAST, raw, JSON.createObjectNode());
@@ -75,6 +79,17 @@ public record TextEvent(TextApi api, Role role, String raw, ObjectNode json) {
     return parse(data) instanceof ObjectNode json
         ? new TextEvent(api, role(api, json), raw, json)
         : new TextEvent(api, Role.OTHER, raw, JSON.createObjectNode());
+  }
+
+  /** Joins the data lines of a server-sent event. */
+  private static String data(String raw) {
+    StringJoiner data = new StringJoiner("\n");
+    for (String line : raw.replace('\r', '\n').split("\n", -1)) {
+      if (line.startsWith(DATA)) {
+        data.add(line.substring(DATA.length()).strip());
+      }
+    }
+    return data.toString();
   }
 
   private static JsonNode parse(String data) {
@@ -98,7 +113,7 @@ public record TextEvent(TextApi api, Role role, String raw, ObjectNode json) {
   }
 
   private static Role openAiRole(TextApi api, JsonNode json) {
-    return switch (json.at("/choices/0/finish_reason").asText("")) {
+    return switch (json.path("choices").path(0).path("finish_reason").asText("")) {
       case "abort", "error" -> Role.ABORT;
       case "" ->
           json.path("choices").isEmpty() && json.hasNonNull("usage")

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.api.openai;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import io.rhizome.node.core.engines.JsonRequestBody;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Undoes what {@code include_usage} changes in a stream, for a client that did not ask for it. */
 final class AddedUsage {
-  private static final ObjectMapper JSON = new ObjectMapper(JsonRequestBody.JSON.copy());
+  private static final String USAGE = "\"usage\"";
   private static final String DATA = "data:";
 
   /** Ollama adds this to each event of a completion. */
@@ -22,6 +23,15 @@ final class AddedUsage {
   private static final Pattern TIMINGS = Pattern.compile(",\"timings\":\\{[^{}]*+}");
 
   private AddedUsage() {}
+
+  /** Returns false if these events surely have no usage. OpenAI and vLLM give each token a null. */
+  static boolean mayBeIn(String events) {
+    int at = events.indexOf(USAGE);
+    while (at >= 0 && events.startsWith(":null", at + USAGE.length())) {
+      at = events.indexOf(USAGE, at + 1);
+    }
+    return at >= 0;
+  }
 
   /** Joins whole server-sent events, without the usage. */
   static String remove(List<String> events) {
@@ -42,14 +52,29 @@ final class AddedUsage {
 
   /** Returns whether an event of a chat or completion contains only usage. */
   private static boolean isUsage(String event) {
-    if (!event.startsWith(DATA) || !event.contains("\"usage\"")) {
+    if (!event.startsWith(DATA) || !mayBeIn(event)) {
       return false;
     }
-    try {
-      JsonNode chunk = JSON.readTree(event.substring(DATA.length()));
-      return chunk.path("usage").isObject()
-          && chunk.path("choices").isArray()
-          && chunk.path("choices").isEmpty();
+    byte[] bytes = event.getBytes(StandardCharsets.ISO_8859_1);
+    boolean hasUsage = false;
+    boolean lacksChoices = false;
+    try (JsonParser parser =
+        JsonRequestBody.JSON.createParser(bytes, DATA.length(), bytes.length - DATA.length())) {
+      parser.nextToken();
+      while (parser.nextToken() == JsonToken.FIELD_NAME) {
+        String name = parser.currentName();
+        JsonToken value = parser.nextToken();
+        hasUsage |= name.equals("usage") && value == JsonToken.START_OBJECT;
+        if (name.equals("choices")) {
+          lacksChoices =
+              value == JsonToken.START_ARRAY && parser.nextToken() == JsonToken.END_ARRAY;
+          if (!lacksChoices) {
+            return false;
+          }
+        }
+        parser.skipChildren();
+      }
+      return hasUsage && lacksChoices;
     } catch (IOException e) {
       return false;
     }

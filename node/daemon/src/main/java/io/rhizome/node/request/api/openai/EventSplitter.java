@@ -18,7 +18,6 @@ public final class EventSplitter {
   private static final int END_BYTES = 4;
 
   private static final byte[] NOTHING = {};
-  private static final String USAGE = "\"usage\"";
 
   private final boolean eventPerLine;
   private final boolean withoutUsage;
@@ -52,7 +51,7 @@ public final class EventSplitter {
       inEvent = false;
     }
     if (end > 0 || heldBytes == 0) {
-      held = Arrays.copyOfRange(bytes, end, length);
+      held = end == length ? NOTHING : Arrays.copyOfRange(bytes, end, length);
     }
     heldBytes = length - end;
     byte[] whole = end == bytes.length ? bytes : Arrays.copyOf(bytes, end);
@@ -104,14 +103,15 @@ public final class EventSplitter {
   }
 
   private byte[] dropUsage(byte[] events) {
-    if (!new String(events, StandardCharsets.ISO_8859_1).contains(USAGE)) {
+    String text = new String(events, StandardCharsets.ISO_8859_1);
+    if (!AddedUsage.mayBeIn(text)) {
       return events;
     }
     List<String> split = new ArrayList<>();
     int start = 0;
-    for (int end = 1; end <= events.length; end++) {
+    for (int end = text.indexOf('\n') + 1; end > 0; end = text.indexOf('\n', end) + 1) {
       if (isEnd(events, end)) {
-        split.add(new String(events, start, end - start, StandardCharsets.ISO_8859_1));
+        split.add(text.substring(start, end));
         start = end;
       }
     }

@@ -38,11 +38,13 @@ public final class BodyUnpacker implements AutoCloseable {
   public BodyUnpacker(RequestHeaders headers, ByteBufAllocator buffers) {
     String encoding = encoding(headers);
     this.decoder =
-        DECODERS.stream()
-            .filter(known -> known.encodingHeaderValue().equals(encoding))
-            .findFirst()
-            .map(known -> known.newDecoder(buffers, 0))
-            .orElse(null);
+        encoding.equals(PLAIN)
+            ? null
+            : DECODERS.stream()
+                .filter(known -> known.encodingHeaderValue().equals(encoding))
+                .findFirst()
+                .map(known -> known.newDecoder(buffers, 0))
+                .orElse(null);
   }
 
   private static String encoding(RequestHeaders headers) {

@@ -43,6 +43,9 @@ final class OriginGuard implements DecoratingHttpServiceFunction {
   private final boolean loopback;
   private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
+  /** The authority that passed last. Clients repeat theirs, so it is rarely parsed. */
+  private volatile @Nullable String lastKnown;
+
   private OriginGuard(List<String> origins, boolean loopback) {
     this.origins = List.copyOf(origins);
     this.loopback = loopback;
@@ -72,7 +75,7 @@ final class OriginGuard implements DecoratingHttpServiceFunction {
     RequestHeaders headers = request.headers();
     String authority = headers.authority();
     boolean local = loopback && PortAuthenticator.isLoopback(ctx.remoteAddress());
-    if (local && authority != null && !isKnownHost(host("//" + authority))) {
+    if (local && authority != null && !isKnownAuthority(authority)) {
       return refuse(
           ctx,
           "no node is called %s here; call it as localhost or 127.0.0.1, or name the origin in http.corsOrigins"
@@ -101,6 +104,17 @@ final class OriginGuard implements DecoratingHttpServiceFunction {
     return origins.contains("*")
         || origins.stream().anyMatch(origin::equalsIgnoreCase)
         || (local && isLoopback(host(origin)));
+  }
+
+  private boolean isKnownAuthority(String authority) {
+    if (authority.equals(lastKnown)) {
+      return true;
+    }
+    boolean known = isKnownHost(host("//" + authority));
+    if (known) {
+      lastKnown = authority;
+    }
+    return known;
   }
 
   private boolean isKnownHost(@Nullable String host) {

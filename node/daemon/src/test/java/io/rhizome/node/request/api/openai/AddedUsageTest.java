@@ -22,6 +22,14 @@ class AddedUsageTest {
   }
 
   @Test
+  void looksOnlyAtEventsWhoseUsageIsNotNull() {
+    String token = "data: {\"choices\":[{}],\"usage\":null}\n\n";
+
+    assertThat(AddedUsage.mayBeIn(token + token)).isFalse();
+    assertThat(AddedUsage.mayBeIn(token + "data: {\"usage\": {}}\n\n")).isTrue();
+  }
+
+  @Test
   void removesTheEmptyUsageThatOllamaAddsToEachEvent() {
     String usage = "\"usage\":{\"prompt_tokens\":0,\"completion_tokens\":0,\"total_tokens\":0}";
 
