@@ -13,6 +13,7 @@ import io.netty.handler.codec.http.HttpRequestEncoder;
 import io.netty.handler.codec.http.HttpResponseDecoder;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.NetUtil;
 import io.rhizome.node.base.outbound.HostResolver;
 import io.rhizome.node.base.runtime.EventLoops;
@@ -140,10 +141,10 @@ final class EngineConnections implements AutoCloseable {
     EngineConnection connection = new EngineConnection(channel, engine, ofLoop);
     channel.pipeline().addLast(new HttpResponseDecoder(), connection);
     if (engine.secure()) {
-      SslContext context = Objects.requireNonNull(tls);
-      channel
-          .pipeline()
-          .addFirst(context.newHandler(channel.alloc(), engine.host(), engine.port()));
+      SslHandler handler =
+          Objects.requireNonNull(tls).newHandler(channel.alloc(), engine.host(), engine.port());
+      handler.setHandshakeTimeoutMillis(CONNECT_TIMEOUT_MILLIS);
+      channel.pipeline().addFirst(handler);
     }
     open.add(channel);
     return connection;

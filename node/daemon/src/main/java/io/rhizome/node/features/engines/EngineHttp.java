@@ -15,6 +15,8 @@ import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.StreamHandle;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HexFormat;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -106,7 +108,7 @@ final class EngineHttp implements AutoCloseable {
       message = message(engine, key, request);
     } catch (IllegalArgumentException e) {
       // Netty's own message may quote the key.
-      receiver.onUnsent(new IllegalArgumentException("a header or the path is not valid in HTTP"));
+      receiver.onUnsent(new IllegalArgumentException("a header is not valid in HTTP"));
       return;
     }
     connections.send(loop, engine, message, receiver);
@@ -117,11 +119,11 @@ final class EngineHttp implements AutoCloseable {
         new DefaultFullHttpRequest(
             HttpVersion.HTTP_1_1,
             HttpMethod.valueOf(request.method()),
-            engine.path().concat(request.path()),
+            encodeTarget(engine.path().concat(request.path())),
             Unpooled.wrappedBuffer(request.body()));
     HttpHeaders headers = message.headers();
     for (Map.Entry<String, String> header : request.headers().entrySet()) {
-      String name = header.getKey();
+      String name = header.getKey().toLowerCase(Locale.ROOT);
       if (!CONNECTION_HEADERS.contains(name) && !name.equals(EngineRequest.INSIST)) {
         headers.add(name, header.getValue());
       }
@@ -137,6 +139,19 @@ final class EngineHttp implements AutoCloseable {
       headers.set(HttpHeaderNames.AUTHORIZATION, "Bearer " + key);
     }
     return message;
+  }
+
+  /** Percent-encodes the bytes that a request line cannot hold, such as spaces and line ends. */
+  private static String encodeTarget(String target) {
+    StringBuilder encoded = new StringBuilder(target.length());
+    for (byte next : target.getBytes(StandardCharsets.UTF_8)) {
+      if (next > ' ' && next <= '~' && next != '#') {
+        encoded.append((char) next);
+      } else {
+        encoded.append('%').append(HexFormat.of().withUpperCase().toHexDigits(next));
+      }
+    }
+    return encoded.toString();
   }
 
   @Override

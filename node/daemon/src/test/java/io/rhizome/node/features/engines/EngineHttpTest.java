@@ -261,6 +261,22 @@ class EngineHttpTest {
   }
 
   @Test
+  void keepsThePathAndTheHeadersOfARequestFromChangingItsFraming() throws Exception {
+    try (ScriptedServer server =
+        new ScriptedServer((out, self) -> write(out, answer("200 OK", "{}")))) {
+      Map<String, String> headers = Map.of("Transfer-Encoding", "chunked", "Content-Length", "9");
+      EngineRequest request = new EngineRequest("POST", "/ä b\r\n#?c=%20", headers, new byte[0]);
+
+      HTTP.send(server.address(), "", request, reply);
+
+      assertThat(server.requests.take())
+          .startsWith("POST /%C3%A4%20b%0D%0A%23?c=%20 HTTP/1.1\r\n")
+          .contains("content-length: 0\r\n")
+          .doesNotContain("chunked");
+    }
+  }
+
+  @Test
   void refusesWhenNothingListens() throws Exception {
     ScriptedServer server = new ScriptedServer((out, self) -> {});
     server.close();
