@@ -77,16 +77,16 @@ public final class StreamBench extends MeshBenchmark<EngineMesh> {
             .against("the router that reads no prompts", Figure.Better.LOWER),
         found.atMost("trace_oracle_ratio", 1.05, "trace.trace_oracle_ratio"),
         found
-            .reported("rival_first_ratio", "rival_first.rival_first_ratio")
+            .atMost("rival_first_ratio", 0.8, "rival_first.rival_first_ratio")
             .against(GATEWAYS, Figure.Better.LOWER),
         found
-            .reported("rival_rps_ratio", "rival_rps.rival_rps_ratio")
+            .atLeast("rival_rps_ratio", 1.25, "rival_rps.rival_rps_ratio")
             .against(GATEWAYS, Figure.Better.HIGHER),
         found
-            .reported("rival_token_cpu_ratio", "rival_token_cpu.rival_token_cpu_ratio")
+            .atMost("rival_token_cpu_ratio", 0.8, "rival_token_cpu.rival_token_cpu_ratio")
             .against(GATEWAYS, Figure.Better.LOWER),
         found
-            .reported("rival_burst_ratio", "rival_burst.rival_burst_ratio")
+            .atMost("rival_burst_ratio", 0.8, "rival_burst.rival_burst_ratio")
             .against(GATEWAYS, Figure.Better.LOWER),
         found.none("needless_retries", "slow_prompts.needless_retries"));
   }
