@@ -3,6 +3,7 @@ package io.rhizome.node.features.engines;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.netty.channel.EventLoop;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineModel;
@@ -263,16 +264,18 @@ final class AttachedEngine {
   /** Sends a request for a model that it serves, when the engine has a slot for it. */
   StreamHandle send(
       EngineModel model, EngineRequest request, Requester requester, EngineListener reply) {
+    // Any loop may admit a waiting request. Its tokens must still arrive on the loop of its client.
+    EventLoop loop = http.currentLoop();
     if (!EnginePaths.runsModel(request)) {
-      return sendNow(request, reply);
+      return sendNow(loop, request, reply);
     }
     return queues
         .computeIfAbsent(
             model.ownName(), name -> new EngineQueue(settings.address().toString(), clock))
-        .offer(model, request, requester, queued -> sendNow(request, queued), reply);
+        .offer(model, request, requester, queued -> sendNow(loop, request, queued), reply);
   }
 
-  private StreamHandle sendNow(EngineRequest request, EngineListener reply) {
+  private StreamHandle sendNow(EventLoop loop, EngineRequest request, EngineListener reply) {
     boolean full;
     synchronized (this) {
       if (running == 0) {
@@ -285,7 +288,7 @@ final class AttachedEngine {
       String why = "the engine has " + MAX_RUNNING + " requests already";
       return new EngineFailure(EngineFailure.Kind.OVERLOADED, why, 0).report(reply);
     }
-    return http.send(settings.address(), settings.key(), request, new WatchedReply(reply));
+    return http.send(loop, settings.address(), settings.key(), request, new WatchedReply(reply));
   }
 
   /** Forwards a response, and takes it as a sign of the engine's health. */

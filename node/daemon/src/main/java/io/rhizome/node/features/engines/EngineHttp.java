@@ -27,7 +27,7 @@ import java.util.concurrent.Executor;
  * work when the connection closes. Requests have no time limit here: an engine may load a model for
  * minutes before its first byte.
  *
- * <p>A request uses a connection of the caller's event loop, and its response arrives on that loop.
+ * <p>A request uses a connection of its client's event loop, and its response arrives on that loop.
  * The client's connection is usually there too, so a token wakes no second thread.
  *
  * <p>Thread-safe; does not block.
@@ -56,13 +56,23 @@ final class EngineHttp implements AutoCloseable {
   /**
    * Sends a request to an engine.
    *
+   * @param loop the event loop that delivers the response
    * @param key the engine's API key; empty for none
    */
-  StreamHandle send(EngineAddress engine, String key, EngineRequest request, EngineListener reply) {
-    EventLoop loop = loops.current();
+  StreamHandle send(
+      EventLoop loop,
+      EngineAddress engine,
+      String key,
+      EngineRequest request,
+      EngineListener reply) {
     EngineResponseReader reader = new EngineResponseReader(engine, loop, reply);
-    send(loop, engine, key, request, reader);
+    exchange(loop, engine, key, request, reader);
     return reader;
+  }
+
+  /** Returns the caller's event loop, or any one for another thread. */
+  EventLoop currentLoop() {
+    return loops.current();
   }
 
   /** Returns a client for the status endpoints of an engine. */
@@ -93,11 +103,11 @@ final class EngineHttp implements AutoCloseable {
       EngineAddress engine, String key, EngineRequest request, Duration timeout) {
     EventLoop loop = loops.current();
     EnginePageReader reader = new EnginePageReader(loop, timeout);
-    send(loop, engine, key, request, reader);
+    exchange(loop, engine, key, request, reader);
     return reader.page();
   }
 
-  private void send(
+  private void exchange(
       EventLoop loop,
       EngineAddress engine,
       String key,

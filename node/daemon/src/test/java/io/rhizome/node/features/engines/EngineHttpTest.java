@@ -54,7 +54,7 @@ class EngineHttpTest {
             "/v1/chat/completions",
             Map.of("content-type", "application/json", "authorization", "Bearer of-the-client"),
             "{\"model\":\"a\"}".getBytes(StandardCharsets.UTF_8));
-    return HTTP.send(engine, "secret", request, reply);
+    return HTTP.send(HTTP.currentLoop(), engine, "secret", request, reply);
   }
 
   @Test
@@ -84,6 +84,20 @@ class EngineHttpTest {
     try (ScriptedServer server =
         new ScriptedServer((out, self) -> write(out, answer("200 OK", "{}")))) {
       loop.submit(() -> send(server)).get().request(1);
+
+      assertThat(reply.next()).startsWith("head 200");
+      assertThat(reply.next()).isEqualTo("chunk {}");
+      assertThat(reply.chunkThreads).singleElement().matches(loop::inEventLoop);
+    }
+  }
+
+  @Test
+  void answersOnTheGivenEventLoopIfAnotherOneSends() throws Exception {
+    EventLoop loop = LOOPS.of(0);
+    EngineRequest request = new EngineRequest("GET", "/", Map.of(), new byte[0]);
+    try (ScriptedServer server =
+        new ScriptedServer((out, self) -> write(out, answer("200 OK", "{}")))) {
+      LOOPS.of(1).execute(() -> HTTP.send(loop, server.address(), "", request, reply).request(1));
 
       assertThat(reply.next()).startsWith("head 200");
       assertThat(reply.next()).isEqualTo("chunk {}");
@@ -267,7 +281,7 @@ class EngineHttpTest {
       Map<String, String> headers = Map.of("Transfer-Encoding", "chunked", "Content-Length", "9");
       EngineRequest request = new EngineRequest("POST", "/ä b\r\n#?c=%20", headers, new byte[0]);
 
-      HTTP.send(server.address(), "", request, reply);
+      HTTP.send(LOOPS.current(), server.address(), "", request, reply);
 
       assertThat(server.requests.take())
           .startsWith("POST /%C3%A4%20b%0D%0A%23?c=%20 HTTP/1.1\r\n")
