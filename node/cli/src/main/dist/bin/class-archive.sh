@@ -77,10 +77,12 @@ has_spare_disk() {
 }
 
 # make_archive WORK [PREFIX...]: makes the archive in the directory WORK, moves it to its place, and deletes
-# older archives and attempts. A failure leaves WORK empty.
+# older archives and attempts. A failure leaves WORK empty. Call it in a subshell.
 make_archive() {
   work=$1
   shift
+  # If memory runs out, the kernel kills this process rather than a node.
+  echo 1000 2>/dev/null >/proc/self/oom_score_adj || true
   # The class path must be that of later starts. The other flags may differ.
   if "$@" "$java" -Xshare:dump -XX:+UseSerialGC -Xmx256m -Xmn16m -XX:-UsePerfData -XX:ErrorFile=/dev/null \
     -XX:SharedClassListFile="$class_list" -XX:SharedArchiveFile="$work/archive" >/dev/null 2>&1 &&
@@ -99,7 +101,7 @@ make_archive() {
 make_archive_now() {
   choose_archive_directory || fail "cannot write to $home/lib, and $class_cache is no private directory of yours"
   attempt=$(mktemp -d "$archive_directory/classes-attempt-XXXXXX") || fail "cannot write to $archive_directory"
-  make_archive "$attempt" || rm -rf "$attempt"
+  (make_archive "$attempt") || rm -rf "$attempt"
   # A background attempt may have finished first.
   find_archive
   [ -n "$archive" ] || fail "Java could not write a class archive to $archive_directory; it needs 500 MB of memory and 100 MB of disk"
@@ -121,8 +123,6 @@ make_archive_later() {
       for other in "$archive_directory"/classes-attempt-*-*; do
         [ "$other" = "$attempt" ] || rm -rf "$other"
       done
-      # If memory runs out after all, the kernel kills this process rather than a node.
-      echo 1000 >/proc/self/oom_score_adj || true
       has_spare_disk && make_archive "$attempt" nice -n 19
     } &
   )

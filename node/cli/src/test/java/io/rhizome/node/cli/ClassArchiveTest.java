@@ -171,6 +171,13 @@ class ClassArchiveTest {
   }
 
   @Test
+  void prepareOffersItsDumpToTheKernelBeforeAnyNode() throws Exception {
+    run("prepare");
+
+    assertThat(dir.resolve("proc/self/oom_score_adj")).hasContent("1000");
+  }
+
+  @Test
   void keepsThreeArchivesInTheCacheIfTheInstallationIsAnothers() throws Exception {
     disownInstallation();
     for (int size = 1; size <= 4; size++) {
