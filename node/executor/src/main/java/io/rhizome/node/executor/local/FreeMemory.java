@@ -8,11 +8,9 @@ import io.rhizome.store.Manifest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.stream.Stream;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
 
 /**
  * Reports the memory available to this process: Linux's available memory, capped by cgroup limits.
@@ -20,6 +18,8 @@ import java.util.stream.Stream;
  */
 final class FreeMemory {
   private static final long UNLIMITED = Long.MAX_VALUE;
+  private static final Pattern NUMBER = Pattern.compile("\\d{1,18}");
+  private static final Pattern SPACE = Pattern.compile("\\s+");
 
   /** A model needs an extra tenth of its file size, and relatively more if it is small. */
   private static final long OVERHEAD_DIVISOR = 10;
@@ -83,7 +83,7 @@ final class FreeMemory {
 
   /** Returns this process's anonymous resident memory in bytes, or 0 if unknown. */
   long usedBytes() {
-    return values(proc.resolve("self/status")).getOrDefault("RssAnon:", 0L) << 10;
+    return value(lines(proc.resolve("self/status")), "RssAnon:").orElse(0) << 10;
   }
 
   /** Returns the available bytes, or {@link Long#MAX_VALUE} if unknown. */
@@ -99,8 +99,8 @@ final class FreeMemory {
   }
 
   private long least(String machineKey, boolean lessUsed) {
-    Long kib = values(proc.resolve("meminfo")).get(machineKey);
-    long least = kib == null ? UNLIMITED : kib << 10;
+    OptionalLong kib = value(lines(proc.resolve("meminfo")), machineKey);
+    long least = kib.isEmpty() ? UNLIMITED : kib.getAsLong() << 10;
     for (String line : lines(proc.resolve("self/cgroup"))) {
       String[] parts = line.split(":", 3);
       if (parts.length == 3 && parts[1].isEmpty()) {
@@ -130,8 +130,8 @@ final class FreeMemory {
       if (!lessUsed) {
         least = Math.min(least, most);
       } else if (most != UNLIMITED) {
-        SortedMap<String, Long> use = values(at.resolve("memory.stat"));
-        long freeable = use.getOrDefault(names.cache(), 0L) - use.getOrDefault(names.shared(), 0L);
+        List<String> use = lines(at.resolve("memory.stat"));
+        long freeable = value(use, names.cache()).orElse(0) - value(use, names.shared()).orElse(0);
         least = Math.min(least, Math.max(0, most - number(at.resolve(names.usage())) + freeable));
       }
     }
@@ -141,27 +141,28 @@ final class FreeMemory {
   /** The only number in a file; {@link #UNLIMITED} for none. */
   private static long number(Path file) {
     return lines(file).stream()
-        .filter(line -> line.matches("\\d{1,18}"))
+        .filter(line -> NUMBER.matcher(line).matches())
         .map(Long::valueOf)
         .findFirst()
         .orElse(UNLIMITED);
   }
 
-  /** Parses lines of the form {@code key number}. */
-  private static SortedMap<String, Long> values(Path file) {
-    SortedMap<String, Long> values = new TreeMap<>();
-    for (String line : lines(file)) {
-      String[] words = line.split("\\s+", -1);
-      if (words.length > 1 && words[1].matches("\\d{1,18}")) {
-        values.put(words[0], Long.valueOf(words[1]));
+  /** Returns the number of a key, from lines of the form {@code key number}. */
+  private static OptionalLong value(List<String> lines, String key) {
+    for (String line : lines) {
+      if (line.startsWith(key)) {
+        String[] words = SPACE.split(line, -1);
+        if (words.length > 1 && words[0].equals(key) && NUMBER.matcher(words[1]).matches()) {
+          return OptionalLong.of(Long.parseLong(words[1]));
+        }
       }
     }
-    return values;
+    return OptionalLong.empty();
   }
 
   private static List<String> lines(Path file) {
-    try (Stream<String> lines = Files.lines(file)) {
-      return new ArrayList<>(lines.toList());
+    try {
+      return Files.readAllLines(file);
     } catch (IOException | RuntimeException e) {
       return List.of();
     }
