@@ -30,7 +30,8 @@ import java.util.function.Predicate;
  * SILENT   a probe without shards is answered    IDLE
  * </pre>
  *
- * <p>Across a metered link it sends only the reports that {@link StandingReports} finds due.
+ * <p>Across a metered link, and to all peers while it {@linkplain QuietRounds rests}, it sends only
+ * the reports that {@link StandingReports} finds due.
  *
  * <p>Nodes of releases without placement fail every call, so they never own a shard. Not
  * thread-safe.
@@ -46,6 +47,7 @@ public final class PlacementAgent {
   private final SortedMap<NodeId, Long> silent = new TreeMap<>();
 
   private final StandingReports standing = new StandingReports();
+  private final QuietRounds quiet = new QuietRounds();
   private final List<LoadHistory.Attempt> attempts = new ArrayList<>();
   private long rounds;
 
@@ -53,10 +55,9 @@ public final class PlacementAgent {
    * A report on its way to an owner.
    *
    * @param expiresNanos the end of the lease; a later answer is ignored
-   * @param standing true if the owner is asked to keep the report until the next one
    */
   public record Call(
-      NodeId owner, Shards shards, NodeReport report, long expiresNanos, boolean standing) {}
+      NodeId owner, Shards shards, NodeReport report, long expiresNanos, ReportTerm term) {}
 
   /** Carries reports to owners, this node included. */
   @FunctionalInterface
@@ -86,6 +87,7 @@ public final class PlacementAgent {
         .toList()
         .forEach(this::onFailure);
     NodeReport report = report();
+    quiet.onRound(view.membership(), report);
     SortedMap<NodeId, Shards> recipients = recipients(view.membership());
     standing.onRound(rounds, recipients.keySet());
     recipients.forEach((owner, shards) -> send(nowNanos, owner, shards, report));
@@ -94,6 +96,17 @@ public final class PlacementAgent {
   /** Notes that an owner wants a new report in place of the standing one. */
   public void onReportWanted(NodeId owner) {
     standing.forget(owner);
+    quiet.reset();
+  }
+
+  /** Ends the rest, so that the owners plan the new policy with fresh reports. */
+  public void onPolicyChange() {
+    quiet.reset();
+  }
+
+  /** True while nothing has changed for some rounds, and all owners answer. */
+  public boolean isResting() {
+    return quiet.isResting() && silent.isEmpty();
   }
 
   /** The report of this node for all models. */
@@ -110,11 +123,10 @@ public final class PlacementAgent {
     if (!waiting.containsKey(owner)) {
       NodeReport part =
           report.only(model -> shards.has(Shards.of(model)) && policy.rule(model).isPresent());
-      boolean metered = view.isMetered(owner);
-      int lease = metered ? PlacementTiming.STANDING_FRESH_ROUNDS : PlacementTiming.LEASE_ROUNDS;
-      long leaseNanos = lease * PlacementTiming.roundNanos(view.membership());
-      Call call = new Call(owner, shards, part, nowNanos + leaseNanos, metered);
-      if (metered) {
+      ReportTerm term = chooseTerm(owner, shards);
+      long leaseNanos = term.freshRounds * PlacementTiming.roundNanos(view.membership());
+      Call call = new Call(owner, shards, part, nowNanos + leaseNanos, term);
+      if (term.isStanding()) {
         if (!standing.isDue(rounds, call, bootEpochOf(owner))) {
           return;
         }
@@ -126,7 +138,19 @@ public final class PlacementAgent {
     }
   }
 
-  /** The owners with their shards, and in some rounds the silent nodes that rank before them. */
+  private ReportTerm chooseTerm(NodeId owner, Shards shards) {
+    if (view.isMetered(owner)) {
+      return ReportTerm.METERED;
+    }
+    return isResting() && !shards.equals(Shards.NONE) && !owner.equals(view.membership().self())
+        ? ReportTerm.RESTING
+        : ReportTerm.ROUND;
+  }
+
+  /**
+   * The owners with their shards, and in some rounds the silent nodes that rank before them. A
+   * former owner gets one report without shards, which ends that of this node's rest.
+   */
   private SortedMap<NodeId, Shards> recipients(MembershipView membership) {
     SortedSet<NodeId> living = new TreeSet<>();
     membership.members().values().stream()
@@ -148,6 +172,9 @@ public final class PlacementAgent {
             .forEach(node -> recipients.putIfAbsent(node, Shards.NONE));
       }
     }
+    standing.restingOwners().stream()
+        .filter(node -> living.contains(node))
+        .forEach(node -> recipients.putIfAbsent(node, Shards.NONE));
     return recipients;
   }
 
@@ -187,6 +214,7 @@ public final class PlacementAgent {
         || !call.shards().equals(recipients(view.membership()).get(call.owner()))) {
       return;
     }
+    quiet.reset();
     for (Move intent : intents) {
       String model = intent.key().model();
       boolean counted =

@@ -26,15 +26,15 @@ public final class PlacementTiming {
   /** The rounds without progress after which a load no longer counts as a copy. */
   static final int STALL_ROUNDS = 120;
 
-  /** The rounds after which an unchanged standing report is repeated. */
+  /** The rounds after which a resting node repeats its report, with new measurements. */
+  static final int RESTING_REPEAT_ROUNDS = 30;
+
+  /** The rounds after which an unchanged report is repeated across a metered link. */
   static final int STANDING_REPEAT_ROUNDS = 600;
 
-  /** The rounds for which an owner keeps a standing report. */
-  static final int STANDING_LEASE_ROUNDS = LEASE_ROUNDS * STANDING_REPEAT_ROUNDS;
-
   /**
-   * The rounds in which a standing report must be answered, and for which an owner counts on its
-   * copies when it unloads another.
+   * The rounds in which a report across a metered link must be answered, and for which an owner
+   * counts on its copies when it unloads another.
    */
   static final int STANDING_FRESH_ROUNDS = 30;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.placement;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -28,9 +29,10 @@ import java.util.stream.IntStream;
  * owners during a partition. That is safe because a node reports a shard to one owner at a time,
  * and an owner unloads only if the copies that are reported to it meet the minimum.
  *
- * <p>A node behind a metered link sends a standing report, which lasts until its next one. The
- * owner asks such a node to report when it has an intent for it, and before it counts on its copy
- * to unload another. The node in turn unloads nothing while a former owner may count on it.
+ * <p>A node that rests or is behind a metered link sends a standing report, which lasts until its
+ * next one. The owner asks such a node to report when it has an intent for it, and before it counts
+ * on its copy to unload another. The node in turn unloads nothing while a former owner behind a
+ * metered link may count on it.
  *
  * <p>Not thread-safe.
  */
@@ -44,7 +46,7 @@ public final class ShardOwner {
    */
   private static final int MAX_CONFLICTS = 12;
 
-  /** The rounds between two requests for a report. */
+  /** The rounds between two requests for a report across a metered link. */
   private static final int ASK_ROUNDS = 10;
 
   private final PlacementView view;
@@ -64,7 +66,7 @@ public final class ShardOwner {
    */
   public record Answer(List<Move> intents, List<LoadHistory.Attempt> attempts, boolean standing) {}
 
-  private record Lease(NodeReport report, long renewedNanos, boolean standing) {}
+  private record Lease(NodeReport report, long renewedNanos, ReportTerm term) {}
 
   /** The n-th unload of a version for a reason. Its node may differ from plan to plan. */
   private record Unload(VersionKey key, Move.Reason reason, int ordinal) {}
@@ -77,12 +79,12 @@ public final class ShardOwner {
 
   /** Takes a node's report and returns its intents. An intent that is lost is planned again. */
   public Answer onReport(long nowNanos, NodeId from, Shards reported, NodeReport report) {
-    return onReport(nowNanos, from, reported, report, false);
+    return onReport(nowNanos, from, reported, report, ReportTerm.ROUND);
   }
 
   /** Takes a report that may be a standing one. */
   public Answer onReport(
-      long nowNanos, NodeId from, Shards reported, NodeReport report, boolean standing) {
+      long nowNanos, NodeId from, Shards reported, NodeReport report, ReportTerm term) {
     wanted.remove(from);
     shards.values().stream()
         .filter(shard -> !reported.has(shard.number) && shard.hasStandingReport(from))
@@ -95,12 +97,12 @@ public final class ShardOwner {
     List<Move> intents = new ArrayList<>();
     owned.forEach(shard -> intents.addAll(shard.onReport(nowNanos, from, report)));
     // Intents count as begun until the node's next report tells their outcome.
-    Lease lease = new Lease(report.during(intents), nowNanos, standing);
+    Lease lease = new Lease(report.during(intents), nowNanos, term);
     owned.forEach(shard -> shard.leases.put(from, lease));
     return new Answer(
         intents,
         owned.stream().flatMap(shard -> shard.guard.attempts().stream()).toList(),
-        standing);
+        term.isStanding());
   }
 
   /**
@@ -118,26 +120,43 @@ public final class ShardOwner {
           .removeIf(held -> hasExpired(nowNanos, held.getKey(), held.getValue()));
     }
     shards.values().removeIf(shard -> shard.leases.isEmpty());
+    shards.values().forEach(Shard::askSuspectedNodes);
     wanted
         .keySet()
         .removeIf(
             node -> shards.values().stream().noneMatch(shard -> shard.hasStandingReport(node)));
     shards.values().forEach(shard -> shard.plan(nowNanos));
     return wanted.entrySet().stream()
-        .filter(node -> node.getValue() % ASK_ROUNDS == 0)
+        .filter(node -> node.getValue() % ASK_ROUNDS == 0 || isResting(node.getKey()))
         .map(Map.Entry::getKey)
         .toList();
   }
 
-  /** A standing report also ends with its node's process, or if the node ignores requests. */
+  private boolean isResting(NodeId node) {
+    return shards.values().stream()
+        .map(shard -> shard.leases.get(node))
+        .anyMatch(lease -> lease != null && lease.term() == ReportTerm.RESTING);
+  }
+
+  /**
+   * A standing report also ends with its node's process, or if the node ignores requests. A resting
+   * node that is suspected has one round to answer.
+   */
   private boolean hasExpired(long nowNanos, NodeId node, Lease lease) {
-    if (!lease.standing()) {
-      return isOlder(nowNanos, lease, PlacementTiming.LEASE_ROUNDS);
+    boolean old = isOlder(nowNanos, lease, lease.term().leaseRounds());
+    if (old || !lease.term().isStanding()) {
+      return old;
     }
+    int answerRounds = isSuspectedAtRest(node, lease) ? 0 : lease.term().freshRounds;
     int epoch = lease.report().history().bootEpoch();
-    return isOlder(nowNanos, lease, PlacementTiming.STANDING_LEASE_ROUNDS)
-        || wanted.getOrDefault(node, 0) > PlacementTiming.STANDING_FRESH_ROUNDS
+    return wanted.getOrDefault(node, 0) > answerRounds
         || view.membership().member(node).map(LoadHistory::bootEpochOf).orElse(epoch) > epoch;
+  }
+
+  /** Suspicions are common across a metered link, so there only the node's death counts. */
+  private boolean isSuspectedAtRest(NodeId node, Lease lease) {
+    return lease.term() == ReportTerm.RESTING
+        && view.membership().member(node).map(Member::status).orElse(null) != Member.Status.ALIVE;
   }
 
   private boolean isOlder(long nowNanos, Lease lease, int rounds) {
@@ -176,9 +195,18 @@ public final class ShardOwner {
       return intents;
     }
 
+    void askSuspectedNodes() {
+      leases.forEach(
+          (node, lease) -> {
+            if (isSuspectedAtRest(node, lease)) {
+              wanted.putIfAbsent(node, 0);
+            }
+          });
+    }
+
     boolean hasStandingReport(NodeId node) {
       Lease lease = leases.get(node);
-      return lease != null && lease.standing();
+      return lease != null && lease.term().isStanding();
     }
 
     private boolean has(String model) {
@@ -243,7 +271,7 @@ public final class ShardOwner {
     private boolean confirmCopies(String model) {
       boolean confirmed = true;
       for (Map.Entry<NodeId, Lease> held : leases.entrySet()) {
-        if (isOlder(plannedNanos, held.getValue(), PlacementTiming.STANDING_FRESH_ROUNDS)
+        if (isOlder(plannedNanos, held.getValue(), held.getValue().term().freshRounds)
             && held.getValue().report().replicas().stream()
                 .anyMatch(copy -> copy.key().model().equals(model) && copy.state().isServed())) {
           wanted.putIfAbsent(held.getKey(), 0);

@@ -9,9 +9,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Decides when a node reports to the owners behind metered links. Such an owner keeps the report
- * standing, so the node repeats it only if it has changed, if the owner asks, or as a rare
- * heartbeat. Not thread-safe.
+ * Decides when a node repeats a standing report. Its owner keeps it, so the node repeats it only if
+ * it has changed, if the owner asks, or as a rare heartbeat. Not thread-safe.
  */
 final class StandingReports {
   /** The rounds between reports during a load, which {@link CrashGuard} must keep hearing of. */
@@ -31,7 +30,7 @@ final class StandingReports {
 
   private final Map<NodeId, Kept> kept = new LinkedHashMap<>();
 
-  /** The round in which each shard was last reported to each owner. */
+  /** The round in which each shard was last reported to each owner across a metered link. */
   private final Map<Reported, Long> sent = new LinkedHashMap<>();
 
   private record Kept(PlacementAgent.Call call, int ownerEpoch, long round) {}
@@ -43,18 +42,19 @@ final class StandingReports {
     Kept last = kept.get(call.owner());
     if (last == null
         || last.ownerEpoch() != ownerEpoch
+        || last.call().term() != call.term()
         || !last.call().shards().equals(call.shards())
         || !facts(last.call().report()).equals(facts(call.report()))) {
       return true;
     }
     long age = round - last.round();
-    return age >= PlacementTiming.STANDING_REPEAT_ROUNDS
+    return age >= call.term().repeatRounds
         || (age >= LOADING_ROUNDS && knowsOfALoad(call.report()))
         || (age >= MEASURED_ROUNDS && hasDrifted(last.call().report(), call.report()));
   }
 
   /** The parts of a report that are no measurements. */
-  private static List<Object> facts(NodeReport report) {
+  static List<Object> facts(NodeReport report) {
     return List.of(
         report.draining(),
         report.copies(),
@@ -65,7 +65,7 @@ final class StandingReports {
             .toList());
   }
 
-  private static boolean knowsOfALoad(NodeReport report) {
+  static boolean knowsOfALoad(NodeReport report) {
     return report.replicas().stream().anyMatch(copy -> copy.state() == Replica.State.LOADING)
         || report.history().attempts().stream().anyMatch(attempt -> !attempt.crashed());
   }
@@ -94,7 +94,7 @@ final class StandingReports {
 
   void onSent(long round, PlacementAgent.Call call) {
     for (int shard = 0; shard < Shards.COUNT; shard++) {
-      if (call.shards().has(shard)) {
+      if (call.term() == ReportTerm.METERED && call.shards().has(shard)) {
         sent.put(new Reported(call.owner(), shard), round);
       }
     }
@@ -103,6 +103,15 @@ final class StandingReports {
   /** Notes that an owner keeps this report. */
   void onKept(long round, PlacementAgent.Call call, int ownerEpoch) {
     kept.put(call.owner(), new Kept(call, ownerEpoch, round));
+  }
+
+  /** The owners that keep a report of this node's rest. */
+  List<NodeId> restingOwners() {
+    return kept.values().stream()
+        .map(Kept::call)
+        .filter(call -> call.term() == ReportTerm.RESTING)
+        .map(PlacementAgent.Call::owner)
+        .toList();
   }
 
   /** Makes the next report to an owner due. */

@@ -44,6 +44,7 @@ final class PlannerFixture implements PlacementView {
     boolean reporting = true;
     boolean draining;
     boolean metered;
+    Member.Status status = Member.Status.ALIVE;
 
     Machine(String name) {
       this.name = name;
@@ -152,7 +153,7 @@ final class PlannerFixture implements PlacementView {
               id,
               new Member(
                   id,
-                  Member.Status.ALIVE,
+                  node.status,
                   (long) node.history.bootEpoch() << Integer.SIZE,
                   new NodeState(address, address, "", node.labels, List.of()),
                   0));

@@ -4,6 +4,7 @@ package io.rhizome.scheduler.placement;
 import static io.rhizome.scheduler.placement.PlannerFixture.MODEL;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,7 +12,10 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Runs the agent of node a1 against the owner of the model, which is behind a metered link. */
+/**
+ * Runs the agent of node a1 against the owner of the model, which is behind a metered link unless
+ * the test is about rest.
+ */
 final class StandingReportsTest {
   private static final long SECOND = 1_000_000_000;
 
@@ -69,7 +73,7 @@ final class StandingReportsTest {
   private ShardOwner.Answer answer(PlacementAgent.Call call) {
     return call.owner().equals(farId)
         ? owner.onReport(
-            nowNanos, selfId, call.shards(), call.report(), call.standing() && ownerKeepsReports)
+            nowNanos, selfId, call.shards(), call.report(), ownerKeepsReports ? call.term() : ReportTerm.ROUND)
         : new ShardOwner.Answer(List.of(), List.of(), false);
   }
 
@@ -128,6 +132,103 @@ final class StandingReportsTest {
     connected = true;
     run(100);
     assertThat(farIntents).extracting(Move::action).contains(Move.Action.UNLOAD);
+  }
+
+  private void restWithoutAMeteredLink() {
+    far.metered = false;
+    assertThat(run(20)).isEqualTo(QuietRounds.SETTLING_ROUNDS + 1);
+  }
+
+  @Test
+  void aRestingNodeRepeatsItsReportEveryThirtyRounds() {
+    restWithoutAMeteredLink();
+
+    assertThat(run(300)).isEqualTo(10);
+  }
+
+  @Test
+  void anIdleNodeReportsEachRoundToAnOwnerOfAnOlderRelease() {
+    far.metered = false;
+    ownerKeepsReports = false;
+
+    assertThat(run(100)).isEqualTo(100);
+  }
+
+  @Test
+  void anOwnerDoesNotCountOnARestingNodeThatIsCutOff() {
+    self.has(Replica.State.READY);
+    rule = PlannerFixture.replicas(2, 2);
+    restWithoutAMeteredLink();
+    connected = false;
+
+    rule = PlannerFixture.replicas(1, 1, PlannerFixture.atSite("a", 1, 1));
+    run(PlacementTiming.UNLOAD_ROUNDS + PlacementTiming.LEASE_ROUNDS);
+    assertThat(farIntents).isEmpty();
+
+    connected = true;
+    run(2);
+    assertThat(farIntents).extracting(Move::action).contains(Move.Action.UNLOAD);
+  }
+
+  @Test
+  void restsOnAnyLinkUntilARequestArrives() {
+    restWithoutAMeteredLink();
+
+    self.demand.put(MODEL, 0.01);
+
+    assertThat(run(100)).isEqualTo(100);
+  }
+
+  @Test
+  void endsItsRestWhenAMemberOrPolicyChanges() {
+    restWithoutAMeteredLink();
+
+    far.history = new LoadHistory(1, List.of());
+    assertThat(run(5)).isEqualTo(5);
+    run(100);
+    agent.onPolicyChange();
+    assertThat(run(5)).isEqualTo(5);
+  }
+
+  @Test
+  void aRestingNodeGetsAnIntentInTheRoundInWhichItIsPlanned() {
+    restWithoutAMeteredLink();
+
+    rule = PlannerFixture.replicas(2, 2);
+    run(1);
+
+    assertThat(self.begun).extracting(Move::action).containsExactly(Move.Action.LOAD);
+  }
+
+  @Test
+  void anOwnerReplacesTheCopyOfARestingNodeOneRoundAfterItIsSuspected() {
+    far.has(Replica.State.STORED);
+    self.has(Replica.State.READY);
+    restWithoutAMeteredLink();
+    connected = false;
+    self.status = Member.Status.SUSPECT;
+
+    run(1);
+    assertThat(farIntents).isEmpty();
+    run(1);
+    assertThat(farIntents).extracting(Move::action).containsExactly(Move.Action.LOAD);
+  }
+
+  @Test
+  void endsItsStandingReportAtAFormerOwner() {
+    restWithoutAMeteredLink();
+    IntStream.range(0, 200).forEach(i -> mesh.node("c" + i));
+
+    agent.onRound(nowNanos);
+
+    assertThat(calls)
+        .filteredOn(call -> call.owner().equals(farId))
+        .singleElement()
+        .satisfies(
+            call -> {
+              assertThat(call.shards()).isEqualTo(Shards.NONE);
+              assertThat(call.term()).isEqualTo(ReportTerm.ROUND);
+            });
   }
 
   @Test

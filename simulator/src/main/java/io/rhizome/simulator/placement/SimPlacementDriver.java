@@ -119,7 +119,7 @@ public final class SimPlacementDriver implements IntentRunner.Host {
 
   private void answer(NodeId from, PlacementAgent.Call call) {
     ShardOwner.Answer answer =
-        owner.onReport(simulation.nowNanos(), from, call.shards(), call.report(), call.standing());
+        owner.onReport(simulation.nowNanos(), from, call.shards(), call.report(), call.term());
     host.send(from, there -> there.agent.onAnswer(simulation.nowNanos(), call, answer));
   }
 

@@ -10,6 +10,7 @@ import io.rhizome.node.request.serving.Serving;
 import io.rhizome.scheduler.placement.ModelProfile;
 import io.rhizome.scheduler.placement.Move;
 import io.rhizome.scheduler.placement.NodeReport;
+import io.rhizome.scheduler.placement.NodeResources;
 import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.Replica;
 import io.rhizome.scheduler.placement.VersionKey;
@@ -39,6 +40,9 @@ public final class LocalReplicas {
   /** The free disk space, as a multiple of a copy's size, below which its files are deleted. */
   private static final int SPARE_SIZES = 10;
 
+  /** The reports of a resting node that share one reading of its resources, which is costly. */
+  private static final int REPORTS_PER_READING = 10;
+
   private static final ModelProfile UNTRUSTED = new ModelProfile("unknown", 0, 0, false);
 
   final DemandMeter meter;
@@ -53,6 +57,8 @@ public final class LocalReplicas {
   private Map<Digest, Optional<SignedManifest>> trusted = Map.of();
 
   private long trustedAtVersion;
+  private NodeResources resources = NodeResources.NONE;
+  private int reusesLeft;
   private volatile boolean draining;
 
   /** Creates the replicas of a node that is drained while the marker file exists. */
@@ -101,7 +107,7 @@ public final class LocalReplicas {
     return draining || serving.isPaused();
   }
 
-  NodeReport measure() {
+  NodeReport measure(boolean resting) {
     long policyVersion = facts.policyVersion();
     Map<Digest, Optional<SignedManifest>> checked =
         policyVersion == trustedAtVersion ? trusted : Map.of();
@@ -147,11 +153,19 @@ public final class LocalReplicas {
       }
     }
     return NodeReport.of(
-            facts.resources(evictableBytes),
+            readResources(evictableBytes, resting),
             takesNoCopies(),
             List.copyOf(replicas.values()),
             meter.requestsPerSecond())
         .withJobs(meter.jobs());
+  }
+
+  private NodeResources readResources(long evictableBytes, boolean resting) {
+    if (!resting || --reusesLeft <= 0) {
+      resources = facts.resources(evictableBytes);
+      reusesLeft = REPORTS_PER_READING;
+    }
+    return resources;
   }
 
   /** True if a copy is loaded on the CPU, or is being reloaded and so has no device yet. */

@@ -13,6 +13,7 @@ import io.rhizome.scheduler.placement.PlacementAgent;
 import io.rhizome.scheduler.placement.PlacementNode;
 import io.rhizome.scheduler.placement.PlacementTiming;
 import io.rhizome.scheduler.placement.PlacementView;
+import io.rhizome.scheduler.placement.ReportTerm;
 import io.rhizome.scheduler.placement.ShardOwner;
 import io.rhizome.scheduler.placement.Shards;
 import java.time.Duration;
@@ -25,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives {@link PlacementAgent} and {@link ShardOwner} on one thread. Without Placement documents
- * the thread does not run and nothing is sent or counted. Thread-safe.
+ * Drives {@link PlacementAgent} and {@link ShardOwner} one step at a time. Without Placement
+ * documents no rounds run, and nothing is sent or counted. Thread-safe.
  */
 public final class PlacementDriver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PlacementDriver.class);
@@ -47,6 +48,7 @@ public final class PlacementDriver implements AutoCloseable {
   private final NodeRuntime runtime;
   private volatile boolean started;
   private volatile boolean progressed;
+  private volatile boolean policyChanged;
 
   /** Creates a driver that does nothing before {@link #start}. */
   PlacementDriver(
@@ -75,8 +77,9 @@ public final class PlacementDriver implements AutoCloseable {
     onPolicyChange();
   }
 
-  /** Begins the rounds if policy has got its first Placement. */
+  /** Begins the rounds if policy has got its first Placement, and ends their rest. */
   public void onPolicyChange() {
+    policyChanged = true;
     thread.wake();
   }
 
@@ -84,7 +87,7 @@ public final class PlacementDriver implements AutoCloseable {
     NodeId self = view.membership().self();
     CompletableFuture<ShardOwner.Answer> answer =
         call.owner().equals(self)
-            ? onReport(self, call.shards(), call.report(), false)
+            ? onReport(self, call.shards(), call.report(), ReportTerm.ROUND)
             : peers.report(self, call);
     var unused =
         answer.whenComplete(
@@ -105,9 +108,9 @@ public final class PlacementDriver implements AutoCloseable {
 
   /** Answers a report. Fails if this node does not plan, so that the next node takes over. */
   CompletableFuture<ShardOwner.Answer> onReport(
-      NodeId from, Shards shards, NodeReport report, boolean standing) {
+      NodeId from, Shards shards, NodeReport report, ReportTerm term) {
     return thread.isRunning() && policy.isEnforcing()
-        ? thread.submit(() -> owner.onReport(runtime.nanos(), from, shards, report, standing))
+        ? thread.submit(() -> owner.onReport(runtime.nanos(), from, shards, report, term))
         : CompletableFuture.failedFuture(
             new IllegalStateException("this node enforces no Placement"));
   }
@@ -163,6 +166,10 @@ public final class PlacementDriver implements AutoCloseable {
         progressed = false;
         runner.onProgress();
       }
+      if (policyChanged) {
+        policyChanged = false;
+        agent.onPolicyChange();
+      }
       owner.onRound(runtime.nanos()).forEach(peers::wantReport);
       if (policy.isEnforcing()) {
         agent.onRound(runtime.nanos());
@@ -187,7 +194,7 @@ public final class PlacementDriver implements AutoCloseable {
   private final class ReplicaHost implements IntentRunner.Host {
     @Override
     public NodeReport measure() {
-      return replicas.measure();
+      return replicas.measure(agent.isResting());
     }
 
     @Override

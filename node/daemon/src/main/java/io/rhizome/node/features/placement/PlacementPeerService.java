@@ -14,6 +14,7 @@ import io.rhizome.mesh.v1.WithdrawCopiesRequest;
 import io.rhizome.mesh.v1.WithdrawCopiesResponse;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.scheduler.placement.NodeReport;
+import io.rhizome.scheduler.placement.ReportTerm;
 import io.rhizome.scheduler.placement.Shards;
 import java.util.concurrent.CompletableFuture;
 
@@ -42,11 +43,15 @@ public final class PlacementPeerService
         observer,
         driver
             .onReport(
-                CallingPeer.KEY.get(),
-                new Shards(request.getShards()),
-                report,
-                request.getStanding())
+                CallingPeer.KEY.get(), new Shards(request.getShards()), report, termOf(request))
             .thenApply(PlacementMessages::encode));
+  }
+
+  private static ReportTerm termOf(ReportShardsRequest request) {
+    if (request.getStanding()) {
+      return ReportTerm.METERED;
+    }
+    return request.getResting() ? ReportTerm.RESTING : ReportTerm.ROUND;
   }
 
   @Override

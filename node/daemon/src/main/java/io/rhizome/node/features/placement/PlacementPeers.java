@@ -12,6 +12,7 @@ import io.rhizome.mesh.v1.WithdrawCopiesResponse;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.scheduler.placement.NodeReport;
 import io.rhizome.scheduler.placement.PlacementAgent;
+import io.rhizome.scheduler.placement.ReportTerm;
 import io.rhizome.scheduler.placement.ShardOwner;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +36,8 @@ final class PlacementPeers {
         ReportShardsRequest.newBuilder()
             .setShards(call.shards().bits())
             .setReport(PlacementMessages.encode(call.report()))
-            .setStanding(call.standing())
+            .setStanding(call.term() == ReportTerm.METERED)
+            .setResting(call.term() == ReportTerm.RESTING)
             .build();
     return calls
         .call(
