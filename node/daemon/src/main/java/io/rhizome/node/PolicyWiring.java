@@ -163,6 +163,7 @@ final class PolicyWiring {
                 rules,
                 thread,
                 new ElapsedTime(cluster.runtime::nanos, cluster.runtime::wallMillis));
+    Executor answers = cluster.runtime.callbackPool(cluster.shutdown, "rhizome-policy-answers");
     return new QuorumMember(
         new QuorumConfig(
             cluster.state.in("policy"),
@@ -173,10 +174,10 @@ final class PolicyWiring {
             cluster.config.policy().replaceVoterAfter(),
             cluster.seal),
         new QuorumDependencies(
-            new GrpcPolicySource(cluster.channels, epochs, blocking),
+            new GrpcPolicySource(cluster.channels, epochs, answers),
             opening,
             voters::invite,
-            new GrpcEpochExchange(cluster.peers, epochs, blocking)::ask,
+            new GrpcEpochExchange(cluster.peers, epochs, answers)::ask,
             epochs,
             cluster.membership,
             cluster.enrolled,

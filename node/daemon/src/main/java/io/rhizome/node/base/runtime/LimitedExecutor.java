@@ -48,6 +48,17 @@ final class LimitedExecutor implements Executor, AutoCloseable {
     }
   }
 
+  /** Like {@link #execute}, but drops the task if this executor is closed. */
+  void executeUnlessClosed(Runnable task) {
+    try {
+      execute(task);
+    } catch (RejectedExecutionException e) {
+      if (!isClosed()) {
+        throw e;
+      }
+    }
+  }
+
   /** Like {@link #execute}, but lends the calling thread instead of waking another. */
   void executeHere(Runnable task) {
     if (enqueue(task)) {

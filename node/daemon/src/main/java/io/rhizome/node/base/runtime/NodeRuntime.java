@@ -206,6 +206,15 @@ public final class NodeRuntime {
   }
 
   /**
+   * Creates a pool like {@link #blockingPool} for the callbacks of gRPC calls. Once it has ended,
+   * it drops them: a call may end later, and gRPC takes a rejection for a fault of its channel.
+   */
+  public Executor callbackPool(ShutdownSequence shutdown, String name) {
+    LimitedExecutor pool = new LimitedExecutor(name, POOL_THREADS, POOL_QUEUE, shared);
+    return shutdown.add(pool)::executeUnlessClosed;
+  }
+
+  /**
    * Returns a factory of daemon threads, for a pool or a loop of another shape than those above.
    */
   public ThreadFactory threads(String name) {

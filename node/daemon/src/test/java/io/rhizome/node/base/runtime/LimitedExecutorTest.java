@@ -49,6 +49,19 @@ class LimitedExecutorTest {
   }
 
   @Test
+  void dropsACallbackAfterItsClosingButRejectsOneBeyondItsQueue() {
+    List.of(1, 2, 3).forEach(task -> executor.executeUnlessClosed(() -> done.add(task)));
+    assertThatThrownBy(() -> executor.executeUnlessClosed(() -> {}))
+        .isInstanceOf(RejectedExecutionException.class);
+
+    executor.close();
+    executor.executeUnlessClosed(() -> done.add("late"));
+    borrowed.forEach(Runnable::run);
+
+    assertThat(done).isEmpty();
+  }
+
+  @Test
   void closingInterruptsTheRunningTaskAloneAndDropsTheOthers() {
     executor.execute(
         () -> {
