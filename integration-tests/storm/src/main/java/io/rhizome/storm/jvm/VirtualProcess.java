@@ -16,6 +16,7 @@ public final class VirtualProcess {
   private final Map<String, Object> statics = new HashMap<>();
   private boolean frozen;
   private boolean ended;
+  private long wakeUps;
 
   VirtualProcess(Host host) {
     this.host = host;
@@ -33,6 +34,11 @@ public final class VirtualProcess {
 
   public boolean isAlive() {
     return !ended;
+  }
+
+  /** The number of turns that its threads have had, each of which follows a wait. */
+  public long wakeUps() {
+    return wakeUps;
   }
 
   /** Runs a task when the process ends, as a kernel closes its files and sockets. */
@@ -94,6 +100,8 @@ public final class VirtualProcess {
     if (frozen && !ended) {
       due.add(thread);
     }
-    return !frozen && !ended;
+    boolean admitted = !frozen && !ended;
+    wakeUps += admitted ? 1 : 0;
+    return admitted;
   }
 }
