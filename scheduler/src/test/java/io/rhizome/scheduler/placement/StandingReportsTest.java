@@ -73,7 +73,11 @@ final class StandingReportsTest {
   private ShardOwner.Answer answer(PlacementAgent.Call call) {
     return call.owner().equals(farId)
         ? owner.onReport(
-            nowNanos, selfId, call.shards(), call.report(), ownerKeepsReports ? call.term() : ReportTerm.ROUND)
+            nowNanos,
+            selfId,
+            call.shards(),
+            call.report(),
+            ownerKeepsReports ? call.term() : ReportTerm.ROUND)
         : new ShardOwner.Answer(List.of(), List.of(), false);
   }
 
