@@ -64,6 +64,10 @@ final class QuietPeriods {
   /** Takes the next sample. Call {@link #onShrunk} after a {@link Step#SHRINK}. */
   Step onSample(Sample now) {
     boolean quiet = isQuiet(now);
+    if (previous != null && previous.threads() - now.threads() >= ENDED_THREADS) {
+      // A subsystem may still be closing. A shrink now would be the last, and miss its garbage.
+      surplusSamples = 0;
+    }
     previous = now;
     samplesSinceShrink++;
     settledBytes = Math.min(settledBytes, now.bytes());

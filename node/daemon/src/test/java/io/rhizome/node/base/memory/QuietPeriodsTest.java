@@ -67,6 +67,17 @@ class QuietPeriodsTest {
   }
 
   @Test
+  void postponesADueShrinkWhileASubsystemCloses() {
+    settle();
+    threads = 60;
+    mib += 50;
+    assertThat(pausesIn(2, () -> {})).isEmpty();
+    threads = 20;
+
+    assertThat(pausesIn(100, () -> {})).containsExactly(3);
+  }
+
+  @Test
   void measuresGrowthFromTheLowestSample() {
     settle();
     mib = SETTLED_MIB - 40;
