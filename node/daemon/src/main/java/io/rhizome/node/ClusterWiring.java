@@ -203,7 +203,7 @@ final class ClusterWiring {
     searchForPeers(gossip);
     membership.attachGossip(gossip);
     gossip.observeDatagrams(new GossipTraffic(traffic, membership));
-    membership.onChange(gossip, channels::onMembershipChange);
+    membership.onChange(channels::onMembershipChange);
     return gossip;
   }
 

@@ -125,7 +125,7 @@ final class ServingWiring {
             inFlight,
             cluster.runtime);
     engines.onUse(ticks::hasten);
-    cluster.membership.onChange(gossip, view -> ticks.hasten());
+    cluster.membership.onChange(view -> ticks.hasten());
     ticks.wake();
     manifests =
         new ManifestResolver(

@@ -53,7 +53,7 @@ class ArchitectureTest {
           .resideOutsideOfPackage("io.rhizome.node.jobs.ignite..")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("org.apache.ignite..");
+          .resideInAnyPackage("org.apache.ignite..", "io.rhizome.node.jobs.ignite..");
 
   @ArchTest
   static final ArchRule keepsTheSettingsFileOutOfSubsystems =

@@ -465,6 +465,12 @@ public final class NodeClient implements AutoCloseable {
         .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS);
   }
 
+  /** Returns a stub for one job call that may have to wait until the site's job store opens. */
+  public JobServiceGrpc.JobServiceBlockingStub jobChanges() {
+    return JobServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(PROPOSE_SECONDS, TimeUnit.SECONDS);
+  }
+
   /** Returns a stub for streaming job calls, without a deadline. */
   public JobServiceGrpc.JobServiceBlockingV2Stub jobStreams() {
     return JobServiceGrpc.newBlockingV2Stub(channel);

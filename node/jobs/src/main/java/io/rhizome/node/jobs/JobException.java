@@ -5,7 +5,7 @@ import java.io.IOException;
 
 /** A failed job operation. The message gives the cause and the remedy. */
 public final class JobException extends Exception {
-  /** The message while a site's store starts, which a node does when it gets its first job. */
+  /** The message while a site's store starts, which it does when a job needs it. */
   public static final String STARTING = "the job store is starting";
 
   private static final long serialVersionUID = 1;

@@ -44,4 +44,29 @@ public record JobStatus(
   public JobStatus {
     waiting = List.copyOf(waiting);
   }
+
+  /** Adds up the states of a job's slices. The status has no reasons and no estimate. */
+  static JobStatus of(JobStore.Entry entry, List<SliceState> slices, Bill bill) {
+    Job job = entry.job();
+    int done = 0;
+    int failed = 0;
+    int running = 0;
+    int reruns = 0;
+    int number = 0;
+    for (SliceState state : slices) {
+      int count = job.slice(number++).count();
+      failed += state.failed();
+      done += state.phase() == SliceState.Phase.DONE ? count : 0;
+      running += state.phase() == SliceState.Phase.CLAIMED ? count : 0;
+      reruns += count * Math.max(0, state.attempts() - 1);
+    }
+    State state =
+        done == job.items() ? State.DONE : entry.cancelled() ? State.CANCELLED : State.RUNNING;
+    return new JobStatus(job, state, done, failed, running, reruns, List.of(), bill, Outlook.NONE);
+  }
+
+  /** Returns a copy with these reasons and this estimate. */
+  public JobStatus explained(List<String> reasons, Outlook estimate) {
+    return new JobStatus(job, state, done, failed, running, reruns, reasons, bill, estimate);
+  }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -12,6 +13,9 @@ import java.util.Set;
  * starts. Thread-safe.
  */
 public interface JobStore {
+  /** {@link #statuses} reads a batch once it has this many slices. A job is never split. */
+  int BATCH_SLICES = 1_024;
+
   /**
    * A stored job.
    *
@@ -89,6 +93,24 @@ public interface JobStore {
 
   /** Returns the bills of several jobs, in order. */
   List<Bill> bills(List<Job> jobs) throws JobException;
+
+  /** Returns the statuses of several jobs, in order, without reasons and estimates. */
+  default List<JobStatus> statuses(List<Entry> entries) throws JobException {
+    List<JobStatus> found = new ArrayList<>();
+    while (found.size() < entries.size()) {
+      List<Job> batch = new ArrayList<>();
+      for (int i = found.size(), count = 0; i < entries.size() && count < BATCH_SLICES; i++) {
+        batch.add(entries.get(i).job());
+        count += entries.get(i).job().slices();
+      }
+      List<List<SliceState>> slices = slices(batch);
+      List<Bill> bills = bills(batch);
+      for (int i = 0; i < batch.size(); i++) {
+        found.add(JobStatus.of(entries.get(found.size()), slices.get(i), bills.get(i)));
+      }
+    }
+    return found;
+  }
 
   /** Adds to a job's bill atomically. */
   void addToBill(Job job, Bill more) throws JobException;

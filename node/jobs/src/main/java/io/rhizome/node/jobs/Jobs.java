@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
@@ -10,6 +11,9 @@ import java.util.List;
  * with {@code NOT_FOUND} for an unknown id. Thread-safe.
  */
 public interface Jobs {
+  /** The longest time for which a call waits for the site's store to open. */
+  Duration OPENING_LIMIT = Duration.ofMinutes(1);
+
   /** Resolves a tenant's job name to the id that the other methods expect. Does not block. */
   JobId resolveId(String tenant, JobId name);
 
@@ -28,7 +32,10 @@ public interface Jobs {
    */
   Upload dryRun(JobSpec spec) throws JobException;
 
-  /** Returns the site's time, on which a time to finish by counts. Does not block. */
+  /**
+   * Returns the site's time, on which a time to finish by counts. Opens a closed store, because the
+   * nodes compare their clocks only while it is open.
+   */
   Instant now();
 
   /** Returns the item count of an interrupted submission on this node, or of the accepted job. */

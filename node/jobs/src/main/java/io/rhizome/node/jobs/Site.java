@@ -16,4 +16,9 @@ public record Site(long generation, SortedSet<String> present, SortedSet<String>
   public static int majority(int of) {
     return of / 2 + 1;
   }
+
+  /** Returns the number of live nodes that a baseline of this size needs for writes. */
+  public static int quorum(int of) {
+    return of <= 2 ? 1 : majority(of);
+  }
 }

@@ -164,6 +164,11 @@ final class JobsMesh implements MeshRow.Mesh {
       awaitEach("every node to know the model", client -> holders(client) == known);
       mesh.load(i, MODEL);
     }
+    awaitModel();
+  }
+
+  /** Waits until each node knows that all hold the model. */
+  void awaitModel() {
     awaitEach("every node to know who holds the model", client -> holders(client) == size());
   }
 

@@ -21,7 +21,8 @@ final class JobCancelCommand implements Callable<Integer> {
   public Integer call() {
     try (NodeClient client = choice.node.connect()) {
       choice.print(
-          client.jobs().cancelJob(JobProtocol.request(choice.id)), spec.commandLine().getOut());
+          client.jobChanges().cancelJob(JobProtocol.request(choice.id)),
+          spec.commandLine().getOut());
       return 0;
     }
   }

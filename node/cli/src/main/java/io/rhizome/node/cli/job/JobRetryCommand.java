@@ -19,7 +19,8 @@ final class JobRetryCommand implements Callable<Integer> {
   public Integer call() {
     try (NodeClient client = choice.node.connect()) {
       choice.print(
-          client.jobs().retryJob(JobProtocol.request(choice.id)), spec.commandLine().getOut());
+          client.jobChanges().retryJob(JobProtocol.request(choice.id)),
+          spec.commandLine().getOut());
       return 0;
     }
   }

@@ -255,7 +255,7 @@ public record NodeConfig(
    * Batch job settings.
    *
    * @param enabled {@code jobs.enabled}; whether the node takes part in its site's jobs
-   * @param port {@code jobs.port}; the job store's discovery port, opened once there are jobs;
+   * @param port {@code jobs.port}; the job store's discovery port, open while the store is;
    *     defaults to {@code mesh.port} + 1
    * @param dataPort {@code jobs.dataPort}; the job store's data port; defaults to {@code mesh.port}
    *     + 2

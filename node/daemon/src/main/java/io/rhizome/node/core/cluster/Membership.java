@@ -11,6 +11,7 @@ import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -57,8 +58,9 @@ public final class Membership implements Supplier<MembershipView> {
   }
 
   /** Registers a listener, which runs on the thread that changed the view and must not block. */
-  public void onChange(GossipLoop started, Consumer<MembershipView> listener) {
-    started.onChange(view -> listener.accept(get()));
+  public void onChange(Consumer<MembershipView> listener) {
+    Objects.requireNonNull(gossip, "gossip has not started")
+        .onChange(view -> listener.accept(get()));
     enrolled.onChange(enrollments -> listener.accept(get()));
   }
 

@@ -29,7 +29,7 @@ import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.RelayRule;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
-import io.rhizome.node.jobs.ignite.SitePeer;
+import io.rhizome.node.jobs.cluster.SitePeer;
 import io.rhizome.node.jobs.journal.AnswerFiles;
 import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.jobs.journal.JournalEntry;
@@ -44,10 +44,12 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
@@ -185,28 +187,34 @@ public final class GrpcSitePeers implements SitePeers {
     return last.wallMillis() != 0;
   }
 
-  /** Polls each peer for its store's state. Call about once a second. Does not block. */
-  public void pollPeers() {
-    SortedMap<String, NodeId> members = members();
-    reports.keySet().retainAll(members.values());
-    for (NodeId id : members.values()) {
-      var unused =
-          calls
-              .call(
-                  id,
-                  SiteServiceGrpc.getGetPartMethod(),
-                  GetPartRequest.getDefaultInstance(),
-                  PeerCalls.within(Duration.ofSeconds(ASK_SECONDS)))
-              .whenComplete(
-                  (answer, error) -> {
-                    if (error == null) {
-                      onReport(id, answer);
-                    } else if (Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED) {
-                      // After any other failure, the last report is left to expire.
-                      reports.remove(id);
-                    }
-                  });
-    }
+  /** Returns the live peers, and forgets the reports of all others. Does not block. */
+  Set<NodeId> livePeers() {
+    Set<NodeId> live = Set.copyOf(members().values());
+    reports.keySet().retainAll(live);
+    return live;
+  }
+
+  /** Asks a peer for its store's state. Yields whether it answered or refused. Does not block. */
+  CompletableFuture<Boolean> poll(NodeId id) {
+    return calls
+        .call(
+            id,
+            SiteServiceGrpc.getGetPartMethod(),
+            GetPartRequest.getDefaultInstance(),
+            PeerCalls.within(Duration.ofSeconds(ASK_SECONDS)))
+        .handle(
+            (answer, error) -> {
+              if (error == null) {
+                onReport(id, answer);
+                return true;
+              }
+              Status.Code code = Status.fromThrowable(error).getCode();
+              if (code == Status.Code.UNIMPLEMENTED) {
+                // After any other failure, the last report is left to expire.
+                reports.remove(id);
+              }
+              return code == Status.Code.UNIMPLEMENTED || code == Status.Code.PERMISSION_DENIED;
+            });
   }
 
   private void onReport(NodeId id, GetPartResponse answer) {

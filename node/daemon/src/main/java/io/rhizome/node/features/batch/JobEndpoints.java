@@ -9,6 +9,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.util.TimeoutMode;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
@@ -18,6 +19,7 @@ import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.ResultPages;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.SizeLimit;
@@ -132,6 +134,7 @@ public final class JobEndpoints {
 
   private HttpResponse onThread(ServiceRequestContext ctx, Answer answer) {
     Caller caller = RestGuard.caller(ctx);
+    ctx.setRequestTimeout(TimeoutMode.EXTEND, Jobs.OPENING_LIMIT);
     try {
       return HttpResponse.of(
           CompletableFuture.supplyAsync(

@@ -2,9 +2,11 @@
 package io.rhizome.node.features.batch;
 
 import io.rhizome.gossip.Member;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.RelayRule;
 import io.rhizome.node.core.resources.Places;
@@ -14,10 +16,13 @@ import io.rhizome.node.features.placement.JobCopies;
 import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobTimer;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.NoJobs;
-import io.rhizome.node.jobs.ignite.IgniteSite;
-import io.rhizome.node.jobs.ignite.SiteNode;
+import io.rhizome.node.jobs.cluster.IgniteSite;
+import io.rhizome.node.jobs.cluster.IsolatedIgnite;
+import io.rhizome.node.jobs.cluster.SiteNode;
+import io.rhizome.node.jobs.cluster.SitePeer;
 import io.rhizome.node.jobs.journal.JobsDirectory;
 import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.jobs.site.JobContext;
@@ -37,7 +42,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -52,17 +59,13 @@ import org.slf4j.LoggerFactory;
  */
 public final class JobsFeature implements Feature {
   private static final Logger log = LoggerFactory.getLogger(JobsFeature.class);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
-
-  /** While the site has no jobs, peers are polled only once in this many ticks. */
-  private static final int IDLE_POLL_TICKS = 4;
-
   private static final Duration ITEM_TIMEOUT = Duration.ofSeconds(30);
   private static final long JOB_BYTES = 1L << 30;
 
   private final boolean enabled;
   private final GrpcSitePeers peers;
-  private final FeatureContext node;
+  private final Membership membership;
+  private final SitePolls polls;
   private final IgniteSite site;
   private final SiteClock clock;
   private final JobRunner runner;
@@ -77,7 +80,7 @@ public final class JobsFeature implements Feature {
   private final JobService publicService;
   private final Executor jobThreads;
   private final Executor siteThreads;
-  private int ticks;
+
   private boolean closed;
 
   /**
@@ -99,7 +102,9 @@ public final class JobsFeature implements Feature {
     this.peers =
         new GrpcSitePeers(
             node.channels(), node.membership(), name, relaysOfSite(node), node.runtime()::nanos);
-    this.node = node;
+    this.membership = node.membership();
+    JobTimer timer = (delay, task) -> node.runtime().delayed(delay).execute(task);
+    this.polls = new SitePolls(new PolledSite(), timer, node.runtime()::nanos);
     Journal journal =
         Journal.open(
             directory.resolve("journal"), limits.maxBytes(), node.runtime()::nanos, log::warn);
@@ -114,12 +119,15 @@ public final class JobsFeature implements Feature {
                 peers::neighbours,
                 node.tls().among(peer -> peer.equals(node.id()) || peers.isOfSite(peer)),
                 limits.forced(),
-                limits.forgetNodeAfter()));
+                limits.forgetNodeAfter()),
+            IsolatedIgnite::new,
+            node.runtime()::nanos,
+            timer);
     this.clock = new SiteClock(node.runtime()::wallMillis, node.runtime()::nanos, peers::clocks);
     this.service =
         new SiteJobService(
             journal,
-            site::part,
+            this::reportTo,
             node.runtime()::wallMillis,
             peer -> enabled && peers.isOfSite(peer),
             node.runtime()::nanos);
@@ -171,7 +179,7 @@ public final class JobsFeature implements Feature {
             new MainsPower(MainsPower.SUPPLIES, node.runtime()::nanos));
     this.kept = new KeptJobs(offloader, market, copies);
     this.runner = new JobRunner(context, market::run, conditions.and(offloader).and(kept));
-    this.reconciler = new JournalReconciler(context, runner);
+    this.reconciler = new JournalReconciler(context, runner, timer);
     SiteJobs.Limits most = new SiteJobs.Limits(config.request().maxBytes(), JOB_BYTES);
     Jobs jobs =
         enabled
@@ -272,17 +280,49 @@ public final class JobsFeature implements Feature {
     if (!enabled) {
       return;
     }
-    node.every(POLL_INTERVAL, this::pollPeers);
-    site.start();
+    site.start(this::onOpening);
+    membership.onChange(view -> polls.onMembership());
+    polls.start();
     runner.start();
     reconciler.start();
     offloader.start();
   }
 
-  /** Never runs twice at once. */
-  private void pollPeers() {
-    if (site.isUsed() || ticks++ % IDLE_POLL_TICKS == 0) {
-      peers.pollPeers();
+  private void onOpening() {
+    polls.wake();
+    runner.wake();
+    reconciler.wake();
+    offloader.wake();
+  }
+
+  private SitePeer.Part reportTo(NodeId peer) {
+    polls.onPolledBy(peer);
+    return site.part();
+  }
+
+  private final class PolledSite implements SitePolls.Subject {
+    @Override
+    public Set<NodeId> livePeers() {
+      return peers.livePeers();
+    }
+
+    @Override
+    public CompletableFuture<Boolean> poll(NodeId peer) {
+      return peers.poll(peer);
+    }
+
+    @Override
+    public boolean isClosed() {
+      return site.isClosed();
+    }
+
+    @Override
+    public void onPeersChanged() {
+      site.onPeersChanged();
+    }
+
+    @Override
+    public void onRound() {
       kept.reportDemand();
     }
   }
@@ -303,6 +343,7 @@ public final class JobsFeature implements Feature {
       return;
     }
     closed = true;
+    polls.stop();
     offloader.close();
     reconciler.close();
     runner.close();

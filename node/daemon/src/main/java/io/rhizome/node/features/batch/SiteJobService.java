@@ -24,7 +24,7 @@ import io.rhizome.node.core.mesh.BlockingFlowControl;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
-import io.rhizome.node.jobs.ignite.SitePeer;
+import io.rhizome.node.jobs.cluster.SitePeer;
 import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.jobs.journal.JournalEntry;
 import io.rhizome.store.Digest;
@@ -32,9 +32,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
   private final Journal journal;
-  private final Supplier<SitePeer.Part> part;
+  private final Function<NodeId, SitePeer.Part> part;
   private final LongSupplier wallMillis;
   private final Predicate<NodeId> ofSite;
   private final LongSupplier nanoClock;
@@ -51,13 +51,13 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
   /**
    * Creates the service.
    *
-   * @param part the state of this node's store, as reported to peers
+   * @param part returns the state of this node's store to the peer that asks; must not block
    * @param wallMillis this node's wall clock
    * @param ofSite tests whether a node belongs to this site
    */
   public SiteJobService(
       Journal journal,
-      Supplier<SitePeer.Part> part,
+      Function<NodeId, SitePeer.Part> part,
       LongSupplier wallMillis,
       Predicate<NodeId> ofSite,
       LongSupplier nanoClock) {
@@ -112,7 +112,9 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
 
   @Override
   public void getPart(GetPartRequest request, StreamObserver<GetPartResponse> observer) {
-    answer(observer, () -> SiteMessages.toMessage(part.get(), wallMillis.getAsLong()));
+    answer(
+        observer,
+        () -> SiteMessages.toMessage(part.apply(CallingPeer.KEY.get()), wallMillis.getAsLong()));
   }
 
   @Override

@@ -3,9 +3,11 @@ package io.rhizome.node.features.batch;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.mesh.v1.GetPartResponse;
+import io.rhizome.mesh.v1.JobStorePhase;
 import io.rhizome.mesh.v1.SiteGroup;
 import io.rhizome.node.jobs.Job;
-import io.rhizome.node.jobs.ignite.SitePeer;
+import io.rhizome.node.jobs.cluster.SitePeer;
+import io.rhizome.node.jobs.cluster.StorePhase;
 import io.rhizome.node.protocol.MalformedException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -43,12 +45,21 @@ final class SiteMessages {
     return Job.read(new DataInputStream(new ByteArrayInputStream(bytes)));
   }
 
+  /**
+   * Encodes a report. A node with a store is {@code used} only once it runs, or a new node of
+   * release 0.3 would found a cluster of its own.
+   */
   static GetPartResponse toMessage(SitePeer.Part part, long wallMillis) {
     GetPartResponse.Builder message =
         GetPartResponse.newBuilder()
             .setHost(part.store().getHostString())
             .setPort(part.store().getPort())
-            .setUsed(part.used())
+            .setUsed(
+                part.phase() != StorePhase.CLOSED
+                    && (part.group().isPresent() || part.revision() == 0))
+            .setPhase(toMessage(part.phase()))
+            .setRevision(part.revision())
+            .setSummary(part.summary())
             .setWallMillis(wallMillis)
             .setKnowsFinishBy(true);
     part.group()
@@ -62,6 +73,25 @@ final class SiteMessages {
     return message.build();
   }
 
+  private static JobStorePhase toMessage(StorePhase phase) {
+    return switch (phase) {
+      case OPEN -> JobStorePhase.JOB_STORE_PHASE_OPEN;
+      case IDLE -> JobStorePhase.JOB_STORE_PHASE_IDLE;
+      case FROZEN -> JobStorePhase.JOB_STORE_PHASE_FROZEN;
+      case CLOSED -> JobStorePhase.JOB_STORE_PHASE_CLOSED;
+    };
+  }
+
+  private static StorePhase phase(GetPartResponse message) {
+    return switch (message.getPhase()) {
+      case JOB_STORE_PHASE_UNSPECIFIED -> message.getUsed() ? StorePhase.OPEN : StorePhase.CLOSED;
+      case JOB_STORE_PHASE_OPEN, UNRECOGNIZED -> StorePhase.OPEN;
+      case JOB_STORE_PHASE_IDLE -> StorePhase.IDLE;
+      case JOB_STORE_PHASE_FROZEN -> StorePhase.FROZEN;
+      case JOB_STORE_PHASE_CLOSED -> StorePhase.CLOSED;
+    };
+  }
+
   static SitePeer.Part fromMessage(GetPartResponse message) throws MalformedException {
     if (message.getPort() < 1 || message.getPort() > MAX_PORT || message.getHost().isEmpty()) {
       throw new MalformedException(
@@ -70,7 +100,9 @@ final class SiteMessages {
     SiteGroup group = message.getGroup();
     return new SitePeer.Part(
         InetSocketAddress.createUnresolved(message.getHost(), message.getPort()),
-        message.getUsed(),
+        phase(message),
+        message.getRevision(),
+        message.getSummary(),
         message.hasGroup()
             ? Optional.of(new SitePeer.Group(group.getLead(), group.getNodes(), group.getWrites()))
             : Optional.empty());

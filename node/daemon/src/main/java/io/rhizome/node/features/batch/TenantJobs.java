@@ -162,14 +162,18 @@ public final class TenantJobs {
   }
 
   private void requireInLifetime(JobSpec spec) throws JobException {
-    Instant now = jobs.now().truncatedTo(ChronoUnit.SECONDS);
-    Instant by = spec.placement().finishBy().orElse(now);
+    if (spec.placement().finishBy().isEmpty()) {
+      return;
+    }
+    Instant exact = jobs.now();
+    Instant now = exact.truncatedTo(ChronoUnit.SECONDS);
+    Instant by = spec.placement().finishBy().get();
     if (by.isBefore(now)) {
       throw new JobException(
           JobException.Code.INVALID,
           "finish_by: %s has passed; this site's time is %s".formatted(by, now));
     }
-    if (by.isAfter(jobs.now().plus(spec.expires()))) {
+    if (by.isAfter(exact.plus(spec.expires()))) {
       throw new JobException(
           JobException.Code.INVALID,
           "finish_by: the job would expire at %s, before %s; raise expires"

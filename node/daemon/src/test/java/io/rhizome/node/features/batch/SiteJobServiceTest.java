@@ -24,7 +24,8 @@ import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerAuthentication;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
 import io.rhizome.node.jobs.JobId;
-import io.rhizome.node.jobs.ignite.SitePeer;
+import io.rhizome.node.jobs.cluster.SitePeer;
+import io.rhizome.node.jobs.cluster.StorePhase;
 import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.store.Digest;
 import java.io.IOException;
@@ -69,7 +70,11 @@ class SiteJobServiceTest {
     journal = Journal.open(dir.resolve("journal"), 1 << 30, System::nanoTime, warning -> {});
     SitePeer.Part part =
         new SitePeer.Part(
-            InetSocketAddress.createUnresolved("127.0.0.1", 1), true, Optional.empty());
+            InetSocketAddress.createUnresolved("127.0.0.1", 1),
+            StorePhase.FROZEN,
+            3,
+            "digest",
+            Optional.empty());
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .channelFactory(loops::newServerChannel)
@@ -82,7 +87,7 @@ class SiteJobServiceTest {
             .addService(
                 ServerInterceptors.intercept(
                     new SiteJobService(
-                        journal, () -> part, () -> 7, node -> true, System::nanoTime),
+                        journal, peer -> part, () -> 7, node -> true, System::nanoTime),
                     new CallingPeer(),
                     PeerAuthentication.interceptor(nodes.enrolled())))
             .build()
@@ -175,7 +180,7 @@ class SiteJobServiceTest {
     await()
         .untilAsserted(
             () -> {
-              peers.pollPeers();
+              var unused = peers.poll(nodes.id(1));
               assertThat(peers.reached()).containsExactly(other);
             });
   }

@@ -13,6 +13,7 @@ import io.rhizome.node.jobs.Slice;
 import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceResults;
 import io.rhizome.node.jobs.SliceState;
+import io.rhizome.node.jobs.cluster.Cluster;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -46,7 +47,7 @@ import org.slf4j.LoggerFactory;
  */
 final class IgniteJobStore implements JobStore {
   private static final Logger log = LoggerFactory.getLogger(IgniteJobStore.class);
-  private static final int BACKUPS = 2;
+  private static final int BACKUPS = Cluster.REPLICAS - 1;
 
   /**
    * A single cache group keeps the number of files small. Writes stall while a checkpoint starts,
@@ -354,7 +355,7 @@ final class IgniteJobStore implements JobStore {
   private String why(Exception e) {
     Site now = site.get();
     long here = now.present().stream().filter(name -> now.all().contains(name)).count();
-    return here < Majority.wanted(now.all().size())
+    return here < Site.quorum(now.all().size())
         ? "only %d of the site's %d nodes are here".formatted(here, now.all().size())
         : String.valueOf(e.getMessage());
   }

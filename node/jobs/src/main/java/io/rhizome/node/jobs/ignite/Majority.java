@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.ignite;
 
+import io.rhizome.node.jobs.Site;
 import java.io.Serializable;
 import java.util.Collection;
 import java.util.Objects;
@@ -31,11 +32,6 @@ public final class Majority implements TopologyValidator, Serializable {
     }
     var here = nodes.stream().map(ClusterNode::consistentId).collect(Collectors.toSet());
     long present = all.stream().filter(node -> here.contains(node.consistentId())).count();
-    return present >= wanted(all.size());
-  }
-
-  /** Returns the number of live nodes that a baseline of this size needs. */
-  static int wanted(int all) {
-    return all <= 2 ? 1 : all / 2 + 1;
+    return present >= Site.quorum(all.size());
   }
 }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.ignite;
 
+import io.rhizome.node.jobs.cluster.SiteNode;
+import io.rhizome.node.jobs.cluster.SitePeer;
+import io.rhizome.node.jobs.cluster.StartFailure;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,6 +50,10 @@ final class SiteSettings {
     System.setProperty("IGNITE_NO_ASCII", "true");
     // Otherwise a crash during rebalancing loses the data received so far.
     System.setProperty("IGNITE_DISABLE_WAL_DURING_REBALANCING", "false");
+    // Otherwise a node that stops after a deactivation never frees its data regions.
+    System.setProperty("IGNITE_REUSE_MEMORY_ON_DEACTIVATE", "false");
+    // Nothing reads them, and the JDK's classes for them would stay loaded after the store closes.
+    System.setProperty("IGNITE_MBEANS_DISABLED", "true");
     // The daemon stops Ignite itself.
     System.setProperty("IGNITE_NO_SHUTDOWN_HOOK", "true");
     // In quiet mode Ignite prints to the terminal instead of the log.

@@ -98,6 +98,10 @@ public final class AnswerFiles {
     }
   }
 
+  boolean isEmpty() {
+    return bytes.get() == 0;
+  }
+
   public boolean has(JobId job, Digest digest) {
     return Files.exists(file(job, digest));
   }

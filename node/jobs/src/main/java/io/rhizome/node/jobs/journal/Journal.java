@@ -235,6 +235,11 @@ public final class Journal {
     }
   }
 
+  /** Returns whether no file is left that will expire: no job, upload or large response. */
+  public boolean isEmpty() throws IOException {
+    return entries().isEmpty() && children(uploads.directory()).isEmpty() && answers.isEmpty();
+  }
+
   /** All jobs that are here, ordered by id. */
   public synchronized List<JournalEntry> entries() {
     return entries.values().stream().map(StoredJob::entry).toList();

@@ -88,6 +88,11 @@ final class ClaimQueue {
     }
   }
 
+  /** Returns whether a claim has not ended yet. */
+  synchronized boolean isBusy() {
+    return !running.isEmpty();
+  }
+
   /** Records that this node stopped running the slice, whatever the outcome. */
   synchronized void onEnd(Slice slice) {
     running.remove(slice);

@@ -22,7 +22,6 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,8 +32,6 @@ import org.slf4j.LoggerFactory;
  */
 final class JobAcceptor {
   private static final Logger log = LoggerFactory.getLogger(JobAcceptor.class);
-  private static final long OPENING_NANOS = TimeUnit.MINUTES.toNanos(1);
-  private static final long PAUSE_MILLIS = 50;
 
   private final JobContext context;
   private final Limits limits;
@@ -78,13 +75,13 @@ final class JobAcceptor {
   }
 
   private Upload begin(JobSpec spec, int firstItem) throws IOException, JobException {
-    awaitStore();
+    JobStore store = context.openStore();
     Optional<JournalEntry> here = context.journal().entry(spec.id());
     if (here.isPresent()) {
       return repeatedUpload(spec, here.get().job(), firstItem);
     }
     context.journal().room().require(0, 0);
-    FutureTask<Optional<Job>> elsewhere = lookUpJob(spec.id());
+    FutureTask<Optional<Job>> elsewhere = lookUpJob(store, spec.id());
     ItemsFile items = context.journal().uploads().open(spec.id(), spec.tenant());
     boolean fits = false;
     try {
@@ -109,29 +106,6 @@ final class JobAcceptor {
     }
   }
 
-  /** Waits for the store's first start. Fails at once if it is unavailable for another reason. */
-  private void awaitStore() throws JobException {
-    context.stores().use();
-    long begun = context.clock().nanos();
-    while (true) {
-      boolean opening = context.stores().isOpening();
-      try {
-        var unused = context.stores().current();
-        return;
-      } catch (JobException e) {
-        if (!opening || context.clock().nanos() - begun >= OPENING_NANOS) {
-          throw e;
-        }
-      }
-      try {
-        Thread.sleep(PAUSE_MILLIS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new JobException(Code.UNAVAILABLE, "this node is shutting down", e);
-      }
-    }
-  }
-
   private void end(JobId id) {
     synchronized (uploading) {
       uploading.remove(id);
@@ -147,8 +121,7 @@ final class JobAcceptor {
   }
 
   /** Looks the id up in the background. The job may have been accepted while this node was away. */
-  private FutureTask<Optional<Job>> lookUpJob(JobId id) throws JobException {
-    JobStore store = context.stores().current();
+  private FutureTask<Optional<Job>> lookUpJob(JobStore store, JobId id) {
     FutureTask<Optional<Job>> asked =
         new FutureTask<>(() -> store.job(id).map(JobStore.Entry::job));
     context.executor().execute(asked);
@@ -218,6 +191,7 @@ final class JobAcceptor {
 
     @Override
     public void add(byte[] item) throws JobException {
+      context.stores().use();
       if (skip > 0) {
         skip--;
         return;
@@ -259,7 +233,7 @@ final class JobAcceptor {
 
   private JobStatus accept(JournalEntry entry, FutureTask<Optional<Job>> elsewhere)
       throws JobException, IOException {
-    JobStore store = context.stores().current();
+    JobStore store = context.openStore();
     Job job = entry.job();
     try {
       replicator.replicateJob(store.site(), entry, context.journal());
@@ -280,7 +254,7 @@ final class JobAcceptor {
 
   /** Accepts a job that was accepted or sealed before. The store contains it on return. */
   JobStatus acceptAgain(Job job) throws JobException {
-    JobStore store = context.stores().current();
+    JobStore store = context.openStore();
     try {
       Optional<JournalEntry> here = context.journal().entry(job.id());
       var unused =

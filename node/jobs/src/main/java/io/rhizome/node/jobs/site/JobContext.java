@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.site;
 
+import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.JobStores;
+import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.journal.Journal;
 import java.util.concurrent.Executor;
 
@@ -28,6 +31,8 @@ public record JobContext(
     Market market,
     Billing billing,
     Courses courses) {
+  private static final long PAUSE_MILLIS = 50;
+
   /** Creates a context that knows no jobs yet. */
   public JobContext(
       String self,
@@ -48,6 +53,21 @@ public record JobContext(
         market,
         new Billing(market, clock, journal),
         new Courses(market, clock));
+  }
+
+  /** Opens the store and waits for it. Fails at once if it is unavailable for another reason. */
+  JobStore openStore() throws JobException {
+    stores.use();
+    long begun = clock.nanos();
+    while (stores.isOpening() && clock.nanos() - begun < Jobs.OPENING_LIMIT.toNanos()) {
+      try {
+        Thread.sleep(PAUSE_MILLIS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new JobException(JobException.Code.UNAVAILABLE, "this node is shutting down", e);
+      }
+    }
+    return stores.current();
   }
 
   MajorityReplicator replicator() {

@@ -4,14 +4,14 @@ package io.rhizome.node.jobs.site;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobLoop;
 import io.rhizome.node.jobs.JobStore;
-import io.rhizome.node.jobs.JobThread;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,15 +25,15 @@ public final class JobRunner implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(JobRunner.class);
   private static final int THREADS = 2;
   private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(20);
-  private static final long IDLE_MILLIS = 500;
+  private static final Duration IDLE_PAUSE = Duration.ofMillis(500);
+  private static final Duration END_LIMIT = Duration.ofSeconds(5);
 
   private final JobContext context;
   private final ItemRunner items;
   private final ItemMemory memory = new ItemMemory();
   private final ItemFaults faults = new ItemFaults();
   private final ClaimQueue claims;
-  private final List<Thread> threads = new ArrayList<>();
-  private final Semaphore wake = new Semaphore(0);
+  private final List<JobLoop> loops = new ArrayList<>();
   private volatile boolean closed;
 
   /**
@@ -47,17 +47,18 @@ public final class JobRunner implements AutoCloseable {
     StartConditions room = job -> context.journal().room().objection();
     this.claims = new ClaimQueue(context.self(), context.open(), room.and(conditions), LEASE_NANOS);
     for (int i = 0; i < THREADS; i++) {
-      threads.add(new JobThread(this::work, "jobs-" + i));
+      loops.add(
+          new JobLoop("jobs-" + i, IDLE_PAUSE, this::work, () -> !context.stores().isClosed()));
     }
   }
 
   public void start() {
-    threads.forEach(Thread::start);
+    loops.forEach(JobLoop::start);
   }
 
   /** Looks for work at once. Thread-safe. */
   public void wake() {
-    wake.release(THREADS);
+    loops.forEach(JobLoop::wake);
   }
 
   /** Returns why a job's items wait on this node. */
@@ -65,32 +66,19 @@ public final class JobRunner implements AutoCloseable {
     return claims.waiting(job);
   }
 
-  private void work() {
-    while (!closed) {
-      boolean found = false;
-      try {
-        found = runNextSlice();
-      } catch (JobException e) {
-        log.debug("jobs: {}", e.getMessage());
-      } catch (IOException | RuntimeException e) {
-        log.warn("jobs: a slice could not be run: {}", e.getMessage(), e);
-      } catch (InterruptedException e) {
-        // Only close() interrupts this thread, to end it. Its slice is claimed by another node once
-        // the
-        // lease has run out.
-        return;
-      }
-      if (!found) {
-        awaitWork();
-      }
-    }
+  /** Returns whether this node runs a slice now. */
+  boolean isBusy() {
+    return claims.isBusy();
   }
 
-  private void awaitWork() {
+  /** Runs slices until none is free. After an interruption, another node claims the slice. */
+  private void work() throws JobException, InterruptedException {
     try {
-      var unused = wake.tryAcquire(IDLE_MILLIS, TimeUnit.MILLISECONDS);
-    } catch (InterruptedException e) {
-      closed = true;
+      while (!closed && runNextSlice()) {
+        context.stores().use();
+      }
+    } catch (IOException | RuntimeException e) {
+      log.warn("jobs: a slice could not be run: {}", e.getMessage(), e);
     }
   }
 
@@ -133,13 +121,7 @@ public final class JobRunner implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    threads.forEach(Thread::interrupt);
-    for (Thread thread : threads) {
-      try {
-        thread.join(TimeUnit.SECONDS.toMillis(5));
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
-    }
+    loops.forEach(JobLoop::abort);
+    loops.forEach(loop -> loop.end(END_LIMIT));
   }
 }

@@ -4,7 +4,11 @@ package io.rhizome.node.jobs.site;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobLoop;
+import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.JobStore;
+import io.rhizome.node.jobs.JobTimer;
+import io.rhizome.node.jobs.Outlook;
 import io.rhizome.node.jobs.Site;
 import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.jobs.journal.JournalEntry;
@@ -20,6 +24,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,11 +34,17 @@ import org.slf4j.LoggerFactory;
  * those that lost their id to a concurrent submission.
  *
  * <p>A pass lists all jobs, so it runs only when membership changes and otherwise every few
- * seconds. Local cleanup works without the store, which is closed when the disk is full.
+ * seconds. Local cleanup works without the store, which is unavailable when the disk is full.
+ *
+ * <p>Each pass tells the store whether this node has work for it. While the store is closed and any
+ * job is kept, one pass a minute counts the running time, and opens the store if a job has expired.
  */
 public final class JournalReconciler implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(JournalReconciler.class);
   private static final int SKIPPED_TICKS = 5;
+  private static final Duration TICK = Duration.ofSeconds(1);
+  private static final Duration CLOSED_PAUSE = Duration.ofMinutes(1);
+  private static final Duration END_LIMIT = Duration.ofSeconds(5);
 
   /** The time that the accepting node gets to add a job to the store itself. */
   static final long REGISTRATION_GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -42,7 +53,16 @@ public final class JournalReconciler implements AutoCloseable {
   private final JobRunner runner;
   private final MajorityReplicator replicator;
   private final ResultWriter answers;
-  private final Ticker ticker = new Ticker("jobs-upkeep", this::tick);
+  private final JobTimer timer;
+  private final JobLoop loop;
+  private final AtomicBoolean timerPending = new AtomicBoolean();
+  private final JobStatusCache statuses = new JobStatusCache(job -> List.of(), job -> Outlook.NONE);
+
+  /** True if the last tick found the store closed. */
+  private volatile boolean resting;
+
+  /** True until the first pass. */
+  private boolean starting = true;
 
   /** Jobs for which peers may have responses that this node lacks. */
   private final Set<JobId> responsesToSync = new HashSet<>();
@@ -64,19 +84,27 @@ public final class JournalReconciler implements AutoCloseable {
   private int ticksToSkip;
 
   /** Creates a reconciler, which is idle until {@link #start}. */
-  public JournalReconciler(JobContext context, JobRunner runner) {
+  public JournalReconciler(JobContext context, JobRunner runner, JobTimer timer) {
     this.context = context;
+    this.timer = timer;
+    this.loop = new JobLoop("jobs-upkeep", TICK, this::tick, () -> !resting);
     this.runner = runner;
     this.replicator = context.replicator();
     this.answers = context.answers();
   }
 
   public void start() {
-    ticker.start();
+    loop.start();
+  }
+
+  /** Resumes the passes when the store opens. Thread-safe. */
+  public void wake() {
+    loop.wake();
   }
 
   private void tick() throws JobException, IOException {
-    if (ticksToSkip > 0) {
+    resting = context.stores().isClosed();
+    if (ticksToSkip > 0 && !resting) {
       ticksToSkip--;
       if (site.equals(Optional.of(context.stores().current().site()))) {
         return;
@@ -87,22 +115,73 @@ public final class JournalReconciler implements AutoCloseable {
   }
 
   void once() throws JobException, IOException {
+    if (context.stores().isClosed()) {
+      checkClosedStore();
+    } else {
+      clear();
+      reconcile(context.stores().current());
+    }
+    starting = false;
+  }
+
+  /** Opens the store if it has a job to remove, or lacks one. */
+  private void checkClosedStore() throws IOException {
+    boolean due = true;
+    try {
+      clear();
+      Map<JobId, JobStatus> stored = context.stores().closedJobs().orElse(null);
+      if (stored == null) {
+        return;
+      }
+      expired.keySet().retainAll(stored.keySet());
+      Set<JobId> all = new HashSet<>(stored.keySet());
+      context.journal().entries().forEach(entry -> all.add(entry.job().id()));
+      context.journal().answers().clear(all, context.clock().nanos());
+      if (stored.values().stream().map(JobStatus::job).anyMatch(this::hasExpired)
+          || (starting && hasUnstoredJob(stored.keySet()))) {
+        context.stores().use();
+      }
+      due = !stored.isEmpty() || !context.journal().isEmpty();
+    } finally {
+      if (due && !timerPending.getAndSet(true)) {
+        timer.schedule(CLOSED_PAUSE, this::onTimer);
+      }
+    }
+  }
+
+  private void onTimer() {
+    timerPending.set(false);
+    loop.wake();
+  }
+
+  private boolean hasExpired(Job job) {
+    return expired.containsKey(job.id())
+        || (context.journal().entry(job.id()).isEmpty() && hasExpiredUnheld(job));
+  }
+
+  /** A journal has such a job after a restored backup. Later ones come only from an open store. */
+  private boolean hasUnstoredJob(Set<JobId> stored) {
+    return context.journal().entries().stream()
+        .map(JournalEntry::job)
+        .anyMatch(job -> !stored.contains(job.id()) && !context.clock().isPast(job));
+  }
+
+  private void reconcile(JobStore store) throws JobException, IOException {
     Journal journal = context.journal();
-    clear();
-    JobStore store = context.stores().current();
     Site current = store.site();
     // List the journal first, so that the store's listing includes every accepted job in it.
     List<JournalEntry> here = journal.entries();
     List<JournalEntry> missed = new ArrayList<>();
     SortedMap<JobId, Job> known = new TreeMap<>();
     Set<JobId> unwanted = new HashSet<>();
-    for (JobStore.Entry entry : store.jobs()) {
+    List<JobStore.Entry> entries = store.jobs();
+    for (JobStore.Entry entry : entries) {
       known.put(entry.job().id(), entry.job());
       if (entry.isUnwanted()) {
         unwanted.add(entry.job().id());
       }
     }
-    removeExpired(store, known);
+    removeExpired(known);
     Set<JobId> unread = store.unread();
     Set<JobId> all = new HashSet<>(unread);
     for (JournalEntry entry : here) {
@@ -125,7 +204,7 @@ public final class JournalReconciler implements AutoCloseable {
         // The store keeps the entry until it expires, for nodes that are offline now.
         journal.remove(job.id());
         if (hasExpiredUnheld(job)) {
-          store.remove(job);
+          remove(job);
         }
       } else if (journal.needsFetch(job.id())) {
         missing.add(job);
@@ -135,7 +214,25 @@ public final class JournalReconciler implements AutoCloseable {
     pastSince.keySet().retainAll(all);
     runner.retain(all);
     addToStore(store, missed);
-    fetch(store, current, missing);
+    fetch(current, missing);
+    if (runner.isBusy() || !responsesToSync.isEmpty() || hasRunningJob(store, entries)) {
+      context.stores().use();
+    } else {
+      context.stores().onIdle();
+    }
+  }
+
+  /** A job that waits for its window, a price or another site counts as running. */
+  private boolean hasRunningJob(JobStore store, List<JobStore.Entry> entries) throws JobException {
+    List<JobStore.Entry> wanted = entries.stream().filter(entry -> !entry.cancelled()).toList();
+    return statuses.of(store, wanted).stream()
+        .anyMatch(status -> status.state() == JobStatus.State.RUNNING);
+  }
+
+  /** Removes a job from the store, whose summary must not be read meanwhile. */
+  private void remove(Job job) throws JobException {
+    context.stores().use();
+    context.stores().current().remove(job);
   }
 
   /**
@@ -171,11 +268,11 @@ public final class JournalReconciler implements AutoCloseable {
   }
 
   /** Fetches missing jobs, then large responses, even if there was no space for the jobs. */
-  private void fetch(JobStore store, Site site, List<Job> missing) throws JobException {
+  private void fetch(Site site, List<Job> missing) throws JobException {
     try {
       for (Job job : missing) {
         if (isNowhere(site, job.id()) && hasExpiredUnheld(job)) {
-          store.remove(job);
+          remove(job);
         }
       }
     } finally {
@@ -202,10 +299,10 @@ public final class JournalReconciler implements AutoCloseable {
   }
 
   /** Removes expired jobs from the store and from {@code known}. */
-  private void removeExpired(JobStore store, Map<JobId, Job> known) throws JobException {
+  private void removeExpired(Map<JobId, Job> known) throws JobException {
     for (Job job : List.copyOf(expired.values())) {
       if (job.equals(known.get(job.id()))) {
-        store.remove(job);
+        remove(job);
         known.remove(job.id());
       }
       expired.remove(job.id());
@@ -233,6 +330,7 @@ public final class JournalReconciler implements AutoCloseable {
 
   /** Adds one job to the store. A failure does not affect the other jobs. */
   private void addToStore(JobStore store, JournalEntry entry) {
+    context.stores().use();
     try {
       var unused = replicator.add(store, entry, context.journal());
     } catch (JobException | IOException e) {
@@ -256,12 +354,16 @@ public final class JournalReconciler implements AutoCloseable {
         }
       }
     }
-    last.ifPresent(e -> log.debug("jobs: job {} is fetched later: {}", id, e.getMessage()));
+    if (last.isPresent()) {
+      log.debug("jobs: job {} is fetched later: {}", id, last.get().getMessage());
+      context.stores().use();
+    }
     return last.isEmpty() && context.journal().entry(id).isEmpty();
   }
 
   @Override
   public void close() {
-    ticker.close();
+    loop.abort();
+    loop.end(END_LIMIT);
   }
 }

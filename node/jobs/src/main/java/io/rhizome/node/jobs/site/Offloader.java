@@ -5,6 +5,7 @@ import io.rhizome.node.jobs.Bill;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobLoop;
 import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobStore;
@@ -28,7 +29,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -46,6 +46,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class Offloader implements StartConditions, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Offloader.class);
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final Duration END_LIMIT = Duration.ofSeconds(5);
   private static final long SHUNNED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final JobContext context;
@@ -67,9 +69,8 @@ public final class Offloader implements StartConditions, AutoCloseable {
   /** Ended parts whose sites must still be notified. */
   private final Map<Offload, Job> ended = new TreeMap<>();
 
-  private final Ticker ticker = new Ticker("jobs-offload", this::once);
-
-  private final AtomicBoolean ticking = new AtomicBoolean();
+  private final JobLoop loop;
+  private volatile boolean owesNotices;
 
   /**
    * The last check of a job.
@@ -92,19 +93,21 @@ public final class Offloader implements StartConditions, AutoCloseable {
     this.region = region;
     this.sites = sites;
     this.fetcher = new PartFetcher(sites, context.answers(), context.clock()::nanos);
+    this.loop =
+        new JobLoop(
+            "jobs-offload", PAUSE, this::once, () -> owesNotices || !context.stores().isClosed());
   }
 
   /** Starts the checks. A node without a site starts them with its first job that needs a plan. */
   public void start() {
     if (!site.isEmpty()) {
-      startTicker();
+      loop.start();
     }
   }
 
-  private void startTicker() {
-    if (!ticking.getAndSet(true)) {
-      ticker.start();
-    }
+  /** Resumes the checks when the store opens. Thread-safe. */
+  public void wake() {
+    loop.wake();
   }
 
   /** Describes the job's offloaded parts, for its status. */
@@ -116,7 +119,7 @@ public final class Offloader implements StartConditions, AutoCloseable {
   @Override
   public Optional<String> whyNot(Job job) {
     if (site.isEmpty() && Course.isPlanned(context.market(), job.spec())) {
-      startTicker();
+      loop.start();
     }
     Seen last = seen.get(job.id());
     return orders(job).whyNot(last == null ? 0 : last.claims().get());
@@ -157,7 +160,18 @@ public final class Offloader implements StartConditions, AutoCloseable {
 
   /** Checks every open job once, the most urgent first. */
   void once() throws JobException, IOException {
-    JobStore store = context.stores().current();
+    if (!context.stores().isClosed()) {
+      checkJobs(context.stores().current());
+    }
+    tracked.values().removeIf(job -> context.journal().entry(job.id()).isEmpty());
+    ended.values().removeIf(job -> context.journal().entry(job.id()).isEmpty());
+    ended.keySet().removeIf(this::tryDropRemotely);
+    owesNotices = !ended.isEmpty();
+    fetcher.retain(tracked.keySet());
+    backoff.retain(tracked.keySet());
+  }
+
+  private void checkJobs(JobStore store) throws JobException, IOException {
     List<OpenJobs.Open> open = new ArrayList<>(context.open().list(store));
     open.sort(Comparator.comparing(OpenJobs.Open::job, Job.MOST_URGENT_FIRST));
     context
@@ -175,11 +189,6 @@ public final class Offloader implements StartConditions, AutoCloseable {
     }
     context.billing().flush(store);
     seen.keySet().retainAll(open.stream().map(each -> each.job().id()).collect(Collectors.toSet()));
-    tracked.values().removeIf(job -> context.journal().entry(job.id()).isEmpty());
-    ended.values().removeIf(job -> context.journal().entry(job.id()).isEmpty());
-    ended.keySet().removeIf(this::tryDropRemotely);
-    fetcher.retain(tracked.keySet());
-    backoff.retain(tracked.keySet());
   }
 
   /** Asks the remote site to drop a part. Returns whether that succeeded. */
@@ -463,6 +472,7 @@ public final class Offloader implements StartConditions, AutoCloseable {
 
   @Override
   public void close() {
-    ticker.close();
+    loop.abort();
+    loop.end(END_LIMIT);
   }
 }

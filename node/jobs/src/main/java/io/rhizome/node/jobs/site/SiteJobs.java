@@ -9,6 +9,7 @@ import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.JobStore;
+import io.rhizome.node.jobs.JobStores;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.Jobs.Upload;
 import io.rhizome.node.jobs.Site;
@@ -110,6 +111,8 @@ public final class SiteJobs implements Jobs {
   @Override
   public Upload upload(JobSpec spec, int firstItem) throws JobException {
     requireResidency(spec);
+    // The peers report their releases and clocks only while the store is open.
+    var unused = context.openStore();
     if (spec.placement().finishBy().isPresent() && !context.peers().supportFinishBy()) {
       throw new JobException(
           Code.INVALID,
@@ -133,6 +136,11 @@ public final class SiteJobs implements Jobs {
 
   @Override
   public Instant now() {
+    try {
+      var unused = context.openStore();
+    } catch (JobException e) {
+      // The clocks of the peers that have reported are enough.
+    }
     return Instant.ofEpochMilli(context.clock().millis());
   }
 
@@ -187,19 +195,54 @@ public final class SiteJobs implements Jobs {
     return job;
   }
 
-  /** Returns the store, or reports the job as unknown if the site never had jobs. */
-  private JobStore store(JobId id) throws JobException {
-    if (!context.stores().isUsed()) {
+  /** A question to the open store. */
+  private interface Query<T> {
+    T ask(JobStore store) throws JobException;
+  }
+
+  /** A question to the jobs of a closed store. Its answer is empty if only the store knows. */
+  private interface ClosedQuery<T> {
+    Optional<T> ask(SortedMap<JobId, JobStatus> jobs) throws JobException;
+  }
+
+  /** Reads from the store or from its summary. Neither opens the store nor keeps it open. */
+  private <T> T read(Query<T> open, ClosedQuery<T> closed) throws JobException {
+    JobStores stores = context.stores();
+    // The store may open or close between two calls, so the summary is tried before and after.
+    Optional<SortedMap<JobId, JobStatus>> jobs = stores.closedJobs();
+    if (jobs.isEmpty()) {
+      try {
+        return open.ask(stores.current());
+      } catch (JobException e) {
+        jobs = Optional.of(stores.closedJobs().orElseThrow(() -> e));
+      }
+    }
+    Optional<T> answer = closed.ask(jobs.get());
+    return answer.isPresent() ? answer.get() : open.ask(context.openStore());
+  }
+
+  /** Returns whether the store is closed, and no node is known to want it. */
+  private boolean isResting() {
+    return !context.stores().isOpening() && context.stores().closedJobs().isPresent();
+  }
+
+  /** Looks a job up in a summary. Returns empty if an opening store may have the job. */
+  private Optional<JobStatus> findClosed(SortedMap<JobId, JobStatus> jobs, JobId id)
+      throws JobException {
+    if (!jobs.containsKey(id) && isResting()) {
       throw JobException.unknown(id);
     }
-    return context.stores().current();
+    return Optional.ofNullable(jobs.get(id));
   }
 
   @Override
   public int uploaded(JobId id, String tenant) throws JobException {
     Optional<Job> known = context.journal().entry(id).map(JournalEntry::job);
-    if (known.isEmpty() && context.stores().isUsed()) {
-      known = context.stores().current().job(id).map(JobStore.Entry::job);
+    if (known.isEmpty()) {
+      known =
+          read(
+              store -> store.job(id).map(JobStore.Entry::job),
+              jobs -> Optional.of(Optional.ofNullable(jobs.get(id)).map(JobStatus::job)));
     }
     if (known.isPresent()) {
       if (!known.get().spec().tenant().equals(tenant)) {
@@ -216,11 +259,11 @@ public final class SiteJobs implements Jobs {
 
   @Override
   public List<JobStatus> list() throws JobException {
-    if (!context.stores().isUsed()) {
-      return List.of();
-    }
+    return read(this::list, jobs -> Optional.of(List.copyOf(jobs.values())));
+  }
+
+  private List<JobStatus> list(JobStore store) throws JobException {
     List<Job> here = context.journal().entries().stream().map(JournalEntry::job).toList();
-    JobStore store = context.stores().current();
     SortedMap<JobId, JobStore.Entry> all = new TreeMap<>();
     for (Job job : here) {
       if (!context.clock().isPast(job)) {
@@ -233,13 +276,12 @@ public final class SiteJobs implements Jobs {
 
   @Override
   public JobStatus status(JobId id) throws JobException {
-    JobStore store = store(id);
-    return statuses.of(store, require(store, id));
+    return read(store -> statuses.of(store, require(store, id)), jobs -> findClosed(jobs, id));
   }
 
   @Override
   public List<ItemResult> results(JobId id, int first, int limit) throws JobException {
-    JobStore store = store(id);
+    JobStore store = context.openStore();
     Job job = require(store, id).job();
     List<ItemResult> found = new ArrayList<>();
     int end = (int) Math.min(job.items(), (long) first + limit);
@@ -298,14 +340,19 @@ public final class SiteJobs implements Jobs {
 
   @Override
   public JobStatus cancel(JobId id) throws JobException {
-    JobStore store = store(id);
+    Optional<JobStatus> ended = context.stores().closedJobs().map(jobs -> jobs.get(id));
+    // Cancelling a finished job changes nothing, unless it is a part that is then deleted.
+    if (ended.isPresent() && isResting() && ended.get().job().spec().source().site().isEmpty()) {
+      return ended.get();
+    }
+    JobStore store = context.openStore();
     store.cancel(ensureStored(store, id), true);
     return status(id);
   }
 
   @Override
   public JobStatus retry(JobId id) throws JobException {
-    JobStore store = store(id);
+    JobStore store = context.openStore();
     Job job = ensureStored(store, id);
     if (require(store, id).isUnwanted()) {
       throw new JobException(

@@ -3,6 +3,7 @@ package io.rhizome.node.jobs.ignite;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.jobs.cluster.SiteNode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,10 @@ public final class MemoryJobStore implements JobStore {
 
   synchronized void present(String... nodes) {
     site = new Site(site.generation(), new TreeSet<>(List.of(nodes)), site.all());
+  }
+
+  public synchronized void setBaseline(SortedSet<String> nodes) {
+    site = new Site(site.generation(), nodes, nodes);
   }
 
   /** Starts a new generation without progress or results. */

@@ -5,6 +5,7 @@ import static io.rhizome.node.jobs.Patience.await;
 
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.JobStores;
 import io.rhizome.node.jobs.journal.AnswerFiles;
@@ -23,10 +24,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -55,6 +59,13 @@ public final class TestNode implements AutoCloseable {
   /** The policy rule that forbids storing items here, if any. */
   volatile Optional<String> objection = Optional.empty();
 
+  /** The jobs of a closed store; empty while it is open. A use opens it at once. */
+  volatile Optional<SortedMap<JobId, JobStatus>> closedJobs = Optional.empty();
+
+  /** True if the store was last told that this node has no work. */
+  volatile boolean idle;
+
+  final List<Runnable> timers = new CopyOnWriteArrayList<>();
   final JobContext context;
   private final ExecutorService executor = Executors.newCachedThreadPool();
 
@@ -81,7 +92,7 @@ public final class TestNode implements AutoCloseable {
             spec -> objection,
             runner::waiting,
             runner::wake);
-    upkeep = new JournalReconciler(context, runner);
+    upkeep = new JournalReconciler(context, runner, (delay, task) -> timers.add(task));
   }
 
   private long nanos() {
@@ -121,19 +132,36 @@ public final class TestNode implements AutoCloseable {
     await().until(() -> store.job(id).isPresent());
   }
 
+  /** Closes the store with its present jobs. */
+  void closeStore() throws JobException {
+    SortedMap<JobId, JobStatus> all = new TreeMap<>();
+    jobs.list().forEach(status -> all.put(status.job().id(), status));
+    closedJobs = Optional.of(all);
+  }
+
   private JobStores stores(JobStore store) {
     return new JobStores() {
       @Override
       public JobStore current() throws JobException {
-        if (!open) {
+        if (!open || isClosed()) {
           throw new JobException(JobException.Code.FULL, "the job store cannot be written");
         }
         return store;
       }
 
       @Override
-      public boolean isUsed() {
-        return true;
+      public boolean isClosed() {
+        return closedJobs.isPresent();
+      }
+
+      @Override
+      public Optional<SortedMap<JobId, JobStatus>> closedJobs() {
+        return closedJobs;
+      }
+
+      @Override
+      public void onIdle() {
+        idle = true;
       }
 
       @Override
@@ -142,7 +170,10 @@ public final class TestNode implements AutoCloseable {
       }
 
       @Override
-      public void use() {}
+      public void use() {
+        idle = false;
+        closedJobs = Optional.empty();
+      }
     };
   }
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.jobs.ignite;
+package io.rhizome.node.jobs.cluster;
 
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobStore;
+import io.rhizome.node.jobs.ignite.IgniteMember;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -13,11 +14,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.apache.ignite.Ignite;
 import org.apache.ignite.Ignition;
@@ -34,22 +37,66 @@ final class TestSite implements AutoCloseable {
   private final Map<String, SiteNode> nodes = new ConcurrentSkipListMap<>();
   private final Set<String> hidden = ConcurrentHashMap.newKeySet();
 
+  private final AtomicLong passedNanos = new AtomicLong();
+  private volatile boolean isolated;
+
   TestSite(Path directory, Duration gone) {
     this.directory = directory;
     this.gone = gone;
   }
 
-  /** Starts or restarts a node. */
+  /** Starts or restarts a node, and opens its store. */
   void start(String name) throws IOException {
+    startUnused(name).use();
+  }
+
+  /** Starts or restarts a node, whose store stays closed if it was. */
+  IgniteSite startUnused(String name) throws IOException {
     SiteNode node = nodes.get(name);
     if (node == null) {
       node = node(name, () -> neighbours(name));
       nodes.put(name, node);
     }
-    IgniteSite site = new IgniteSite(node);
+    IgniteSite site =
+        new IgniteSite(
+            node, this::starter, () -> System.nanoTime() + passedNanos.get(), (delay, task) -> {});
     running.put(name, site);
-    site.use();
-    site.start();
+    site.start(() -> {});
+    return site;
+  }
+
+  private Cluster.Starter starter() {
+    return isolated ? new IsolatedIgnite() : IgniteMember::new;
+  }
+
+  /** Loads Ignite as a node does. {@link #counting} then does not work. */
+  void isolate() {
+    isolated = true;
+  }
+
+  /**
+   * Lets a quiet minute pass, and waits until all stores have closed and their threads have ended.
+   */
+  void rest() {
+    Awaitility.await("the store to close")
+        .atMost(LIMIT)
+        .until(
+            () -> {
+              if (running.values().stream()
+                  .anyMatch(site -> site.part().phase() == StorePhase.OPEN)) {
+                passedNanos.addAndGet(ClosingPlan.QUIET_NANOS);
+                running.values().forEach(IgniteSite::onIdle);
+              }
+              return running.values().stream().allMatch(IgniteSite::isClosed)
+                  && Thread.getAllStackTraces().keySet().stream()
+                      .noneMatch(thread -> thread.getName().equals("jobs-site"));
+            });
+  }
+
+  /** Uses the store at a node, and lets the others see that. */
+  void use(String name) {
+    Objects.requireNonNull(running.get(name)).use();
+    running.values().forEach(IgniteSite::onPeersChanged);
   }
 
   private SiteNode node(String name, Supplier<Collection<SitePeer>> neighbours) throws IOException {
@@ -73,12 +120,7 @@ final class TestSite implements AutoCloseable {
     running.forEach(
         (name, site) -> {
           if (!name.equals(self) && !hidden.contains(name) && !hidden.contains(self)) {
-            SitePeer.Part part = site.part();
-            InetSocketAddress store =
-                new InetSocketAddress(part.store().getHostString(), part.store().getPort());
-            found.add(
-                new SitePeer(
-                    name, Optional.of(new SitePeer.Part(store, part.used(), part.group()))));
+            found.add(new SitePeer(name, Optional.of(site.part())));
           }
         });
     return found;
@@ -159,10 +201,13 @@ final class TestSite implements AutoCloseable {
     List<SitePeer> found = new ArrayList<>();
     for (String peer : peers) {
       var store = new InetSocketAddress(InetAddress.getLoopbackAddress(), discoveryPort(peer));
-      found.add(new SitePeer(peer, Optional.of(new SitePeer.Part(store, true, Optional.empty()))));
+      found.add(
+          new SitePeer(
+              peer,
+              Optional.of(new SitePeer.Part(store, StorePhase.OPEN, 0, "", Optional.empty()))));
     }
     SiteNode node = node(name, () -> found);
-    return Cluster.start(node, new StoreFiles(node.directory()).ignite(), false);
+    return new IgniteMember(node, new StoreFiles(node.directory()).ignite(), false);
   }
 
   private static int discoveryPort(String name) {

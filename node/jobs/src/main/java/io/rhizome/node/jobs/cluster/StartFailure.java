@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.jobs.ignite;
+package io.rhizome.node.jobs.cluster;
 
 import io.rhizome.node.jobs.JobException;
 import java.util.List;
 import java.util.Locale;
 
 /** Classifies Ignite's start-up failures by their exception messages. */
-enum StartFailure {
+public enum StartFailure {
   /** The store's history has diverged from the cluster's. */
   DIVERGED,
   /** The store cannot be read. If that persists, it is damaged. */
@@ -47,7 +47,7 @@ enum StartFailure {
   }
 
   /** Returns the innermost message, or an explanation of a known failure. */
-  static String reason(Throwable error) {
+  public static String reason(Throwable error) {
     if (all(error).contains(OTHER_VERSION)) {
       return "the site's other nodes run another Ignite version; jobs resume here when all are"
           + " upgraded";

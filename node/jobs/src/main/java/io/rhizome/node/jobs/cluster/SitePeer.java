@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.jobs.ignite;
+package io.rhizome.node.jobs.cluster;
 
 import java.net.InetSocketAddress;
 import java.util.Optional;
@@ -15,10 +15,17 @@ public record SitePeer(String name, Optional<Part> said) {
    * A node's report about its store.
    *
    * @param store the unresolved discovery address
-   * @param used whether the node knows of jobs at the site; if not, its store is closed
+   * @param revision grows with each change of its store's baseline; 0 without a store, and for
+   *     releases before 0.4
+   * @param summary the digest of its summary in the phases FROZEN and CLOSED; empty if it has none
    * @param group the cluster that it belongs to, if any
    */
-  public record Part(InetSocketAddress store, boolean used, Optional<Group> group) {}
+  public record Part(
+      InetSocketAddress store,
+      StorePhase phase,
+      long revision,
+      String summary,
+      Optional<Group> group) {}
 
   /**
    * An Ignite cluster, as one member sees it.

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.jobs.ignite;
+package io.rhizome.node.jobs.cluster;
 
+import io.rhizome.store.DurableFiles;
 import io.rhizome.store.FileTrees;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +19,8 @@ import java.util.Optional;
  *
  * <pre>
  * ignite/                Ignite's data
+ * ignite/revision        the last {@link #revision}
+ * ignite/summary         the {@link StoreSummary}; exists only while the store is closed
  * ignite-aside-MILLIS/   a store whose results were exported; the newest two are kept
  * ignite-damaged-MILLIS/ an unreadable store; never deleted
  * carried-MILLIS         exported results that await import
@@ -30,13 +34,41 @@ final class StoreFiles {
   private static final String DAMAGED = "ignite-damaged-";
   private static final int MAX_ASIDE = 2;
   private static final String REBUILD = "rebuild";
+  private static final String REVISION = "revision";
   private static final String PROBE = "probe";
   private static final int PROBE_BYTES = 4096;
 
   private final Path directory;
+  private volatile long revision;
 
   StoreFiles(Path directory) {
     this.directory = directory;
+    this.revision = readRevision();
+  }
+
+  private long readRevision() {
+    try {
+      return Long.parseLong(Files.readString(ignite().resolve(REVISION)));
+    } catch (IOException | NumberFormatException e) {
+      return isFounded() ? 1 : 0;
+    }
+  }
+
+  /**
+   * Returns a number that grows with each change of the store's baseline. It is 0 without a store,
+   * and 1 if it is not known. Thread-safe; does not block.
+   */
+  long revision() {
+    return revision;
+  }
+
+  /** Records the number of changes of an active cluster's baseline. */
+  void setBaselineChanges(long changes) throws IOException {
+    if (revision != changes + 2) {
+      revision = changes + 2;
+      DurableFiles.replace(
+          ignite().resolve(REVISION), Long.toString(revision).getBytes(StandardCharsets.UTF_8));
+    }
   }
 
   Path ignite() {
@@ -46,6 +78,28 @@ final class StoreFiles {
   /** Returns whether a store exists. */
   boolean isFounded() {
     return Files.isDirectory(ignite().resolve("db"));
+  }
+
+  private Path summary() {
+    return ignite().resolve("summary");
+  }
+
+  /** Returns the summary of a store that was closed. */
+  Optional<StoreSummary> readSummary() throws IOException {
+    return Files.exists(summary())
+        ? Optional.of(StoreSummary.decode(Files.readAllBytes(summary())))
+        : Optional.empty();
+  }
+
+  void writeSummary(byte[] encoded) throws IOException {
+    DurableFiles.replace(summary(), encoded);
+  }
+
+  /** Deletes the summary durably, so that the store opens again after a crash. */
+  void deleteSummary() throws IOException {
+    if (Files.deleteIfExists(summary())) {
+      DurableFiles.forceDirectory(summary());
+    }
   }
 
   /** Returns whether the operator has asked for a new store. */
@@ -80,6 +134,7 @@ final class StoreFiles {
   Path setAside(long nowMillis, boolean exported) throws IOException {
     Path aside = newest(exported ? ASIDE : DAMAGED, nowMillis);
     Files.move(ignite(), aside);
+    revision = 0;
     List<Path> all = startingWith(ASIDE);
     for (Path old : all.subList(0, Math.max(0, all.size() - MAX_ASIDE))) {
       FileTrees.delete(old);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.jobs.ignite;
+package io.rhizome.node.jobs.cluster;
 
 import io.rhizome.node.jobs.Site;
-import io.rhizome.node.jobs.ignite.SitePeer.Group;
+import io.rhizome.node.jobs.cluster.SitePeer.Group;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Map;
@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 
 /**
  * Decides a node's next action in its site's Ignite cluster. No operator is needed: the first node
@@ -17,7 +18,8 @@ import java.util.TreeSet;
  * that meet merge.
  *
  * <pre>
- * no cluster        a peer has one, this node is first by name, or time is up  START
+ * no cluster        a peer has one, this node is to lead, or time is up        START
+ * oldest, no writes a peer outside has a newer baseline                        YIELD
  * segmented         the peers consider this node failed                        RESTART
  * two clusters      the other survives, and this one may have written          MERGE
  *                   the other survives, and this one cannot write              RESTART
@@ -25,8 +27,11 @@ import java.util.TreeSet;
  * active, oldest    the live nodes differ from the baseline                    COUNT
  * </pre>
  *
+ * <p>Ignite refuses a node whose baseline is newer than the cluster's, so a node with the newest
+ * one leads. If no node has a store, the first by name does.
+ *
  * <p>{@link Group#survivesMergeWith} picks the survivor. In a partitioned site of two, both nodes
- * continue with a baseline of one. Ignite refuses to join them later, which {@link IgniteSite}
+ * continue with a baseline of one. Ignite refuses to join them later, which {@link StoreMember}
  * resolves. In larger sites the minority waits.
  *
  * <p>Time is passed in. Not thread-safe.
@@ -39,6 +44,12 @@ final class SitePlan {
 
   /** The time that a new node waits for a peer with a lower name to found the cluster. */
   static final long FOUNDER_NANOS = 15 * SECOND;
+
+  /**
+   * The time to wait for a live peer whose store is needed. Ignite starts in seconds, but takes
+   * longer on a small or busy machine.
+   */
+  static final long SLOW_START_NANOS = 120 * SECOND;
 
   /** The time that two clusters see each other before one yields. */
   static final long MERGE_DELAY_NANOS = 5 * SECOND;
@@ -54,6 +65,7 @@ final class SitePlan {
     NOTHING,
     START,
     RESTART,
+    YIELD,
     MERGE,
     ACTIVATE,
     COUNT
@@ -70,51 +82,35 @@ final class SitePlan {
     }
   }
 
-  /**
-   * The state of this node's cluster.
-   *
-   * @param active whether caches may be used
-   * @param segmented whether the peers consider this node failed
-   * @param lead the oldest node's name
-   * @param present the live nodes
-   * @param counted the baseline; empty before the first activation
-   */
-  record ClusterStatus(
-      boolean active,
-      boolean segmented,
-      String lead,
-      SortedSet<String> present,
-      SortedSet<String> counted) {
-    /** Returns the summary that is reported to peers. */
-    Group group() {
-      return new Group(lead, present.size(), active && here() >= Majority.wanted(counted.size()));
-    }
-
-    int here() {
-      return (int) present.stream().filter(name -> counted.contains(name)).count();
-    }
-  }
-
   private final String self;
-  private final boolean founded;
+  private final LongSupplier revision;
   private final long goneNanos;
   private final long beganNanos;
   private final Map<String, Long> here = new TreeMap<>();
   private final Map<String, Long> absentSince = new TreeMap<>();
+
+  /** True if this node started although a peer was to lead. */
+  private boolean waitedInVain;
+
   private long twoSinceNanos = Long.MAX_VALUE;
   private long stoppedSinceNanos = Long.MAX_VALUE;
 
   /**
    * Creates the plan of a node outside any cluster.
    *
-   * @param founded whether the node has a store from an earlier run
+   * @param revision see {@link StoreFiles#revision}
    * @param goneNanos how long a node must be absent to leave the baseline
    */
-  SitePlan(String self, boolean founded, long goneNanos, long nowNanos) {
+  SitePlan(String self, LongSupplier revision, long goneNanos, long nowNanos) {
     this.self = self;
-    this.founded = founded;
+    this.revision = revision;
     this.goneNanos = goneNanos;
     this.beganNanos = nowNanos;
+  }
+
+  /** Takes over the times since which nodes have been absent while the store was closed. */
+  void setAbsences(Map<String, Long> sinceNanos) {
+    absentSince.putAll(sinceNanos);
   }
 
   /** Returns the next action, given the peers and this node's cluster, if any. */
@@ -132,7 +128,13 @@ final class SitePlan {
     if (!own.lead().equals(self)) {
       return Action.of(Kind.NOTHING);
     }
-    return own.active() ? planBaseline(nowNanos, own) : activation(nowNanos, own);
+    if (!own.group().writes()
+        && !waitedInVain
+        && neighbours.stream()
+            .anyMatch(peer -> isNewer(peer) && !own.present().contains(peer.name()))) {
+      return Action.of(Kind.YIELD);
+    }
+    return own.active() ? planBaseline(nowNanos, own) : activation(nowNanos, neighbours, own);
   }
 
   private boolean mayStart(long now, Collection<SitePeer> neighbours) {
@@ -141,7 +143,11 @@ final class SitePlan {
     if (!allReported && waited < REPORT_WAIT_NANOS) {
       return false;
     }
-    if (founded || waited >= FOUNDER_NANOS) {
+    if (awaitsNewestStore(neighbours)) {
+      waitedInVain = waited >= SLOW_START_NANOS;
+      return waitedInVain;
+    }
+    if (revision.getAsLong() > 0 || waited >= FOUNDER_NANOS) {
       return true;
     }
     boolean first = true;
@@ -151,10 +157,35 @@ final class SitePlan {
           return true;
         }
         boolean before = neighbour.name().compareTo(self) < 0;
-        first &= !(before && neighbour.said().get().used());
+        first &= !(before && neighbour.said().get().phase() != StorePhase.CLOSED);
       }
     }
     return first;
+  }
+
+  /** Returns whether a newer store has yet to start, or an older one has yet to yield. */
+  private boolean awaitsNewestStore(Collection<SitePeer> neighbours) {
+    boolean awaits = false;
+    for (SitePeer peer : neighbours) {
+      Optional<Group> group = peer.said().flatMap(SitePeer.Part::group);
+      if (group.isPresent() && (group.get().writes() || isNewer(peer))) {
+        return false;
+      }
+      awaits |=
+          isNewer(peer)
+              || (isOlder(peer) && group.filter(its -> its.lead().equals(peer.name())).isPresent());
+    }
+    return awaits;
+  }
+
+  private boolean isNewer(SitePeer peer) {
+    return peer.said().filter(part -> part.revision() > revision.getAsLong()).isPresent();
+  }
+
+  private boolean isOlder(SitePeer peer) {
+    return peer.said()
+        .filter(part -> part.revision() > 0 && part.revision() < revision.getAsLong())
+        .isPresent();
   }
 
   private boolean givesWay(long now, Collection<SitePeer> neighbours, ClusterStatus own) {
@@ -177,18 +208,28 @@ final class SitePlan {
     return givesWay && now - twoSinceNanos >= MERGE_DELAY_NANOS;
   }
 
-  private Action activation(long now, ClusterStatus own) {
+  private Action activation(long now, Collection<SitePeer> neighbours, ClusterStatus own) {
     if (own.counted().isEmpty()) {
       return Action.of(Kind.ACTIVATE);
     }
-    if (own.here() >= Site.majority(own.counted().size())) {
-      return Action.of(Kind.ACTIVATE);
-    }
     stoppedSinceNanos = Math.min(stoppedSinceNanos, now);
+    if (own.here() >= Site.majority(own.counted().size())) {
+      boolean waits = awaitsReplicas(neighbours, own) && now - stoppedSinceNanos < SLOW_START_NANOS;
+      return Action.of(waits ? Kind.NOTHING : Kind.ACTIVATE);
+    }
     boolean alone =
-        own.here() >= Majority.wanted(own.counted().size())
-            && now - stoppedSinceNanos >= ALONE_NANOS;
+        own.here() >= Site.quorum(own.counted().size()) && now - stoppedSinceNanos >= ALONE_NANOS;
     return Action.of(alone ? Kind.ACTIVATE : Kind.NOTHING);
+  }
+
+  /**
+   * In a site of seven, a majority may lack all replicas of an entry, whose items would run again.
+   */
+  private static boolean awaitsReplicas(Collection<SitePeer> neighbours, ClusterStatus own) {
+    return own.counted().size() - own.here() >= Cluster.REPLICAS
+        && neighbours.stream()
+            .map(SitePeer::name)
+            .anyMatch(name -> own.counted().contains(name) && !own.present().contains(name));
   }
 
   private Action planBaseline(long now, ClusterStatus own) {
@@ -211,7 +252,7 @@ final class SitePlan {
             counted.add(name);
           }
         });
-    boolean may = own.here() >= Majority.wanted(own.counted().size());
+    boolean may = own.here() >= Site.quorum(own.counted().size());
     return may && !counted.equals(own.counted()) && !counted.isEmpty()
         ? new Action(Kind.COUNT, counted)
         : Action.of(Kind.NOTHING);

@@ -3,7 +3,9 @@ package io.rhizome.node.jobs.ignite;
 
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.Site;
-import io.rhizome.node.jobs.ignite.SitePlan.ClusterStatus;
+import io.rhizome.node.jobs.cluster.Cluster;
+import io.rhizome.node.jobs.cluster.ClusterStatus;
+import io.rhizome.node.jobs.cluster.SiteNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -17,12 +19,13 @@ import org.apache.ignite.cluster.BaselineNode;
 import org.apache.ignite.cluster.ClusterNode;
 import org.apache.ignite.cluster.ClusterState;
 import org.apache.ignite.events.EventType;
+import org.apache.ignite.internal.IgniteEx;
 import org.jspecify.annotations.Nullable;
 
 /** A running Ignite node. Not thread-safe, except for {@link #failure}. */
-final class Cluster implements AutoCloseable {
+public final class IgniteMember implements Cluster {
   private final Ignite ignite;
-  private final Faults faults;
+  private final Faults faults = new Faults();
 
   /** Faults reported by Ignite's threads. */
   private static final class Faults {
@@ -30,23 +33,13 @@ final class Cluster implements AutoCloseable {
     private volatile boolean segmented;
   }
 
-  private Cluster(Ignite ignite, Faults faults) {
-    this.ignite = ignite;
-    this.faults = faults;
-  }
-
-  /**
-   * Starts Ignite, which takes seconds.
-   *
-   * @throws org.apache.ignite.IgniteException on failure
-   */
-  static Cluster start(SiteNode node, Path directory, boolean alone) {
+  /** Starts Ignite; see {@link Cluster.Starter}. */
+  public IgniteMember(SiteNode node, Path directory, boolean alone) {
     SiteSettings.quiet();
-    Faults faults = new Faults();
-    Ignite started =
+    ignite =
         Ignition.start(
             SiteSettings.of(node, directory, alone, failure -> faults.failure = failure));
-    started
+    ignite
         .events()
         .localListen(
             event -> {
@@ -54,15 +47,15 @@ final class Cluster implements AutoCloseable {
               return false;
             },
             EventType.EVT_NODE_SEGMENTED);
-    return new Cluster(started, faults);
   }
 
-  /** Returns the fatal failure, or null if there is none. */
-  @Nullable String failure() {
+  @Override
+  public @Nullable String failure() {
     return faults.failure;
   }
 
-  ClusterStatus status() {
+  @Override
+  public ClusterStatus status() {
     var cluster = ignite.cluster();
     ClusterNode oldest = cluster.forOldest().node();
     return new ClusterStatus(
@@ -84,18 +77,36 @@ final class Cluster implements AutoCloseable {
     return names;
   }
 
-  /** Returns whether the stored baseline has a node's environment, as earlier releases left it. */
-  boolean storesAnEnvironment() {
+  @Override
+  public boolean storesAnEnvironment() {
     // Those releases included all system properties together with the environment.
     return baseline().stream().anyMatch(node -> node.attribute("java.home") != null);
   }
 
-  void activate() {
+  @Override
+  public void activate() {
     ignite.cluster().state(ClusterState.ACTIVE);
   }
 
-  /** Sets the baseline topology. Each node must be live or in the previous baseline. */
-  void setBaseline(SortedSet<String> names) {
+  @Override
+  public long baselineChanges() {
+    // Ignite compares this number when a node joins, but has no public method for it.
+    return ((IgniteEx) ignite).context().state().clusterState().baselineTopology().id();
+  }
+
+  @Override
+  public void deactivate() {
+    ignite.cluster().state(ClusterState.INACTIVE);
+  }
+
+  @Override
+  public boolean isRebalancing() {
+    return ignite.cacheNames().stream()
+        .anyMatch(name -> ignite.cache(name).localMetrics().getRebalancingPartitionsCount() > 0);
+  }
+
+  @Override
+  public void setBaseline(SortedSet<String> names) {
     List<BaselineNode> nodes = new ArrayList<>();
     SortedSet<String> found = new TreeSet<>();
     for (BaselineNode node : ignite.cluster().nodes()) {
@@ -114,12 +125,13 @@ final class Cluster implements AutoCloseable {
     acceptLosses();
   }
 
-  /** Resets lost partitions. Their contents are rebuilt from the journal. */
-  void acceptLosses() {
+  @Override
+  public void acceptLosses() {
     ignite.resetLostPartitions(ignite.cacheNames());
   }
 
-  JobStore store(Supplier<Site> site) {
+  @Override
+  public JobStore store(Supplier<Site> site) {
     return new IgniteJobStore(ignite, site);
   }
 

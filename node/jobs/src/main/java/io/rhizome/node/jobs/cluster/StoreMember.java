@@ -1,64 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.jobs.ignite;
+package io.rhizome.node.jobs.cluster;
 
 import io.rhizome.gossip.Backoff;
 import io.rhizome.node.jobs.JobException;
-import io.rhizome.node.jobs.JobException.Code;
 import io.rhizome.node.jobs.JobStore;
-import io.rhizome.node.jobs.JobStores;
-import io.rhizome.node.jobs.JobThread;
 import io.rhizome.node.jobs.Site;
-import io.rhizome.node.jobs.ignite.SitePlan.Action;
-import io.rhizome.node.jobs.ignite.SitePlan.ClusterStatus;
-import io.rhizome.node.jobs.ignite.SitePlan.Kind;
+import io.rhizome.node.jobs.cluster.SitePlan.Action;
+import io.rhizome.node.jobs.cluster.SitePlan.Kind;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import org.apache.ignite.IgniteException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs this node's member of the site's Ignite cluster: executes {@link SitePlan} on its own
- * thread. Ignite starts only when this node or a peer has a job.
+ * This node's member of the site's Ignite cluster, from one opening of the store to its closing.
+ * Executes {@link SitePlan}. One thread calls it, except for {@link #current}.
  *
  * <p>Ignite refuses a node whose history has diverged from the cluster's. The node then opens its
  * store in isolation, exports the results for a later import, sets the store aside and starts
  * empty. An unreadable store is also set aside; the other nodes have its jobs.
  */
-public final class IgniteSite implements JobStores, AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(IgniteSite.class);
-  private static final long TICK_MILLIS = 250;
+final class StoreMember implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(StoreMember.class);
   private static final Backoff PAUSE_NANOS = new Backoff(1_000_000_000L, 30_000_000_000L);
-  private static final long STOP_SECONDS = 30;
 
   /** A transient fault, such as a held lock, does not occur this many times in a row. */
   private static final int MAX_UNREADABLE = 3;
 
   private final SiteNode node;
   private final StoreFiles files;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(work -> new JobThread(work, "jobs-site"));
-
-  private volatile Current current = Current.closed(0, JobException.STARTING);
-
-  /** True once this node or a neighbour has had a job. Until then the store is not started. */
-  private volatile boolean used;
-
-  /** True until the first attempt to open the store has ended. */
-  private volatile boolean opening = true;
-
+  private final Cluster.Starter starter;
+  private final LongSupplier nanoTime;
+  private final AtomicLong generation;
+  private volatile Current current;
   private SitePlan plan;
   private @Nullable Cluster cluster;
-  private long generation;
+
   private boolean importPending;
   private long pauseNanos = PAUSE_NANOS.first();
   private long pausedUntilNanos;
@@ -66,89 +51,74 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   /** Counts starts in a row at which the store could not be read. */
   private int unreadable;
 
-  /** A consistent snapshot for other threads. */
-  private record Current(
-      @Nullable JobStore store, Site site, Optional<ClusterStatus> status, String reason) {
-    static Current closed(long generation, String reason) {
+  /** The progress of a member. */
+  enum Stage {
+    /** The member starts, or waits for nodes that are starting too. */
+    STARTING,
+    /** A start has failed, and is tried again. */
+    RETRYING,
+    /** The member is cut off, or cannot write to its disk. Waiting for it is useless. */
+    BLOCKED,
+    /** The member provides a store. */
+    SERVING
+  }
+
+  /**
+   * A consistent snapshot for other threads.
+   *
+   * @param reason why there is no store
+   */
+  record Current(
+      Stage stage,
+      @Nullable JobStore store,
+      Site site,
+      Optional<ClusterStatus> status,
+      String reason) {
+    static Current without(Stage stage, long generation, String reason) {
       Site none = new Site(generation, new TreeSet<>(), new TreeSet<>());
-      return new Current(null, none, Optional.empty(), reason);
+      return new Current(stage, null, none, Optional.empty(), reason);
     }
   }
 
-  /** Creates the member, which is idle until {@link #start}. */
-  public IgniteSite(SiteNode node) throws IOException {
+  /**
+   * Creates a member, which {@link #tick} starts.
+   *
+   * @param generation counts the starts of all of this node's members
+   * @param absences since when nodes of the baseline have been absent
+   */
+  StoreMember(
+      SiteNode node,
+      StoreFiles files,
+      Cluster.Starter starter,
+      LongSupplier nanoTime,
+      AtomicLong generation,
+      Map<String, Long> absences) {
     this.node = node;
-    this.files = new StoreFiles(node.directory());
-    Files.createDirectories(node.directory());
+    this.files = files;
+    this.starter = starter;
+    this.nanoTime = nanoTime;
+    this.generation = generation;
+    this.current = Current.without(Stage.STARTING, generation.get(), JobException.STARTING);
     this.plan = plan();
-    this.pausedUntilNanos = System.nanoTime();
-    this.used = files.isFounded();
+    this.pausedUntilNanos = nanoTime.getAsLong();
+    plan.setAbsences(absences);
   }
 
   private SitePlan plan() {
-    return new SitePlan(node.name(), files.isFounded(), node.gone().toNanos(), System.nanoTime());
+    return new SitePlan(node.name(), files::revision, node.gone().toNanos(), nanoTime.getAsLong());
   }
 
-  /** Starts the background thread. */
-  public void start() {
-    var unused = thread.scheduleWithFixedDelay(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
+  Current current() {
+    return current;
   }
 
-  @Override
-  public JobStore current() throws JobException {
-    Current now = current;
-    if (now.store() == null) {
-      boolean full = StartFailure.isFull(now.reason());
-      throw new JobException(full ? Code.FULL : Code.UNAVAILABLE, now.reason());
-    }
-    return now.store();
-  }
-
-  /** The reason that the store is closed; empty if it is open. Thread-safe. */
-  public Optional<String> warning() {
-    Current now = current;
-    return used && now.store() == null ? Optional.of(now.reason()) : Optional.empty();
-  }
-
-  /** Returns the remedy for a {@link #warning}. */
-  public static String remedy(String warning) {
-    return StartFailure.remedy(warning);
-  }
-
-  @Override
-  public boolean isUsed() {
-    return used;
-  }
-
-  @Override
-  public boolean isOpening() {
-    return opening;
-  }
-
-  @Override
-  public void use() {
-    used = true;
-  }
-
-  /** Returns the state that this node reports to its peers. Thread-safe. */
-  public SitePeer.Part part() {
-    return new SitePeer.Part(
-        InetSocketAddress.createUnresolved(node.host(), node.discoveryPort()),
-        used,
-        current.status().map(ClusterStatus::group));
-  }
-
-  private void tick() {
+  /** Takes the plan's next action. */
+  void tick(Collection<SitePeer> neighbours) {
     try {
-      Collection<SitePeer> neighbours = node.neighbours().get();
-      if (!used && neighbours.stream().noneMatch(IgniteSite::uses)) {
-        return;
-      }
-      used = true;
       Cluster now = cluster;
       if (now != null && now.failure() != null) {
         restart("Ignite failed: " + now.failure());
-      } else if (System.nanoTime() - pausedUntilNanos >= 0) {
+      } else if (nanoTime.getAsLong() - pausedUntilNanos >= 0) {
         executePlan(now, neighbours);
       }
     } catch (IOException | RuntimeException e) {
@@ -156,14 +126,21 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     }
   }
 
-  private static boolean uses(SitePeer neighbour) {
-    return neighbour.said().map(SitePeer.Part::used).orElse(false);
+  /** Forgets the store object, which a deactivation makes useless. The next tick makes another. */
+  void dropStore() {
+    current =
+        new Current(Stage.STARTING, null, current.site(), current.status(), JobException.STARTING);
+  }
+
+  /** Returns whether the member has all results that it is to have. */
+  boolean isComplete() {
+    return cluster != null && !importPending && !cluster.isRebalancing();
   }
 
   private void executePlan(@Nullable Cluster now, Collection<SitePeer> neighbours)
       throws IOException {
     Optional<ClusterStatus> status = Optional.ofNullable(now).map(Cluster::status);
-    Action action = plan.next(System.nanoTime(), neighbours, status);
+    Action action = plan.next(nanoTime.getAsLong(), neighbours, status);
     if (now == null) {
       if (action.kind() == Kind.START) {
         startCluster();
@@ -172,6 +149,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     }
     switch (action.kind()) {
       case RESTART -> restart("this node was cut off from its site");
+      case YIELD -> restart("this node joins the rest of its site");
       case MERGE -> merge(now);
       case ACTIVATE -> now.activate();
       case COUNT -> {
@@ -181,16 +159,18 @@ public final class IgniteSite implements JobStores, AutoCloseable {
       case START, NOTHING -> {}
     }
     if (cluster == now) {
-      publishState(now);
+      publishState(now, neighbours);
     }
   }
 
   /** Publishes the cluster's state to other threads. */
-  private void publishState(Cluster now) throws IOException {
+  private void publishState(Cluster now, Collection<SitePeer> neighbours) throws IOException {
     ClusterStatus status = now.status();
     if (!status.active()) {
+      boolean canMeet = neighbours.size() + 1 >= Site.quorum(status.counted().size());
       current =
           new Current(
+              canMeet ? Stage.STARTING : Stage.BLOCKED,
               null,
               site(status),
               Optional.of(status),
@@ -198,6 +178,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
                   .formatted(status.here(), status.counted().size()));
       return;
     }
+    files.setBaselineChanges(now.baselineChanges());
     JobStore store = current.store();
     if (store == null && status.group().writes()) {
       store = now.store(() -> current.site());
@@ -212,23 +193,22 @@ public final class IgniteSite implements JobStores, AutoCloseable {
                 + " docs/reference/upgrading.md");
       }
     }
-    current = new Current(store, site(status), Optional.of(status), JobException.STARTING);
-    opening &= store == null;
+    Stage stage = store == null ? Stage.STARTING : Stage.SERVING;
+    current = new Current(stage, store, site(status), Optional.of(status), JobException.STARTING);
     if (store != null && importPending && status.group().writes()) {
       importPending = !importResults(store);
     }
   }
 
   private Site site(ClusterStatus status) {
-    return new Site(generation, status.present(), status.counted());
+    return new Site(generation.get(), status.present(), status.counted());
   }
 
   private void startCluster() throws IOException {
     Optional<String> fault = files.probe();
     if (fault.isPresent()) {
       // The probe is instant, whereas a failed Ignite start costs seconds of CPU.
-      pause("the job store cannot be written: " + fault.get(), PAUSE_NANOS.first());
-      opening = false;
+      pause("the job store cannot be written: " + fault.get(), Stage.BLOCKED, PAUSE_NANOS.first());
       return;
     }
     if (files.isRebuildRequested()) {
@@ -239,10 +219,10 @@ public final class IgniteSite implements JobStores, AutoCloseable {
       files.clearRebuildRequest();
       return;
     }
-    generation++;
+    generation.incrementAndGet();
     try {
-      cluster = Cluster.start(node, files.ignite(), false);
-    } catch (IgniteException e) {
+      cluster = starter.start(node, files.ignite(), false);
+    } catch (RuntimeException e) {
       if (StartFailure.of(e) == StartFailure.DIVERGED) {
         log.warn("jobs: this node's store diverged from the site's while they were disconnected");
         salvage();
@@ -258,13 +238,13 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   /** Opens the store in isolation and exports its results. */
   private void salvage() throws IOException {
     boolean exported = false;
-    try (Cluster alone = Cluster.start(node, files.ignite(), true)) {
+    try (Cluster alone = starter.start(node, files.ignite(), true)) {
       alone.activate();
       alone.acceptLosses();
       Site site = site(alone.status());
       ResultMigration.write(alone.store(() -> site), files.newCarried(System.currentTimeMillis()));
       exported = true;
-    } catch (IgniteException | JobException e) {
+    } catch (RuntimeException | JobException e) {
       log.warn(
           "jobs: cannot export the store's results; they will be recomputed: {}", e.getMessage());
     }
@@ -308,7 +288,8 @@ public final class IgniteSite implements JobStores, AutoCloseable {
 
   private void restart(String reason) {
     log.info("jobs: the store is restarting: {}", reason);
-    current = Current.closed(generation, "the job store is restarting: " + reason);
+    current =
+        Current.without(Stage.RETRYING, generation.get(), "the job store is restarting: " + reason);
     Cluster old = cluster;
     cluster = null;
     if (old != null) {
@@ -321,17 +302,17 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   }
 
   private void pause(String reason) {
-    pause(reason, pauseNanos);
+    pause(reason, Stage.RETRYING, pauseNanos);
     pauseNanos = PAUSE_NANOS.next(pauseNanos);
   }
 
   /** Schedules a retry. Logs the reason if it has changed. */
-  private void pause(String reason, long nanos) {
+  private void pause(String reason, Stage stage, long nanos) {
     if (!reason.equals(current.reason())) {
       log.warn("jobs: {}", reason);
     }
-    current = Current.closed(generation, reason);
-    pausedUntilNanos = System.nanoTime() + nanos;
+    current = Current.without(stage, generation.get(), reason);
+    pausedUntilNanos = nanoTime.getAsLong() + nanos;
   }
 
   /** Imports exported results. Returns false if the import must be retried. */
@@ -360,17 +341,23 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     return true;
   }
 
+  /** Stops the member together with all others. */
+  void closeWithSite() {
+    try {
+      if (cluster != null) {
+        cluster.deactivate();
+      }
+    } catch (RuntimeException e) {
+      // Another member has deactivated the cluster and left, or the cluster has fallen apart.
+      log.debug("jobs: cannot deactivate the store: {}", e.getMessage());
+    }
+    close();
+  }
+
   @Override
   public void close() {
-    thread.shutdown();
-    try {
-      var unused = thread.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    Cluster last = cluster;
-    if (last != null) {
-      last.close();
+    if (cluster != null) {
+      cluster.close();
     }
   }
 }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.jobs.ignite;
+package io.rhizome.node.jobs.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rhizome.node.jobs.ignite.SitePeer.Group;
-import io.rhizome.node.jobs.ignite.SitePlan.Action;
-import io.rhizome.node.jobs.ignite.SitePlan.ClusterStatus;
-import io.rhizome.node.jobs.ignite.SitePlan.Kind;
+import io.rhizome.node.jobs.cluster.SitePeer.Group;
+import io.rhizome.node.jobs.cluster.SitePlan.Action;
+import io.rhizome.node.jobs.cluster.SitePlan.Kind;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -24,11 +24,13 @@ final class SitePlanTest {
   }
 
   private static SitePeer idle(String name) {
-    return new SitePeer(name, Optional.of(new SitePeer.Part(ANYWHERE, true, Optional.empty())));
+    return new SitePeer(
+        name, Optional.of(new SitePeer.Part(ANYWHERE, StorePhase.OPEN, 0, "", Optional.empty())));
   }
 
   private static SitePeer in(String name, Group group) {
-    return new SitePeer(name, Optional.of(new SitePeer.Part(ANYWHERE, true, Optional.of(group))));
+    return new SitePeer(
+        name, Optional.of(new SitePeer.Part(ANYWHERE, StorePhase.OPEN, 0, "", Optional.of(group))));
   }
 
   private static Optional<ClusterStatus> status(
@@ -38,7 +40,7 @@ final class SitePlanTest {
   }
 
   private static SitePlan plan(String self, boolean founded) {
-    return new SitePlan(self, founded, GONE, 0);
+    return new SitePlan(self, () -> founded ? 3 : 0, GONE, 0);
   }
 
   private static Kind kind(Action action) {
@@ -63,7 +65,9 @@ final class SitePlanTest {
   @Test
   void doesNotWaitForAPeerThatKnowsOfNoJobs() {
     SitePeer idle =
-        new SitePeer("a", Optional.of(new SitePeer.Part(ANYWHERE, false, Optional.empty())));
+        new SitePeer(
+            "a",
+            Optional.of(new SitePeer.Part(ANYWHERE, StorePhase.CLOSED, 0, "", Optional.empty())));
     assertThat(kind(plan("b", false).next(0, List.of(idle), Optional.empty())))
         .isEqualTo(Kind.START);
   }
@@ -178,5 +182,71 @@ final class SitePlanTest {
             true, true, "a", new TreeSet<>(Set.of("a")), new TreeSet<>(Set.of("a", "b")));
     assertThat(kind(plan("a", true).next(0, List.of(), Optional.of(status))))
         .isEqualTo(Kind.RESTART);
+  }
+
+  private static List<SitePeer> withStore(String name, long revision, Optional<Group> group) {
+    return List.of(
+        new SitePeer(
+            name, Optional.of(new SitePeer.Part(ANYWHERE, StorePhase.OPEN, revision, "", group))));
+  }
+
+  @Test
+  void waitsUntilThePeerWithTheNewestStoreHasStarted() {
+    List<SitePeer> starting = withStore("b", 4, Optional.empty());
+    List<SitePeer> started = withStore("b", 4, Optional.of(new Group("b", 1, false)));
+    for (boolean founded : new boolean[] {true, false}) {
+      SitePlan plan = plan("a", founded);
+      assertThat(kind(plan.next(SitePlan.FOUNDER_NANOS, starting, Optional.empty())))
+          .isEqualTo(Kind.NOTHING);
+      assertThat(kind(plan.next(SitePlan.FOUNDER_NANOS, started, Optional.empty())))
+          .isEqualTo(Kind.START);
+    }
+  }
+
+  @Test
+  void anOlderStoreThatStartedFirstYieldsAndTheNewerWaitsForThat() {
+    Optional<ClusterStatus> alone = status(false, "a", Set.of("a"), Set.of("a", "b", "c"));
+    assertThat(kind(plan("a", true).next(0, withStore("b", 4, Optional.empty()), alone)))
+        .isEqualTo(Kind.YIELD);
+
+    SitePlan newer = plan("b", true);
+    List<SitePeer> leading = withStore("a", 2, Optional.of(new Group("a", 1, false)));
+    assertThat(kind(newer.next(0, leading, Optional.empty()))).isEqualTo(Kind.NOTHING);
+    assertThat(kind(newer.next(0, withStore("a", 2, Optional.empty()), Optional.empty())))
+        .isEqualTo(Kind.START);
+  }
+
+  @Test
+  void goesOnWithoutANewerStoreThatNeverStarts() {
+    List<SitePeer> stuck = withStore("b", 4, Optional.empty());
+    SitePlan plan = plan("a", true);
+    long late = SitePlan.SLOW_START_NANOS;
+
+    assertThat(kind(plan.next(late, stuck, Optional.empty()))).isEqualTo(Kind.START);
+    Optional<ClusterStatus> two = status(false, "a", Set.of("a", "c"), Set.of("a", "b", "c"));
+    assertThat(kind(plan.next(late, stuck, two))).isEqualTo(Kind.ACTIVATE);
+  }
+
+  @Test
+  void aMajorityThatMayLackAllReplicasOfAnEntryWaitsForLivePeers() {
+    Optional<ClusterStatus> four =
+        status(false, "a", Set.of("a", "b", "c", "d"), Set.of("a", "b", "c", "d", "e", "f", "g"));
+    SitePlan plan = plan("a", true);
+
+    assertThat(kind(plan.next(0, List.of(idle("e")), four))).isEqualTo(Kind.NOTHING);
+    assertThat(kind(plan.next(0, List.of(), four))).isEqualTo(Kind.ACTIVATE);
+    assertThat(kind(plan.next(SitePlan.SLOW_START_NANOS, List.of(idle("e")), four)))
+        .isEqualTo(Kind.ACTIVATE);
+  }
+
+  @Test
+  void countsTheAbsenceOfANodeWhileTheStoreWasClosed() {
+    SitePlan plan = plan("a", true);
+    plan.setAbsences(Map.of("c", -GONE));
+
+    Action action =
+        plan.next(0, List.of(), status(true, "a", Set.of("a", "b"), Set.of("a", "b", "c")));
+
+    assertThat(action.counted()).containsExactly("a", "b");
   }
 }

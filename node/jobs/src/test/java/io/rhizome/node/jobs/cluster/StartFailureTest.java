@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.jobs.ignite;
+package io.rhizome.node.jobs.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,0 +1,364 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.jobs.cluster;
+
+import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.jobs.JobException.Code;
+import io.rhizome.node.jobs.JobId;
+import io.rhizome.node.jobs.JobLoop;
+import io.rhizome.node.jobs.JobStatus;
+import io.rhizome.node.jobs.JobStore;
+import io.rhizome.node.jobs.JobStores;
+import io.rhizome.node.jobs.JobTimer;
+import io.rhizome.node.jobs.Jobs;
+import io.rhizome.node.jobs.cluster.StoreMember.Current;
+import io.rhizome.node.jobs.cluster.StoreMember.Stage;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens and closes this node's member of the site's store: executes {@link ClosingPlan}, and runs a
+ * {@link StoreMember} while the store is open. A closed store has no thread, and answers from its
+ * {@link StoreSummary}. Thread-safe.
+ *
+ * <p>The summary is on disk only while this node does not write. So a node that finds one at its
+ * start can stay closed, and any other opens the store.
+ */
+public final class IgniteSite implements JobStores, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(IgniteSite.class);
+  private static final Duration TICK = Duration.ofMillis(250);
+  private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
+
+  /** A frozen store stays unused for this long after a use, since peers may be leaving already. */
+  static final long THAW_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private final SiteNode node;
+  private final StoreFiles files;
+  private final Supplier<Cluster.Starter> starters;
+  private final LongSupplier nanoTime;
+  private final JobTimer timer;
+  private final JobLoop loop = new JobLoop("jobs-site", TICK, this::tick, () -> !isClosed());
+  private final AtomicLong generation = new AtomicLong();
+
+  /** Guarded by this, as are the following fields. */
+  private final ClosingPlan plan;
+
+  private Access access;
+  private long accessSinceNanos;
+  private boolean timerPending;
+  private Runnable onOpening = () -> {};
+  private @Nullable StoreMember member;
+
+  /** The member of a store that has closed, until the loop stops it. */
+  private @Nullable StoreMember closingMember;
+
+  /** Mirrors the plan for readers that must take no lock. */
+  private volatile boolean closed;
+
+  /** The use of the member's store by this node. */
+  private enum Access {
+    /** The store is handed out, if the member has one. */
+    GRANTED,
+    /** The store is frozen or closed. */
+    SUMMARY,
+    /** The store was frozen, and is wanted again. */
+    THAWING,
+    /** The store was closed, and is wanted again. */
+    REOPENING,
+    /** The node has started with an open store. */
+    RECOVERING
+  }
+
+  /**
+   * Creates the site, which is idle until {@link #start}.
+   *
+   * @param starters provides a starter for each opening of the store
+   * @param nanoTime the monotonic clock
+   */
+  public IgniteSite(
+      SiteNode node, Supplier<Cluster.Starter> starters, LongSupplier nanoTime, JobTimer timer)
+      throws IOException {
+    this.node = node;
+    this.files = new StoreFiles(node.directory());
+    this.starters = starters;
+    this.nanoTime = nanoTime;
+    this.timer = timer;
+    Files.createDirectories(node.directory());
+
+    this.accessSinceNanos = nanoTime.getAsLong();
+    this.plan =
+        new ClosingPlan(node.name(), storedSummary(), node.gone().toNanos(), accessSinceNanos);
+    this.closed = plan.phase() == StorePhase.CLOSED;
+    this.access = closed ? Access.SUMMARY : Access.RECOVERING;
+  }
+
+  /** Returns the summary to start with; empty if the store must open. */
+  private Optional<StoreSummary> storedSummary() {
+    try {
+      if (!files.carried().isEmpty()) {
+        return Optional.empty();
+      }
+      if (!files.isFounded()) {
+        return Optional.of(StoreSummary.NONE);
+      }
+      return files.isRebuildRequested() ? Optional.empty() : files.readSummary();
+    } catch (IOException | IllegalArgumentException e) {
+      log.warn("jobs: the store opens, because its summary cannot be read: {}", e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  /**
+   * Begins to follow the plan.
+   *
+   * @param listener called when the store begins to open; must not block
+   */
+  public void start(Runnable listener) {
+    synchronized (this) {
+      onOpening = listener;
+    }
+    loop.start();
+    onPeersChanged();
+  }
+
+  @Override
+  public synchronized JobStore current() throws JobException {
+    Current now = memberState();
+    if (access == Access.GRANTED && now.store() != null) {
+      return now.store();
+    }
+    throw new JobException(
+        StartFailure.isFull(now.reason()) ? Code.FULL : Code.UNAVAILABLE, now.reason());
+  }
+
+  private Current memberState() {
+    StoreMember now = member;
+    return now == null
+        ? Current.without(Stage.STARTING, generation.get(), JobException.STARTING)
+        : now.current();
+  }
+
+  /** Returns why the store is unavailable although it is needed. */
+  public synchronized Optional<String> warning() {
+    Current now = memberState();
+    return (access == Access.GRANTED && now.store() != null) || closedJobs().isPresent()
+        ? Optional.empty()
+        : Optional.of(now.reason());
+  }
+
+  /** Returns the remedy for a {@link #warning}. */
+  public static String remedy(String warning) {
+    return StartFailure.remedy(warning);
+  }
+
+  @Override
+  public boolean isClosed() {
+    return closed;
+  }
+
+  @Override
+  public synchronized boolean isOpening() {
+    return access != Access.GRANTED
+        && access != Access.SUMMARY
+        && memberState().stage() != Stage.BLOCKED;
+  }
+
+  @Override
+  public synchronized Optional<SortedMap<JobId, JobStatus>> closedJobs() {
+    Stage stage = memberState().stage();
+    // The summary of a node without a store says nothing about the jobs of a store that opens.
+    boolean valid =
+        switch (access) {
+          case SUMMARY -> true;
+          case THAWING, REOPENING ->
+              !plan.summary().digest().isEmpty()
+                  && (stage == Stage.STARTING || stage == Stage.SERVING)
+                  && nanoTime.getAsLong() - accessSinceNanos < Jobs.OPENING_LIMIT.toNanos();
+          case GRANTED, RECOVERING -> false;
+        };
+    return valid ? Optional.of(plan.summary().jobs()) : Optional.empty();
+  }
+
+  @Override
+  public void use() {
+    update(plan::onUse);
+  }
+
+  @Override
+  public void onIdle() {
+    update(plan::onIdle);
+  }
+
+  /** Notes that a peer has reported, come or gone. Does not block. */
+  public void onPeersChanged() {
+    Collection<SitePeer> neighbours = node.neighbours().get();
+    update(nowNanos -> plan.onPeers(nowNanos, neighbours));
+  }
+
+  /** Passes an event to the plan, and follows its transition. */
+  private void update(LongConsumer event) {
+    Runnable listener;
+    synchronized (this) {
+      long nowNanos = nanoTime.getAsLong();
+      boolean wasReadOnly = plan.isReadOnly();
+      boolean wasClosed = closed;
+      event.accept(nowNanos);
+      closed = plan.phase() == StorePhase.CLOSED;
+      if (wasReadOnly && !plan.isReadOnly()) {
+        access = wasClosed ? Access.REOPENING : Access.THAWING;
+        accessSinceNanos = nowNanos;
+      }
+      plan.nanosUntilDrop(nowNanos).ifPresent(this::setTimer);
+      if (closed == wasClosed) {
+        return;
+      }
+      if (closed) {
+        closingMember = member;
+        member = null;
+      }
+      listener = closed ? () -> {} : onOpening;
+    }
+    loop.wake();
+    listener.run();
+  }
+
+  /** One timer is enough, because the plan's deadline never moves to an earlier time. */
+  private void setTimer(long delayNanos) {
+    if (!timerPending) {
+      timerPending = true;
+      timer.schedule(Duration.ofNanos(delayNanos), this::onTimer);
+    }
+  }
+
+  private void onTimer() {
+    synchronized (this) {
+      timerPending = false;
+    }
+    onPeersChanged();
+  }
+
+  /** Returns the state that this node reports to its peers. */
+  public synchronized SitePeer.Part part() {
+    return new SitePeer.Part(
+        InetSocketAddress.createUnresolved(node.host(), node.discoveryPort()),
+        plan.phase(),
+        files.revision(),
+        access == Access.SUMMARY ? plan.summary().digest() : "",
+        memberState().status().map(ClusterStatus::group));
+  }
+
+  /** Takes one step. Only the loop calls it, or a test that has no loop. */
+  void tick() throws IOException {
+    onPeersChanged();
+    closeMemberIfDue();
+    StoreMember now = memberToRun();
+    if (now == null) {
+      return;
+    }
+    Collection<SitePeer> neighbours = node.neighbours().get();
+    now.tick(neighbours);
+
+    Current state = now.current();
+    JobStore store = state.store();
+    if (store != null) {
+      grantAccess();
+    }
+    if (beginFreeze(neighbours, store == null ? Optional.empty() : state.status())
+        && store != null
+        && !freeze(now, store)) {
+      use();
+      grantAccess();
+    }
+  }
+
+  private void closeMemberIfDue() {
+    StoreMember old;
+    synchronized (this) {
+      old = closingMember;
+      closingMember = null;
+    }
+    if (old != null) {
+      old.closeWithSite();
+      log.info("jobs: the store is closed until it is needed");
+    }
+  }
+
+  /** Returns the member, which it creates if necessary; null if none is to act now. */
+  private synchronized @Nullable StoreMember memberToRun() {
+    boolean thawing =
+        access == Access.THAWING && nanoTime.getAsLong() - accessSinceNanos < THAW_NANOS;
+    if (plan.isReadOnly() || thawing || closingMember != null) {
+      return null;
+    }
+    if (member == null) {
+      member = new StoreMember(node, files, starters.get(), nanoTime, generation, plan.absences());
+    }
+    return member;
+  }
+
+  private void grantAccess() throws IOException {
+    synchronized (this) {
+      if (access == Access.GRANTED) {
+        return;
+      }
+    }
+    files.deleteSummary();
+    synchronized (this) {
+      access = Access.GRANTED;
+    }
+  }
+
+  private synchronized boolean beginFreeze(
+      Collection<SitePeer> neighbours, Optional<ClusterStatus> status) {
+    return plan.beginFreeze(nanoTime.getAsLong(), neighbours, status);
+  }
+
+  /** Writes the summary. Returns false if that fails, or if the store has work after all. */
+  private boolean freeze(StoreMember now, JobStore store) {
+    StoreSummary summary;
+    try {
+      byte[] encoded = StoreSummary.encode(store);
+      summary = StoreSummary.decode(encoded);
+      if (summary.hasRunningJobs() || !store.unread().isEmpty() || !now.isComplete()) {
+        return false;
+      }
+      files.writeSummary(encoded);
+    } catch (JobException | IOException | RuntimeException e) {
+      log.info("jobs: the store stays open: {}", e.getMessage());
+      return false;
+    }
+    synchronized (this) {
+      if (!plan.onSummary(nanoTime.getAsLong(), summary)) {
+        return false;
+      }
+      access = Access.SUMMARY;
+      now.dropStore();
+      return true;
+    }
+  }
+
+  @Override
+  public void close() {
+    loop.end(STOP_LIMIT);
+    closeMemberIfDue();
+    StoreMember last;
+    synchronized (this) {
+      last = member;
+    }
+    if (last != null) {
+      last.close();
+    }
+  }
+}
