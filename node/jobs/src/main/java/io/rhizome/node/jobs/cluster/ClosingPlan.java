@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
  * OPEN            a check finds no work, a minute after the last use           IDLE
  * IDLE            the cluster is not whole                                     OPEN
  * IDLE            all members are IDLE or FROZEN, and the summary is on disk   FROZEN
- * FROZEN          all members are FROZEN, or one is CLOSED                     CLOSED
+ * FROZEN          all members are FROZEN, or one is CLOSED and none IDLE       CLOSED
  * FROZEN          a minute has passed                                          OPEN
  * FROZEN, CLOSED  a peer is OPEN, or has another summary                       OPEN
  * CLOSED          a peer is IDLE, or the baseline must drop a node             OPEN
@@ -158,11 +158,18 @@ final class ClosingPlan {
     }
     if (reports.values().stream().anyMatch(this::disagrees) || isOverdue(nowNanos)) {
       onUse(nowNanos);
-    } else if (reports.values().stream().anyMatch(part -> part.phase() == CLOSED)
-        || (haveReported(summary.nodes(), reports)
-            && reports.values().stream().allMatch(part -> part.phase() == FROZEN))) {
+    } else if (mayClose(reports)) {
       phase = CLOSED;
     }
+  }
+
+  /**
+   * A report of IDLE may be older than another peer's of CLOSED, and would open the store again.
+   */
+  private boolean mayClose(Map<String, SitePeer.Part> reports) {
+    return reports.values().stream().noneMatch(part -> part.phase() == IDLE)
+        && (haveReported(summary.nodes(), reports)
+            || reports.values().stream().anyMatch(part -> part.phase() == CLOSED));
   }
 
   private boolean disagrees(SitePeer.Part peer) {
