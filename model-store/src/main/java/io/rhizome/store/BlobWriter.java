@@ -10,7 +10,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
 
 /**
  * Writes a file sequentially, computing its digest and chunk index on the way. The file is
@@ -21,7 +20,6 @@ public final class BlobWriter {
   private final Path partial;
   private final BlobPaths target;
   private final FileChannel channel;
-  private final MessageDigest sha256 = Digest.newSha256();
   private final Indexer indexer = new Indexer();
   private long written;
 
@@ -61,7 +59,6 @@ public final class BlobWriter {
               + file.bytes()
               + " bytes of its manifest");
     }
-    sha256.update(bytes.duplicate());
     indexer.addBytes(bytes);
     try {
       while (bytes.hasRemaining()) {
@@ -83,7 +80,7 @@ public final class BlobWriter {
         throw new DamagedFileException(
             "file '%s' ended after %d of %d bytes".formatted(file.name(), written, file.bytes()));
       }
-      Digest actual = Digest.of(sha256.digest());
+      Digest actual = indexer.digest();
       if (!actual.equals(file.digest())) {
         throw new DamagedFileException(
             "file '%s' has digest %s, its manifest says %s"

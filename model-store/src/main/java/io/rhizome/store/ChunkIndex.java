@@ -10,12 +10,19 @@ import java.util.List;
  * signed manifest is authoritative, so a wrong index only costs time.
  *
  * @param chunks in order from offset 0; empty for an empty file
+ * @param prefixes for each chunk, the SHA-256 of the file up to the chunk's end. They let one pass
+ *     verify both the chunks and the file. Empty if the index stems from release 0.3 or earlier.
  */
-public record ChunkIndex(List<Chunk> chunks) {
+public record ChunkIndex(List<Chunk> chunks, List<Digest> prefixes) {
   private static final int ENTRY_BYTES = Integer.BYTES + Digest.BYTES;
 
   public ChunkIndex {
     chunks = List.copyOf(chunks);
+    prefixes = List.copyOf(prefixes);
+    if (!prefixes.isEmpty() && prefixes.size() != chunks.size()) {
+      throw new IllegalArgumentException(
+          "%d chunks cannot have %d prefix digests".formatted(chunks.size(), prefixes.size()));
+    }
     long end = 0;
     for (Chunk chunk : chunks) {
       if (chunk.offset() != end) {
@@ -26,6 +33,11 @@ public record ChunkIndex(List<Chunk> chunks) {
     }
   }
 
+  /** Creates an index without prefix digests, which every release can parse. */
+  public ChunkIndex(List<Chunk> chunks) {
+    this(chunks, List.of());
+  }
+
   /** Size of the file in bytes. */
   public long bytes() {
     return chunks.isEmpty()
@@ -33,10 +45,15 @@ public record ChunkIndex(List<Chunk> chunks) {
         : chunks.get(chunks.size() - 1).offset() + chunks.get(chunks.size() - 1).length();
   }
 
-  /** Encodes the index for disk and wire: each chunk's length (4 bytes, big-endian) and digest. */
+  /**
+   * Encodes the index for disk and wire: each chunk's length (4 bytes, big-endian) and digest, then
+   * the prefix digests.
+   */
   public byte[] encode() {
-    ByteBuffer out = ByteBuffer.allocate(chunks.size() * ENTRY_BYTES);
+    ByteBuffer out =
+        ByteBuffer.allocate(chunks.size() * ENTRY_BYTES + prefixes.size() * Digest.BYTES);
     chunks.forEach(chunk -> out.putInt(chunk.length()).put(chunk.digest().bytes()));
+    prefixes.forEach(prefix -> out.put(prefix.bytes()));
     return out.array();
   }
 
@@ -46,30 +63,45 @@ public record ChunkIndex(List<Chunk> chunks) {
    * @throws IllegalArgumentException if it is malformed or does not match the file size
    */
   public static ChunkIndex parse(byte[] encoded, long fileBytes) {
-    if (encoded.length % ENTRY_BYTES != 0 || encoded.length > maxEncodedBytes(fileBytes)) {
+    List<Chunk> chunks = new ArrayList<>();
+    ByteBuffer in = ByteBuffer.wrap(encoded);
+    long offset = 0;
+    while (offset < fileBytes
+        && in.remaining() >= ENTRY_BYTES
+        && chunks.size() < maxChunks(fileBytes)) {
+      int length = in.getInt();
+      chunks.add(new Chunk(offset, length, readDigest(in)));
+      offset += length;
+    }
+    if (in.hasRemaining() && in.remaining() != chunks.size() * Digest.BYTES) {
       throw new IllegalArgumentException(
           "a chunk index of a file of %d bytes cannot have %d bytes"
               .formatted(fileBytes, encoded.length));
-    }
-    List<Chunk> chunks = new ArrayList<>(encoded.length / ENTRY_BYTES);
-    ByteBuffer in = ByteBuffer.wrap(encoded);
-    byte[] digest = new byte[Digest.BYTES];
-    long offset = 0;
-    while (in.hasRemaining()) {
-      int length = in.getInt();
-      in.get(digest);
-      chunks.add(new Chunk(offset, length, Digest.of(digest)));
-      offset += length;
     }
     if (offset != fileBytes) {
       throw new IllegalArgumentException(
           "its chunks have %d bytes, the file has %d".formatted(offset, fileBytes));
     }
-    return new ChunkIndex(chunks);
+    List<Digest> prefixes = new ArrayList<>();
+    while (in.hasRemaining()) {
+      prefixes.add(readDigest(in));
+    }
+    return new ChunkIndex(chunks, prefixes);
   }
 
-  /** The maximum encoded size for a file, given that only the last chunk may be undersized. */
+  private static Digest readDigest(ByteBuffer in) {
+    byte[] digest = new byte[Digest.BYTES];
+    in.get(digest);
+    return Digest.of(digest);
+  }
+
+  /** The maximum encoded size for a file. */
   public static int maxEncodedBytes(long fileBytes) {
-    return Math.toIntExact((fileBytes / Chunker.MIN_BYTES + 1) * ENTRY_BYTES);
+    return Math.toIntExact(maxChunks(fileBytes) * (ENTRY_BYTES + Digest.BYTES));
+  }
+
+  /** Only the last chunk may be undersized. */
+  private static long maxChunks(long fileBytes) {
+    return fileBytes / Chunker.MIN_BYTES + 1;
   }
 }

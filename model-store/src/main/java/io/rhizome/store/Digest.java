@@ -49,6 +49,20 @@ public final class Digest implements Comparable<Digest> {
     }
   }
 
+  /** Returns the digest of the bytes that a computation has taken so far. It can take more. */
+  static Digest soFar(MessageDigest sha256) {
+    return new Digest(copy(sha256).digest());
+  }
+
+  /** Returns an independent computation in the same state. */
+  static MessageDigest copy(MessageDigest sha256) {
+    try {
+      return (MessageDigest) sha256.clone();
+    } catch (CloneNotSupportedException e) {
+      throw new IllegalStateException("the JDK's SHA-256 can be cloned", e);
+    }
+  }
+
   /** Reads what {@link #toString()} wrote; {@link IllegalArgumentException} for anything else. */
   public static Digest parse(String text) {
     if (text.length() != 2 * BYTES

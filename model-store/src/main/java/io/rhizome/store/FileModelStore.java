@@ -164,10 +164,16 @@ public final class FileModelStore {
       return known.get();
     }
     Indexer indexer = new Indexer();
-    verify(digest, indexer::addBytes);
+    read(digest, indexer::addBytes);
+    requireDigest(digest, indexer.digest());
     ChunkIndex index = indexer.end();
     Housekeeping.attempt(() -> IndexFiles.write(paths.index(), index));
     return index;
+  }
+
+  /** Deletes a file's chunk index, so that {@link #index} rebuilds it. */
+  public void deleteIndex(Digest digest) throws IOException {
+    Files.deleteIfExists(paths(digest).index());
   }
 
   /**
@@ -177,25 +183,28 @@ public final class FileModelStore {
    * @throws DamagedFileException if the digest does not match
    */
   public ByteBuffer chunk(Digest digest, Chunk chunk) throws IOException {
-    return range(digest, chunk, 0, chunk.length());
+    return range(digest, chunk, 0, chunk.length(), true);
   }
 
   /**
-   * Reads a range of a chunk, from a stored file or else from its unfinished download. The whole
-   * chunk is verified if the range is its first. Throws like {@link #chunk}.
+   * Reads a range of a chunk, from a stored file or else from its unfinished download. Throws like
+   * {@link #chunk}.
+   *
+   * @param verified true to verify the whole chunk if the range is its first
    */
-  public ByteBuffer range(Digest digest, Chunk chunk, int offset, int length) throws IOException {
+  public ByteBuffer range(Digest digest, Chunk chunk, int offset, int length, boolean verified)
+      throws IOException {
     if (offset < 0 || length < 1 || length > chunk.length() - offset) {
       throw new IllegalArgumentException(
           "a chunk of %d bytes has no range of %d bytes at offset %d"
               .formatted(chunk.length(), length, offset));
     }
-    ByteBuffer bytes = ByteBuffer.allocate(offset == 0 ? chunk.length() : length);
+    boolean hashed = verified && offset == 0;
+    ByteBuffer bytes = ByteBuffer.allocate(hashed ? chunk.length() : length);
     try (FileChannel channel = openForReading(digest)) {
       FilePieces.read(channel, bytes, chunk.offset() + offset);
     }
-    if (bytes.hasRemaining()
-        || (offset == 0 && !Digest.sha256(bytes.flip()).equals(chunk.digest()))) {
+    if (bytes.hasRemaining() || (hashed && !Digest.sha256(bytes.flip()).equals(chunk.digest()))) {
       throw new DamagedFileException(
           "file %s has no chunk %s of %d bytes at offset %d"
               .formatted(
@@ -277,7 +286,9 @@ public final class FileModelStore {
    * reported, and {@link DamagedFileException} thrown.
    */
   public void verify(Manifest.File file) throws IOException {
-    verify(file.digest(), piece -> {});
+    MessageDigest sha256 = Digest.newSha256();
+    read(file.digest(), sha256::update);
+    requireDigest(file.digest(), Digest.of(sha256.digest()));
   }
 
   /**
@@ -346,22 +357,21 @@ public final class FileModelStore {
     }
   }
 
-  private void verify(Digest digest, Consumer<ByteBuffer> pieces) throws IOException {
-    Path blob = blob(digest);
-    MessageDigest sha256 = Digest.newSha256();
-    try (FileChannel channel = FileChannel.open(blob, READ)) {
+  private void read(Digest digest, Consumer<ByteBuffer> pieces) throws IOException {
+    try (FileChannel channel = FileChannel.open(blob(digest), READ)) {
       ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
-      while (channel.read(buffer) >= 0) {
-        buffer.flip();
-        sha256.update(buffer.duplicate());
-        pieces.accept(buffer);
-        buffer.clear();
+      while (channel.read(buffer.clear()) >= 0) {
+        pieces.accept(buffer.flip());
       }
     }
-    Digest actual = Digest.of(sha256.digest());
+  }
+
+  /** If a file has the wrong digest, moves it aside, reports it and throws. */
+  private void requireDigest(Digest digest, Digest actual) throws IOException {
     if (actual.equals(digest)) {
       return;
     }
+    Path blob = blob(digest);
     String what = "file " + blob + " has digest " + actual + ": it was set aside in " + damaged;
     Housekeeping.attempt(
         () -> {

@@ -11,7 +11,9 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -22,13 +24,22 @@ import java.util.TreeMap;
  * verified against the index and kept, and so are the beginnings of unfinished ones. The file is
  * invisible in the store until {@link #commit}.
  *
- * <p>Only {@link #write} and {@link #writeRange} may be called concurrently. Blocks on disk.
+ * <p>The file's digest grows chunk by chunk, through {@link #hashNext}, {@link #verifyNext} and
+ * {@link #commit}. One thread at a time may call these. {@link #writeRange}, {@link #verify} and
+ * {@link #force} may run beside them. Blocks on disk.
  */
 public final class PartialFile implements AutoCloseable {
   /** Ranges begin at multiples of this size within their chunk. */
   public static final int BLOCK_BYTES = 4 << 10;
 
   private static final int READ_BYTES = 64 << 10;
+
+  /**
+   * The JVM uses its fastest SHA-256 only after tens of thousands of updates. Small updates reach
+   * that number within the first 100 MB.
+   */
+  private static final int HASH_BYTES = 4 << 10;
+
   private static final int MAX_BEGUN = 64;
   private static final ByteBuffer ZEROS = ByteBuffer.allocate(BLOCK_BYTES).asReadOnlyBuffer();
 
@@ -38,7 +49,10 @@ public final class PartialFile implements AutoCloseable {
   private final BlobPaths target;
   private final FileChannel channel;
   private MessageDigest whole = Digest.newSha256();
-  private long digested;
+  private ChunkIndex followed = new ChunkIndex(List.of());
+
+  /** The prefix digests of the chunks that {@link #whole} has taken. */
+  private final List<Digest> prefixes = new ArrayList<>();
 
   /**
    * What a file contains so far.
@@ -81,7 +95,9 @@ public final class PartialFile implements AutoCloseable {
           "an index of %d bytes for a file of %d".formatted(index.bytes(), file.bytes()));
     }
     IndexFiles.write(indexFile, index);
-    restart();
+    followed = index;
+    whole = Digest.newSha256();
+    prefixes.clear();
     Contents here = new Contents(new BitSet(index.chunks().size()));
     ByteBuffer buffer = ByteBuffer.allocate(Chunker.MAX_BYTES);
     long size = channel.size();
@@ -113,19 +129,6 @@ public final class PartialFile implements AutoCloseable {
     return at;
   }
 
-  /**
-   * Verifies a chunk and writes it at its offset.
-   *
-   * @return false, without writing, if the length or digest does not match
-   */
-  public boolean write(Chunk chunk, ByteBuffer bytes) throws IOException {
-    if (bytes.remaining() != chunk.length() || !Digest.sha256(bytes).equals(chunk.digest())) {
-      return false;
-    }
-    writeRange(chunk, 0, bytes);
-    return true;
-  }
-
   /** Writes unverified bytes at an offset within a chunk. */
   public void writeRange(Chunk chunk, int offset, ByteBuffer bytes) throws IOException {
     Objects.checkFromIndexSize(offset, bytes.remaining(), chunk.length());
@@ -139,17 +142,42 @@ public final class PartialFile implements AutoCloseable {
   /** True if the written ranges of a chunk match its digest. */
   public boolean verify(Chunk chunk) throws IOException {
     MessageDigest sha256 = Digest.newSha256();
-    hash(sha256, chunk.offset(), chunk.offset() + chunk.length());
+    hash(sha256, chunk);
     return Digest.of(sha256.digest()).equals(chunk.digest());
   }
 
+  /** Adds the next chunk to the file's digest. The chunk must have been verified. */
+  public void hashNext() throws IOException {
+    hash(whole, followed.chunks().get(prefixes.size()));
+    prefixes.add(Digest.soFar(whole));
+  }
+
   /**
-   * Hashes the file up to {@code end} and forces it to disk, to shorten {@link #commit}. All chunks
-   * before {@code end} must have been written.
+   * Verifies the next chunk and adds it to the file's digest, in one pass. The index must have
+   * prefix digests. If that of the chunk does not match, the chunk's own digest decides.
+   *
+   * @return false, without adding the chunk, if its bytes are wrong
    */
-  public void checkpoint(long end) throws IOException {
-    digest(end);
-    force();
+  public boolean verifyNext() throws IOException {
+    Chunk chunk = followed.chunks().get(prefixes.size());
+    MessageDigest extended = Digest.copy(whole);
+    hash(extended, chunk);
+    Digest prefix = Digest.soFar(extended);
+    if (!prefix.equals(followed.prefixes().get(prefixes.size())) && !verify(chunk)) {
+      return false;
+    }
+    whole = extended;
+    prefixes.add(prefix);
+    return true;
+  }
+
+  /** Forces what has been written to disk, which shortens {@link #commit}. */
+  public void force() throws IOException {
+    try {
+      channel.force(true);
+    } catch (IOException e) {
+      throw DurableFiles.cannot("force", data, e);
+    }
   }
 
   /**
@@ -158,11 +186,12 @@ public final class PartialFile implements AutoCloseable {
    * @throws DamagedFileException if the digest does not match; the wrong index is deleted, and the
    *     data is kept to be checked against the next index
    */
-  public void commit(ChunkIndex followed) throws IOException {
+  public void commit() throws IOException {
     channel.truncate(file.bytes());
-    digest(file.bytes());
-    Digest actual = Digest.of(whole.digest());
-    restart();
+    while (prefixes.size() < followed.chunks().size()) {
+      hashNext();
+    }
+    Digest actual = Digest.soFar(whole);
     if (!actual.equals(file.digest())) {
       Files.deleteIfExists(indexFile);
       throw new DamagedFileException(
@@ -171,7 +200,7 @@ public final class PartialFile implements AutoCloseable {
     }
     force();
     channel.close();
-    IndexFiles.write(target.index(), followed);
+    IndexFiles.write(target.index(), new ChunkIndex(followed.chunks(), prefixes));
     DurableFiles.publish(data, target.blob());
     Files.deleteIfExists(indexFile);
   }
@@ -183,36 +212,21 @@ public final class PartialFile implements AutoCloseable {
     Files.deleteIfExists(data);
   }
 
-  /** Keeps the data for a later attempt. A concurrent {@link #write} fails. */
+  /** Keeps the data for a later attempt. A concurrent {@link #writeRange} fails. */
   @Override
   public void close() throws IOException {
     channel.close();
   }
 
-  private void restart() {
-    whole = Digest.newSha256();
-    digested = 0;
-  }
-
-  private void digest(long end) throws IOException {
-    hash(whole, digested, end);
-    digested = Math.max(digested, end);
-  }
-
-  private void hash(MessageDigest sha256, long from, long end) throws IOException {
+  private void hash(MessageDigest sha256, Chunk chunk) throws IOException {
     ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
-    for (long at = from; at < end; at += READ_BYTES) {
+    long end = chunk.offset() + chunk.length();
+    for (long at = chunk.offset(); at < end; at += READ_BYTES) {
       buffer.clear().limit((int) Math.min(READ_BYTES, end - at));
       readFully(buffer, at);
-      sha256.update(buffer.flip());
-    }
-  }
-
-  private void force() throws IOException {
-    try {
-      channel.force(true);
-    } catch (IOException e) {
-      throw DurableFiles.cannot("force", data, e);
+      for (int from = 0; from < buffer.limit(); from += HASH_BYTES) {
+        sha256.update(buffer.array(), from, Math.min(HASH_BYTES, buffer.limit() - from));
+      }
     }
   }
 

@@ -168,6 +168,7 @@ class FileModelStoreTest {
     storeDigits();
     ChunkIndex index = store.index(model.digest());
     assertThat(index.chunks()).containsExactly(new Chunk(0, CONTENT.length, model.digest()));
+    assertThat(index.prefixes()).containsExactly(model.digest());
 
     Path kept = directory.resolve("indexes").resolve(model.digest().toString());
     Files.writeString(kept, "spoilt");

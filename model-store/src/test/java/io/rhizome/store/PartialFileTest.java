@@ -48,15 +48,77 @@ class PartialFileTest {
         assertThat(store.has(file)).isFalse();
         assertThat(write(partial, i, CONTENT)).isTrue();
         if (i == 0) {
-          partial.checkpoint(index.chunks().get(1).offset());
+          partial.hashNext();
         }
       }
-      partial.commit(index);
+      partial.commit();
     }
 
     assertThat(blob()).hasBinaryContent(CONTENT);
-    assertThat(store.index(file.digest())).isEqualTo(index);
+    assertThat(store.index(file.digest())).isEqualTo(withPrefixes(CONTENT));
     assertThat(incoming()).isEmptyDirectory();
+  }
+
+  @Test
+  void verifiesChunksInOrderAndLeavesAWrongOneOutOfTheFilesDigest() throws IOException {
+    byte[] other = CONTENT.clone();
+    other[310_000] ^= 1;
+    try (PartialFile partial = store.resume(file)) {
+      partial.useIndex(withPrefixes(CONTENT));
+      for (int i = 0; i < 4; i++) {
+        write(partial, i, other);
+      }
+      assertThat(partial.verifyNext()).isTrue();
+      assertThat(partial.verifyNext()).isFalse();
+
+      write(partial, 1, CONTENT);
+      assertThat(partial.verifyNext()).isTrue();
+      partial.commit();
+    }
+    assertThat(blob()).hasBinaryContent(CONTENT);
+  }
+
+  @Test
+  void acceptsSoundChunksDespiteWrongPrefixDigestsAndStoresTheRightOnes() throws IOException {
+    try (PartialFile partial = store.resume(file)) {
+      partial.useIndex(withPrefixes(new byte[CONTENT.length]));
+      for (int i = 0; i < 4; i++) {
+        write(partial, i, CONTENT);
+        assertThat(partial.verifyNext()).isTrue();
+      }
+      partial.commit();
+    }
+    assertThat(store.index(file.digest())).isEqualTo(withPrefixes(CONTENT));
+  }
+
+  @Test
+  void refusesAFileWhoseWrongBytesMatchThePrefixDigests() throws IOException {
+    byte[] other = CONTENT.clone();
+    other[310_000] ^= 1;
+    try (PartialFile partial = store.resume(file)) {
+      partial.useIndex(withPrefixes(other));
+      for (int i = 0; i < 4; i++) {
+        write(partial, i, other);
+        assertThat(partial.verifyNext()).isTrue();
+      }
+      assertThatExceptionOfType(DamagedFileException.class).isThrownBy(partial::commit);
+    }
+    assertThat(store.has(file)).isFalse();
+  }
+
+  @Test
+  void appendsPrefixDigestsToTheEncodingOfRelease03() {
+    ByteBuffer old = ByteBuffer.allocate(4 * 36);
+    index.chunks().forEach(chunk -> old.putInt(chunk.length()).put(chunk.digest().bytes()));
+    byte[] encoded = withPrefixes(CONTENT).encode();
+
+    assertThat(index.encode()).isEqualTo(old.array());
+    assertThat(ChunkIndex.parse(old.array(), CONTENT.length)).isEqualTo(index);
+    assertThat(encoded).startsWith(old.array());
+    assertThat(ChunkIndex.parse(encoded, CONTENT.length)).isEqualTo(withPrefixes(CONTENT));
+    assertThatIllegalArgumentException()
+        .isThrownBy(
+            () -> ChunkIndex.parse(Arrays.copyOf(encoded, encoded.length - 32), CONTENT.length));
   }
 
   @Test
@@ -100,7 +162,7 @@ class PartialFileTest {
       assertThat(partial.useIndex(index).chunks()).isEqualTo(right);
       write(partial, 1, CONTENT);
       write(partial, 2, CONTENT);
-      partial.commit(index);
+      partial.commit();
     }
     assertThat(blob()).hasBinaryContent(CONTENT);
   }
@@ -113,7 +175,8 @@ class PartialFileTest {
       partial.useIndex(index);
       Chunk second = index.chunks().get(1);
       assertThat(write(partial, 1, other)).isFalse();
-      assertThat(partial.write(second, ByteBuffer.wrap(CONTENT, 300_000, 299_999))).isFalse();
+      assertThatExceptionOfType(IndexOutOfBoundsException.class)
+          .isThrownBy(() -> partial.writeRange(second, 1, ByteBuffer.wrap(CONTENT, 0, 300_000)));
       assertThat(write(partial, 3, CONTENT)).isTrue();
     }
     try (PartialFile partial = store.resume(file)) {
@@ -131,9 +194,10 @@ class PartialFileTest {
       for (int i = 0; i < 4; i++) {
         write(partial, i, other);
       }
-      partial.checkpoint(file.bytes());
+      partial.hashNext();
+      partial.hashNext();
       assertThatExceptionOfType(DamagedFileException.class)
-          .isThrownBy(() -> partial.commit(lie))
+          .isThrownBy(partial::commit)
           .withMessageContaining("model.pt")
           .withMessageContaining(file.digest().toString());
       assertThat(store.has(file)).isFalse();
@@ -141,7 +205,7 @@ class PartialFileTest {
 
       assertThat(partial.useIndex(index).chunks().cardinality()).isEqualTo(3);
       write(partial, 1, CONTENT);
-      partial.commit(index);
+      partial.commit();
     }
     assertThat(blob()).hasBinaryContent(CONTENT);
   }
@@ -214,10 +278,21 @@ class PartialFileTest {
     return new ChunkIndex(chunks);
   }
 
+  /** Returns the file's chunks with the prefix digests of some content. */
+  private ChunkIndex withPrefixes(byte[] content) {
+    return new ChunkIndex(
+        index.chunks(),
+        index.chunks().stream()
+            .map(chunk -> ByteBuffer.wrap(content, 0, (int) chunk.offset() + chunk.length()))
+            .map(Digest::sha256)
+            .toList());
+  }
+
   private boolean write(PartialFile partial, int i, byte[] content) throws IOException {
     Chunk chunk = index.chunks().get(i);
     ByteBuffer bytes = ByteBuffer.wrap(content, (int) chunk.offset(), chunk.length());
-    return partial.write(chunk, bytes);
+    partial.writeRange(chunk, 0, bytes);
+    return partial.verify(chunk);
   }
 
   private Path incoming() {

@@ -44,6 +44,11 @@ final class ChunkAssembly {
     return !asked.isEmpty();
   }
 
+  /** True if all ranges have arrived, so the chunk awaits its verification. */
+  boolean isWritten() {
+    return !hasAsked() && !hasUnasked();
+  }
+
   /** The peer that sent the latest range, of which there must be one. */
   NodeId lastSender() {
     return Objects.requireNonNull(sender);

@@ -68,7 +68,10 @@ public final class Download {
   private String lastFailure = "no known peer has the file";
   private long presentBytes;
   private long progress;
+
+  /** The bytes that are requested, or whose chunk awaits {@link #onVerified}. */
   private long bytesInFlight;
+
   private long progressAt;
 
   /** Counts the changes of this node's holdings that peers should hear of. */
@@ -135,17 +138,11 @@ public final class Download {
     return presentBytes + begun.values().stream().mapToLong(ChunkAssembly::leadingBytes).sum();
   }
 
-  /** The position of the first missing chunk, or the number of chunks. */
-  public int firstMissing() {
-    return present.nextClearBit(0);
-  }
-
   /** Returns the chunks that this node has and fetches now. */
   public Holdings holdings() {
     BitSet fetching = new BitSet();
     for (ChunkAssembly assembly : begun.values()) {
-      // A chunk without any missing range is about to be verified.
-      fetching.set(assembly.chunk, assembly.hasAsked() || !assembly.hasUnasked());
+      fetching.set(assembly.chunk, assembly.hasAsked() || assembly.isWritten());
     }
     for (Neighbour peer : peers.all()) {
       if (peer.path.turn != null) {
@@ -218,7 +215,8 @@ public final class Download {
     peer.failures = 0;
     peer.requestsWait = arrival.requestsWait();
     open.assembly().onArrived(ask);
-    if (!open.assembly().hasAsked() && !open.assembly().hasUnasked()) {
+    if (open.assembly().isWritten()) {
+      bytesInFlight += length(ask.chunk());
       steps.add(new DownloadStep.Verify(ask.chunk()));
     }
     // Most ranges only make room for the next one of their chunk.
@@ -232,6 +230,7 @@ public final class Download {
       return List.of();
     }
     change++;
+    bytesInFlight -= length(chunk);
     if (matches) {
       Neighbour sender = peers.get(assembly.lastSender());
       if (sender != null) {
@@ -327,6 +326,7 @@ public final class Download {
 
   private boolean isHopeless() {
     return !awaitsReturn
+        && begun.values().stream().noneMatch(ChunkAssembly::isWritten)
         && peers.all().stream()
             .allMatch(peer -> peer.state == State.IDLE && !peer.have.intersects(missing));
   }

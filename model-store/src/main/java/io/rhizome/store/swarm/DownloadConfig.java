@@ -4,7 +4,7 @@ package io.rhizome.store.swarm;
 /**
  * The limits of one download.
  *
- * @param maxBytesInFlight the bytes that may be requested at once, from all peers together
+ * @param maxBytesInFlight the bytes that may be requested or await verification at once
  * @param stallNanos the time after which a peer that sends nothing loses its requests; a tenth of
  *     it on a fast link if another peer has the chunks
  * @param restNanos the back-off after a peer's first failure; doubles with each further failure

@@ -37,6 +37,7 @@ class DownloadTest {
   private Offer.Kind answer = Offer.Kind.COMPLETE;
   private String site = "";
   private boolean matches = true;
+  private boolean verifies = true;
   private long now;
 
   @Test
@@ -50,6 +51,34 @@ class DownloadTest {
     assertThat(open).extracting(Ask::offset).containsExactly(BLOCK, 2 * BLOCK);
     deliver(false);
     assertThat(taken).endsWith(new DownloadStep.Verify(1), new DownloadStep.Complete());
+  }
+
+  @Test
+  void requestsNoMoreWhileTooManyChunksAwaitVerification() {
+    verifies = false;
+    start(64, Chunker.TARGET_BYTES, one);
+    while (!open.isEmpty()) {
+      deliver(false);
+    }
+
+    assertThat(download.bytesHere()).isLessThan(CONFIG.maxBytesInFlight() + Chunker.MAX_BYTES);
+    act(download.onVerified(now, 0, true));
+    act(download.onVerified(now, 1, true));
+    assertThat(open).isNotEmpty();
+  }
+
+  @Test
+  void awaitsTheVerificationOfItsLastChunkAfterItsLastPeerIsGone() {
+    verifies = false;
+    start(2, BLOCK, one);
+    deliver(false);
+
+    act(download.onVerified(now, 0, false));
+    assertThat(taken).noneMatch(DownloadStep.Failed.class::isInstance);
+    act(download.onVerified(now, 1, true));
+
+    assertThat(download.holdings().have().stream()).containsExactly(1);
+    assertThat(taken).endsWith(new DownloadStep.Failed(one.id().shortName() + " sent wrong bytes"));
   }
 
   @Test
@@ -278,7 +307,7 @@ class DownloadTest {
         open.removeIf(cancel.call()::equals);
       } else if (step instanceof Tell tell && !unanswering.contains(tell.peer())) {
         act(download.onOffer(now, tell, Offer.of(answer)));
-      } else if (step instanceof DownloadStep.Verify verify) {
+      } else if (step instanceof DownloadStep.Verify verify && verifies) {
         act(download.onVerified(now, verify.chunk(), matches));
       }
     }

@@ -9,6 +9,7 @@ import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
+import io.rhizome.mesh.v1.FetchChunkResponse;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
@@ -84,6 +85,11 @@ public final class RawMessages {
   /** Parses a response, with the same contract as {@link #inferRequest}. */
   public static ModelInferResponse inferResponse(byte[] message) throws IOException {
     return ModelInferResponse.parseFrom(aliasing(message));
+  }
+
+  /** Parses a range of a model's file, with the same contract as {@link #inferRequest}. */
+  public static FetchChunkResponse chunkResponse(byte[] message) throws IOException {
+    return FetchChunkResponse.parseFrom(aliasing(message));
   }
 
   private static CodedInputStream aliasing(byte[] message) {

@@ -45,7 +45,7 @@ public final class SwarmBench extends MeshBenchmark<SwarmMesh> {
   @Override
   public List<Figure> closingFigures(Findings findings) {
     return List.of(
-        findings.atMost("time_ratio", 1.3, "time.ratio"),
+        findings.atMost("time_ratio", 1.2, "time.ratio"),
         findings
             .atMost("torrent_ratio", 1, "time.torrent_ratio")
             .against("BitTorrent", Figure.Better.LOWER),

@@ -49,18 +49,25 @@ final class FileRepair {
     return downloads.submit("verification", () -> verify(models.run(), file -> true));
   }
 
-  /** Verifies a file that seems damaged, unless that is under way. */
+  /** Verifies a file that does not match its chunk index, unless that is under way. */
   void schedule(Digest digest, DamagedFileException sign) {
     if (scheduled.add(digest)) {
       LOG.warn(
           "{}: verifying the file, and repairing it from peers if necessary", sign.getMessage());
       var unused =
           downloads
-              .submit(
-                  "repair of file " + digest.shortName(),
-                  () -> verify(inventory.all(), file -> file.digest().equals(digest)))
+              .submit("repair of file " + digest.shortName(), () -> repair(digest))
               .whenComplete((done, failure) -> scheduled.remove(digest));
     }
+  }
+
+  private List<FileVerification> repair(Digest digest) throws ModelException, IOException {
+    List<FileVerification> found = verify(inventory.all(), file -> file.digest().equals(digest));
+    if (found.stream().allMatch(file -> file.state() == State.SOUND)) {
+      // The file is sound, so its index is wrong.
+      store.deleteIndex(digest);
+    }
+    return found;
   }
 
   private List<FileVerification> verify(List<SignedManifest> models, Predicate<Manifest.File> which)

@@ -116,7 +116,7 @@ public final class ModelExports {
   }
 
   /**
-   * Reads a range. The chunk is verified if the range is its first.
+   * Reads a range. The chunk is verified if the range is its first, and the peer asks for that.
    *
    * @throws DamagedFileException if the chunk's digest does not match
    */
@@ -129,9 +129,12 @@ public final class ModelExports {
     }
     ByteBuffer bytes;
     try {
-      bytes = store.range(range.file(), range.chunk(), range.offset(), range.length());
+      bytes =
+          store.range(
+              range.file(), range.chunk(), range.offset(), range.length(), range.verified());
     } catch (DamagedFileException e) {
-      // Either the peer requested a chunk that is not in the index, or the file is damaged.
+      // Either the peer requested a chunk that is not in the index, or the file or its index is
+      // damaged.
       if (!fetched && store.index(range.file()).chunks().contains(range.chunk())) {
         repair.schedule(range.file(), e);
       }

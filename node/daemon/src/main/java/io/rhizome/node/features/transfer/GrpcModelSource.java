@@ -9,6 +9,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.ExchangeHoldingsRequest;
+import io.rhizome.mesh.v1.FetchChunkRequest;
+import io.rhizome.mesh.v1.FetchChunkResponse;
 import io.rhizome.mesh.v1.GetChunkIndexRequest;
 import io.rhizome.mesh.v1.GetManifestRequest;
 import io.rhizome.mesh.v1.LocateChunksRequest;
@@ -43,6 +45,11 @@ public final class GrpcModelSource implements ModelSource, SwarmCalls {
   private static final int FRAMING_BYTES = 64;
 
   private static final Duration MANIFEST_TIMEOUT = Duration.ofSeconds(10);
+
+  private static final MethodDescriptor<FetchChunkRequest, FetchChunkResponse> FETCH_CHUNK =
+      ModelServiceGrpc.getFetchChunkMethod().toBuilder()
+          .setResponseMarshaller(new RangeMarshaller())
+          .build();
 
   private final PeerCalls calls;
   private final CallOptions options;
@@ -97,7 +104,10 @@ public final class GrpcModelSource implements ModelSource, SwarmCalls {
     return call(
         peer,
         ModelServiceGrpc.getGetChunkIndexMethod(),
-        GetChunkIndexRequest.newBuilder().setFile(SwarmMessages.encode(file.digest())).build(),
+        GetChunkIndexRequest.newBuilder()
+            .setFile(SwarmMessages.encode(file.digest()))
+            .setWithPrefixes(true)
+            .build(),
         reporting(onBytes)
             .withMaxInboundMessageSize(ChunkIndex.maxEncodedBytes(file.bytes()) + FRAMING_BYTES),
         response -> ChunkIndex.parse(response.getIndex().toByteArray(), file.bytes()));
@@ -141,7 +151,7 @@ public final class GrpcModelSource implements ModelSource, SwarmCalls {
         peer,
         ModelServiceGrpc.getLocateChunksMethod(),
         LocateChunksRequest.newBuilder()
-            .setIndex(UnsafeByteOperations.unsafeWrap(index.encode()))
+            .setIndex(UnsafeByteOperations.unsafeWrap(new ChunkIndex(index.chunks()).encode()))
             .setFileBytes(index.bytes())
             .build(),
         options.withMaxInboundMessageSize((index.chunks().size() + 1) * FRAMING_BYTES),
@@ -152,7 +162,7 @@ public final class GrpcModelSource implements ModelSource, SwarmCalls {
   public CompletableFuture<Fetched> range(NodeId peer, ChunkRange range, Runnable onBytes) {
     return call(
         peer,
-        ModelServiceGrpc.getFetchChunkMethod(),
+        FETCH_CHUNK,
         SwarmMessages.encode(range),
         reporting(onBytes).withMaxInboundMessageSize(range.length() + FRAMING_BYTES),
         response -> {

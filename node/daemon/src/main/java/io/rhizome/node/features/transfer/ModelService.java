@@ -69,8 +69,9 @@ public final class ModelService extends ModelServiceGrpc.ModelServiceImplBase {
         observer,
         caller -> {
           ChunkIndex index = models.index(caller, digest("file", request.getFile()));
+          ChunkIndex sent = request.getWithPrefixes() ? index : new ChunkIndex(index.chunks());
           return GetChunkIndexResponse.newBuilder()
-              .setIndex(UnsafeByteOperations.unsafeWrap(index.encode()))
+              .setIndex(UnsafeByteOperations.unsafeWrap(sent.encode()))
               .build();
         });
   }

@@ -95,7 +95,8 @@ final class SwarmMessages {
             .setLength(range.chunk().length())
             .setChunk(encode(range.chunk().digest()))
             .setRangeOffset(range.offset())
-            .setRangeLength(range.length());
+            .setRangeLength(range.length())
+            .setSkipVerification(!range.verified());
     if (range.position() >= 0) {
       message.setPosition(range.position());
     }
@@ -108,7 +109,8 @@ final class SwarmMessages {
         new Chunk(message.getOffset(), message.getLength(), digest("chunk", message.getChunk())),
         message.hasPosition() ? message.getPosition() : -1,
         message.getRangeOffset(),
-        message.getRangeLength() == 0 ? message.getLength() : message.getRangeLength());
+        message.getRangeLength() == 0 ? message.getLength() : message.getRangeLength(),
+        !message.getSkipVerification());
   }
 
   static LocateChunksResponse encode(SortedMap<Integer, StoredChunk> found) {

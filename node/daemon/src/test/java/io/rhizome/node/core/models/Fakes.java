@@ -264,11 +264,13 @@ public final class Fakes {
         return refuse("no such file");
       }
       List<Chunk> chunks = new ArrayList<>();
+      List<Digest> prefixes = new ArrayList<>();
       for (int at = 0; at < content.length; at += CHUNK_BYTES) {
         int length = Math.min(CHUNK_BYTES, content.length - at);
         chunks.add(new Chunk(at, length, Digest.sha256(ByteBuffer.wrap(content, at, length))));
+        prefixes.add(Digest.sha256(ByteBuffer.wrap(content, 0, at + length)));
       }
-      return CompletableFuture.completedFuture(new ChunkIndex(chunks));
+      return CompletableFuture.completedFuture(new ChunkIndex(chunks, prefixes));
     }
 
     @Override
@@ -301,7 +303,8 @@ public final class Fakes {
       if (silent.test(holder, chunk)) {
         return new CompletableFuture<>();
       }
-      asked.add("chunk at " + chunk.offset() + " from " + holder.bytes()[0]);
+      String kind = range.verified() ? "verified chunk" : "chunk";
+      asked.add(kind + " at " + chunk.offset() + " from " + holder.bytes()[0]);
       byte[] content = files.getOrDefault(holder, new TreeMap<>()).get(range.file());
       if (content == null) {
         return refuse("no such file");

@@ -7,14 +7,19 @@ import static io.rhizome.node.core.models.Fakes.failure;
 import static io.rhizome.node.core.models.Fakes.signed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.awaitility.Awaitility.await;
 
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.FileVerification.State;
+import io.rhizome.node.core.models.download.ChunkRange;
 import io.rhizome.node.core.models.download.ModelPorts;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.core.models.support.ModelException.Code;
 import io.rhizome.node.core.models.support.ModelsConfig;
 import io.rhizome.store.BlobWriter;
+import io.rhizome.store.Chunk;
+import io.rhizome.store.ChunkIndex;
+import io.rhizome.store.DamagedFileException;
 import io.rhizome.store.Digest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.UnreferencedFile;
@@ -93,6 +98,23 @@ class FileRepairTest {
     assertThat(damaged.file().name()).isEqualTo("file0");
     assertThat(damaged.reason()).contains("no holder gave file 'file0'");
     assertThat(failure(models.verify("cats", 0)).code()).isEqualTo(Code.NOT_FOUND);
+  }
+
+  @Test
+  void rebuildsTheWrongIndexOfASoundFile() throws Exception {
+    done(models.load("digits", 0, progress -> {}));
+    Chunk wrong = new Chunk(0, 7, Digest.sha256(bytes("WEIGHTS")));
+    Path index = directory.resolve("indexes").resolve(weights.toString());
+    Files.write(index, new ChunkIndex(List.of(wrong), List.of(weights)).encode());
+    ModelExports exports = models.exports();
+
+    Assertions.assertThatExceptionOfType(DamagedFileException.class)
+        .isThrownBy(() -> exports.range(Fakes.node(1), ChunkRange.whole(weights, wrong)));
+
+    await().until(() -> Files.notExists(index));
+    assertThat(exports.index(Fakes.node(1), weights).chunks())
+        .containsExactly(new Chunk(0, 7, weights));
+    assertThat(blob()).hasContent("weights");
   }
 
   @Test

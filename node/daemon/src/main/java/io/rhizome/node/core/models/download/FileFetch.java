@@ -22,10 +22,8 @@ import io.rhizome.store.swarm.Offer;
 import io.rhizome.store.swarm.SwarmPeer;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,15 +47,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drives one {@link Download}: makes its calls, writes what arrives and reports the results. Whole
- * chunks are hashed and written concurrently on the receiving threads. Everything else runs on the
- * thread that {@link #run} blocks; only the methods for {@code ModelExports} are thread-safe.
+ * Drives one {@link Download}: makes its calls, writes what arrives and reports the results. Ranges
+ * are written on the receiving threads, and a {@link ChunkVerifier} hashes them on its own.
+ * Everything else runs on the thread that {@link #run} blocks; only the methods for {@code
+ * ModelExports} are thread-safe.
  */
 public final class FileFetch {
   private static final Logger LOG = LoggerFactory.getLogger(FileFetch.class);
   private static final long PEERS_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long REPORT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final Duration LAST_TELL_LIMIT = Duration.ofSeconds(30);
+
+  /** The time that a call gets if the download does not wait for its answer. */
+  private static final Duration UNAWAITED_CALL_LIMIT = Duration.ofSeconds(30);
 
   /** Holdings that peers send are dropped above this many queued events. Peers repeat them. */
   private static final int MAX_EVENTS = 1_024;
@@ -67,16 +68,17 @@ public final class FileFetch {
   private final ChunkIndex index;
   private final Download download;
   private final Surroundings around;
-  private final FileCheckpoints checkpoints;
+  private final ChunkVerifier verifier;
   private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
   private final Map<Long, CompletableFuture<?>> calls = new HashMap<>();
+  private final Map<Long, RangeWriter> writers = new HashMap<>();
   private final Map<Long, Ask> moving = new ConcurrentHashMap<>();
 
   /** The chunks that nodes of this site have in other files. */
   private final Map<NodeId, LocatedChunks> elsewhere = new HashMap<>();
 
-  /** The results of chunks that were verified when they arrived in one piece. */
-  private final Map<Integer, Boolean> verdicts = new HashMap<>();
+  /** The peers that have sent ranges of each chunk that is not verified yet. */
+  private final Map<Integer, SortedSet<NodeId>> chunkSenders = new HashMap<>();
 
   private final SortedSet<NodeId> senders = new TreeSet<>();
   private final ReusedChunks reused;
@@ -122,9 +124,10 @@ public final class FileFetch {
     this.download = download;
     this.around = around;
     this.runtime = runtime;
-    this.checkpoints = new FileCheckpoints(partial, around.settling());
     this.holdings = download.holdings();
     this.reused = new ReusedChunks(holdings.have(), around.getsReused());
+    this.verifier =
+        new ChunkVerifier(partial, index, holdings.have(), around.settling(), new Verdicts());
   }
 
   public ChunkIndex index() {
@@ -184,14 +187,17 @@ public final class FileFetch {
           execute(event == null ? List.of() : event.apply(now));
         }
       }
+      verifier.stop();
+      verifier.await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new ModelException(
           Code.UNAVAILABLE, "fetching '" + file.name() + "': this node is stopping", e);
     } finally {
+      verifier.stop();
+      writers.values().forEach(RangeWriter::cancel);
       calls.values().forEach(this::abandon);
     }
-    checkpoints.await();
     if (end instanceof DownloadStep.Failed failed) {
       throw new ModelException(Code.UNAVAILABLE, failed.why());
     }
@@ -201,7 +207,7 @@ public final class FileFetch {
   /** Cancels a call. After a success, it gets time to tell its peer that all chunks are here. */
   private void abandon(CompletableFuture<?> call) {
     if (end instanceof DownloadStep.Complete) {
-      var unused = runtime.orTimeout(call, LAST_TELL_LIMIT);
+      var unused = runtime.orTimeout(call, UNAWAITED_CALL_LIMIT);
     } else {
       call.cancel(true);
     }
@@ -217,40 +223,53 @@ public final class FileFetch {
     }
   }
 
-  private void execute(List<DownloadStep> first) throws IOException {
-    Deque<DownloadStep> steps = new ArrayDeque<>(first);
-    for (DownloadStep step = steps.poll(); step != null; step = steps.poll()) {
+  private void execute(List<DownloadStep> steps) {
+    // Peers may ask for a chunk as soon as they are told of it.
+    holdings = download.holdings();
+    for (DownloadStep step : steps) {
       if (step instanceof Ask ask) {
         ask(ask);
       } else if (step instanceof Tell tell) {
         tell(tell);
       } else if (step instanceof DownloadStep.Cancel cancel) {
-        CompletableFuture<?> call = calls.remove(cancel.call().number());
-        if (call != null) {
-          call.cancel(true);
-        }
+        cancel(cancel.call());
       } else if (step instanceof DownloadStep.Verify verify) {
-        steps.addAll(verify(verify.chunk()));
+        verifier.verify(verify.chunk());
       } else if (step instanceof DownloadStep.Banned banned) {
         warn(banned.chunk(), banned.peer(), "digest mismatch; excluding the node");
       } else {
         end = step;
       }
     }
-    holdings = download.holdings();
   }
 
-  private List<DownloadStep> verify(int chunk) throws IOException {
-    Boolean known = verdicts.remove(chunk);
-    boolean matches = known != null ? known : partial.verify(index.chunks().get(chunk));
-    List<DownloadStep> steps = download.onVerified(runtime.nanos(), chunk, matches);
-    // Peers may ask for the chunk as soon as they are told of it.
+  private void cancel(Call step) {
+    RangeWriter writer = writers.remove(step.number());
+    if (writer != null) {
+      writer.cancel();
+    }
+    CompletableFuture<?> call = calls.remove(step.number());
+    if (call != null) {
+      call.cancel(true);
+    }
+  }
+
+  private List<DownloadStep> onVerified(long nowNanos, int chunk, boolean matches) {
+    SortedSet<NodeId> suspects = chunkSenders.remove(chunk);
+    if (!matches && suspects != null) {
+      suspects.forEach(peer -> askToVerify(peer, chunk));
+    }
+    List<DownloadStep> steps = download.onVerified(nowNanos, chunk, matches);
     holdings = download.holdings();
     report();
-    int gap = download.firstMissing();
-    checkpoints.advance(
-        gap < index.chunks().size() ? index.chunks().get(gap).offset() : file.bytes());
     return steps;
+  }
+
+  /** Makes a peer verify its copy of a chunk. If that is damaged, the peer repairs its file. */
+  private void askToVerify(NodeId peer, int chunk) {
+    ChunkRange firstByte = new ChunkRange(file.digest(), index.chunks().get(chunk), -1, 0, 1, true);
+    var unused =
+        runtime.orTimeout(around.peers().range(peer, firstByte, () -> {}), UNAWAITED_CALL_LIMIT);
   }
 
   private void report() {
@@ -313,10 +332,12 @@ public final class FileFetch {
     if (stored != null) {
       reused.add(ask.chunk());
     }
+    // Only the peer can tell whether another of its files still has the chunk.
     ChunkRange range =
         stored == null
-            ? new ChunkRange(file.digest(), chunk, ask.chunk(), ask.offset(), ask.length())
-            : new ChunkRange(stored.file(), stored.copyOf(chunk), -1, ask.offset(), ask.length());
+            ? new ChunkRange(file.digest(), chunk, ask.chunk(), ask.offset(), ask.length(), false)
+            : new ChunkRange(
+                stored.file(), stored.copyOf(chunk), -1, ask.offset(), ask.length(), true);
     // The time of the last bytes tells of the path. The answer may then wait for a thread.
     AtomicLong bytesAt = new AtomicLong(runtime.nanos());
     Runnable onBytes =
@@ -324,30 +345,24 @@ public final class FileFetch {
           bytesAt.set(runtime.nanos());
           moving.put(ask.number(), ask);
         };
+    RangeWriter writer = new RangeWriter(partial, chunk, ask.offset());
+    writers.put(ask.number(), writer);
     follow(
         ask,
         around.peers().range(ask.peer(), range, onBytes),
-        fetched -> receive(ask, chunk, fetched, bytesAt.get()));
+        fetched -> receive(ask, writer, fetched, bytesAt.get()));
   }
 
   private Optional<LocatedChunks> locatedAt(NodeId peer) {
     return Optional.ofNullable(elsewhere.get(peer));
   }
 
-  /** Runs on a receiving thread. Unverified bytes are written only if their call is still open. */
-  private Event receive(Ask ask, Chunk chunk, SwarmCalls.Fetched fetched, long arrivedAt) {
-    if (ask.length() < chunk.length()) {
-      return now -> {
-        partial.writeRange(chunk, ask.offset(), fetched.bytes());
-        return onRange(arrivedAt, ask, fetched);
-      };
-    }
+  /** Runs on a receiving thread. The event must not keep the bytes, since events may queue up. */
+  private Event receive(Ask ask, RangeWriter writer, SwarmCalls.Fetched fetched, long arrivedAt) {
+    Arrival arrival = new Arrival(arrivedAt, fetched.peerNanos(), fetched.requestsWait());
     try {
-      boolean matches = partial.write(chunk, fetched.bytes());
-      return now -> {
-        verdicts.put(ask.chunk(), matches);
-        return onRange(arrivedAt, ask, fetched);
-      };
+      writer.write(fetched.bytes());
+      return now -> onRange(now, ask, arrival);
     } catch (IOException e) {
       return now -> {
         throw e;
@@ -355,11 +370,12 @@ public final class FileFetch {
     }
   }
 
-  private List<DownloadStep> onRange(long arrivedAt, Ask ask, SwarmCalls.Fetched fetched) {
+  private List<DownloadStep> onRange(long nowNanos, Ask ask, Arrival arrival) {
+    writers.remove(ask.number());
     senders.add(ask.peer());
+    chunkSenders.computeIfAbsent(ask.chunk(), chunk -> new TreeSet<>()).add(ask.peer());
     around.progress().received(ask.length());
-    return download.onRange(
-        runtime.nanos(), ask, new Arrival(arrivedAt, fetched.peerNanos(), fetched.requestsWait()));
+    return download.onRange(nowNanos, ask, arrival);
   }
 
   private List<DownloadStep> fail(long nowNanos, Call call, Throwable failure) {
@@ -370,6 +386,7 @@ public final class FileFetch {
     String why = String.valueOf(cause.getMessage());
     boolean refused = cause instanceof ModelException;
     if (call instanceof Ask ask) {
+      writers.remove(ask.number());
       warn(ask.chunk(), ask.peer(), why);
       if (refused) {
         locatedAt(ask.peer()).ifPresent(chunks -> chunks.remove(ask.chunk()));
@@ -386,5 +403,21 @@ public final class FileFetch {
         file.digest().shortName(),
         peer.shortName(),
         what);
+  }
+
+  /** Passes the verifier's results to the fetch's thread. */
+  private final class Verdicts implements ChunkVerifier.Listener {
+    @Override
+    public void onVerified(int chunk, boolean matches) {
+      events.add(now -> FileFetch.this.onVerified(now, chunk, matches));
+    }
+
+    @Override
+    public void onFailure(IOException failure) {
+      events.add(
+          now -> {
+            throw failure;
+          });
+    }
   }
 }

@@ -66,7 +66,7 @@ public final class ModelFetcher implements AutoCloseable {
   private final RateCap cap;
   private final TransferCounters transfers;
 
-  /** Has at most one task for each running download. */
+  /** Has at most three tasks for each running download. */
   private final ExecutorService settling;
 
   public ModelFetcher(
@@ -165,10 +165,13 @@ public final class ModelFetcher implements AutoCloseable {
     }
   }
 
-  /** Stops the background sync threads. */
+  /**
+   * Ends the threads that hash and sync files. An interrupt would close their file, and its
+   * download would take that for a failure of the disk.
+   */
   @Override
   public void close() {
-    settling.shutdownNow();
+    settling.shutdown();
   }
 
   private SignedManifest requireWanted(SignedManifest got, String name, ModelVersion wanted)
@@ -341,7 +344,7 @@ public final class ModelFetcher implements AutoCloseable {
       running.share(file.digest(), fetch);
       try {
         SortedSet<NodeId> senders = fetch.run();
-        partial.commit(index);
+        partial.commit();
         return Optional.of(senders);
       } catch (DamagedFileException e) {
         String whose = origin == null ? "kept from before" : "of node " + origin.shortName();

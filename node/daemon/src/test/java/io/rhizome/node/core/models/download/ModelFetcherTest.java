@@ -100,6 +100,17 @@ class ModelFetcherTest {
   }
 
   @Test
+  void asksTheSenderOfWrongBytesToVerifyItsCopy() {
+    membership.holder(1, second);
+    source.holder(1, second, "better").flipping(1);
+
+    assertThat(failure(models.load("digits", 2, progress::add)))
+        .hasMessageContaining("sent wrong bytes");
+
+    assertThat(source.asked).containsSubsequence("chunk at 0 from 1", "verified chunk at 0 from 1");
+  }
+
+  @Test
   void replacesAWrongIndexAndExcludesItsPeer() throws Exception {
     membership.holder(1, digits).holder(2, digits).holder(3, digits);
     source.holder(1, digits, "labels").file(1, Digest.sha256(bytes("weights")), "WEIGHTS");
@@ -224,11 +235,14 @@ class ModelFetcherTest {
 
     assertThat(offer.kind()).isEqualTo(Offer.Kind.FETCHING);
     assertThat(offer.holdings().have().stream()).containsExactly(0);
-    assertThat(models.exports().range(node(1), new ChunkRange(file, chunks.get(0), 0, 1, 2)))
+    assertThat(models.exports().range(node(1), new ChunkRange(file, chunks.get(0), 0, 1, 2, false)))
         .isEqualTo(ByteBuffer.wrap(bytes("ei")));
     assertThatExceptionOfType(NoSuchFileException.class)
         .isThrownBy(
-            () -> models.exports().range(node(1), new ChunkRange(file, chunks.get(1), 1, 1, 2)));
+            () ->
+                models
+                    .exports()
+                    .range(node(1), new ChunkRange(file, chunks.get(1), 1, 1, 2, false)));
   }
 
   @Test
