@@ -257,6 +257,11 @@ public final class RollupSimulation {
           public CompletableFuture<EventAnswer> events(NodeId holder, EventQuery query) {
             return ask(name, holder, answers -> answers.events(query));
           }
+
+          @Override
+          public CompletableFuture<?> whenDoneOrSlow(CompletableFuture<?> call) {
+            return call;
+          }
         };
     return new ReportReader(
         node(name).self.id(), ownersAt(name), holders, nowMillis(), Runnable::run);

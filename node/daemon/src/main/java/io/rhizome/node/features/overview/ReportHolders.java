@@ -23,6 +23,9 @@ record ReportHolders(
     implements ReportReader.Holders {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+  /** Leaves a site's owner the time to wait for its nodes. */
+  private static final Duration SLOW = Duration.ofSeconds(3);
+
   /** A holder gets a second more for so many minutes of a site that it must read. */
   private static final long MINUTES_PER_SECOND = 10_000;
 
@@ -48,6 +51,11 @@ record ReportHolders(
     return holder.equals(self.id())
         ? runtime.orTimeout(driver.read(query), TIMEOUT)
         : peers.call(holder, RollupServiceGrpc.getReadEventsMethod(), query, options(TIMEOUT));
+  }
+
+  @Override
+  public CompletableFuture<?> whenDoneOrSlow(CompletableFuture<?> call) {
+    return runtime.completeOnTimeout(call.copy(), null, SLOW);
   }
 
   private static CallOptions options(Duration timeout) {

@@ -19,18 +19,19 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
  * Answers one query for a site, a region or the mesh. Asks one holder for each part, and the next
- * if that one fails. The parts have no site in common, so nothing counts twice. Does not block.
+ * if that one fails or is slow. The parts have no site in common, so nothing counts twice. Does not
+ * block.
  *
  * @param self the asking node
  * @param merging merges the answers
@@ -48,6 +49,9 @@ public record ReportReader(
     CompletableFuture<ReportAnswer> reports(NodeId holder, HistoryQuery query);
 
     CompletableFuture<EventAnswer> events(NodeId holder, EventQuery query);
+
+    /** Completes when a call that never fails has ended, or has taken unusually long. */
+    CompletableFuture<?> whenDoneOrSlow(CompletableFuture<?> call);
   }
 
   /**
@@ -120,18 +124,22 @@ public record ReportReader(
   }
 
   private List<ReportingNode> nearestFirst(List<ReportingNode> nodes) {
-    String here = owners.node(self).map(ReportingNode::site).orElse("");
     return nodes.stream()
         .sorted(
             Comparator.comparing((ReportingNode node) -> !node.id().equals(self))
-                .thenComparing(node -> owners.isMetered(here, node.site())))
+                .thenComparing(this::isMetered))
         .toList();
+  }
+
+  private boolean isMetered(ReportingNode node) {
+    return owners.isMetered(owners.node(self).map(ReportingNode::site).orElse(""), node.site());
   }
 
   private CompletableFuture<ReportAnswer> ask(
       List<ReportingNode> nodes, HistoryQuery part, List<String> sites) {
     HistoryQuery query = part.toBuilder().addAllSites(sites).build();
-    return firstAnswer(nodes, node -> holders.reports(node, query), () -> unanswered(query));
+    return firstAnswer(nodes, node -> holders.reports(node, query))
+        .thenApply(answer -> answer.orElseGet(() -> unanswered(query)));
   }
 
   private ReportAnswer unanswered(HistoryQuery query) {
@@ -150,17 +158,32 @@ public record ReportReader(
         .build();
   }
 
-  /** A holder's failure is not passed on: the answer says what is missing if all of them fail. */
-  private static <T> CompletableFuture<T> firstAnswer(
-      List<ReportingNode> nodes,
-      Function<NodeId, CompletableFuture<T>> call,
-      Supplier<T> otherwise) {
+  /**
+   * Returns the first answer of any holder, or nothing if all fail. A call through relays may take
+   * many times its time-out, so the next holder is asked too if one is slow. A slow holder behind a
+   * metered link is waited for, because a second answer would cost as much again.
+   */
+  private <T> CompletableFuture<Optional<T>> firstAnswer(
+      List<ReportingNode> nodes, Function<NodeId, CompletableFuture<T>> call) {
     if (nodes.isEmpty()) {
-      return CompletableFuture.completedFuture(otherwise.get());
+      return CompletableFuture.completedFuture(Optional.empty());
     }
-    return call.apply(nodes.get(0).id())
-        .exceptionallyCompose(
-            failure -> firstAnswer(nodes.subList(1, nodes.size()), call, otherwise));
+    ReportingNode node = nodes.get(0);
+    CompletableFuture<Optional<T>> first =
+        call.apply(node.id()).handle((answer, failure) -> Optional.ofNullable(answer));
+    CompletableFuture<?> turn = isMetered(node) ? first : holders.whenDoneOrSlow(first);
+    return turn.thenCompose(
+        over ->
+            first.getNow(Optional.empty()).isPresent()
+                ? first
+                : either(first, firstAnswer(nodes.subList(1, nodes.size()), call)));
+  }
+
+  private static <T> CompletableFuture<Optional<T>> either(
+      CompletableFuture<Optional<T>> one, CompletableFuture<Optional<T>> other) {
+    return one.thenCompose(answer -> answer.isPresent() ? one : other)
+        .applyToEither(
+            other.thenCompose(answer -> answer.isPresent() ? other : one), Function.identity());
   }
 
   private static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> parts) {
@@ -243,10 +266,9 @@ public record ReportReader(
               .setReason("no node that keeps the region's events answered")
               .build();
       parts.add(
-          firstAnswer(
-              nearestFirst(owners.keepersOf(region)),
-              node -> holders.events(node, query),
-              () -> EventAnswer.newBuilder().addMissing(gap).build()));
+          firstAnswer(nearestFirst(owners.keepersOf(region)), node -> holders.events(node, query))
+              .thenApply(
+                  answer -> answer.orElse(EventAnswer.newBuilder().addMissing(gap).build())));
     }
     return all(parts).thenApplyAsync(answers -> mergeEvents(answers, query.getLimit()), merging);
   }
