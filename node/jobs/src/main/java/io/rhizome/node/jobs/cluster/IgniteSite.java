@@ -170,9 +170,15 @@ public final class IgniteSite implements JobStores, AutoCloseable {
 
   @Override
   public synchronized boolean isOpening() {
+    Stage stage = memberState().stage();
     return access != Access.GRANTED
         && access != Access.SUMMARY
-        && memberState().stage() != Stage.BLOCKED;
+        && stage != Stage.BLOCKED
+        && (stage != Stage.RETRYING || !isOverdue());
+  }
+
+  private boolean isOverdue() {
+    return nanoTime.getAsLong() - accessSinceNanos >= Jobs.OPENING_LIMIT.toNanos();
   }
 
   @Override
@@ -185,7 +191,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
           case THAWING, REOPENING ->
               !plan.summary().digest().isEmpty()
                   && (stage == Stage.STARTING || stage == Stage.SERVING)
-                  && nanoTime.getAsLong() - accessSinceNanos < Jobs.OPENING_LIMIT.toNanos();
+                  && !isOverdue();
           case GRANTED, RECOVERING -> false;
         };
     return valid ? Optional.of(plan.summary().jobs()) : Optional.empty();
