@@ -6,6 +6,7 @@ import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValidationUtil;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpVersion;
@@ -134,7 +135,7 @@ final class EngineHttp implements AutoCloseable {
     HttpHeaders headers = message.headers();
     for (Map.Entry<String, String> header : request.headers().entrySet()) {
       String name = header.getKey().toLowerCase(Locale.ROOT);
-      if (!CONNECTION_HEADERS.contains(name) && !name.equals(EngineRequest.INSIST)) {
+      if (isForwarded(name, header.getValue())) {
         headers.add(name, header.getValue());
       }
     }
@@ -149,6 +150,14 @@ final class EngineHttp implements AutoCloseable {
       headers.set(HttpHeaderNames.AUTHORIZATION, "Bearer " + key);
     }
     return message;
+  }
+
+  /** A header that HTTP/1 cannot carry is left out, so that it does not count against engines. */
+  private static boolean isForwarded(String name, String value) {
+    return !CONNECTION_HEADERS.contains(name)
+        && !name.equals(EngineRequest.INSIST)
+        && HttpHeaderValidationUtil.validateToken(name) < 0
+        && HttpHeaderValidationUtil.validateValidHeaderValue(value) < 0;
   }
 
   /** Percent-encodes the bytes that a request line cannot hold, such as spaces and line ends. */

@@ -278,7 +278,8 @@ class EngineHttpTest {
   void keepsThePathAndTheHeadersOfARequestFromChangingItsFraming() throws Exception {
     try (ScriptedServer server =
         new ScriptedServer((out, self) -> write(out, answer("200 OK", "{}")))) {
-      Map<String, String> headers = Map.of("Transfer-Encoding", "chunked", "Content-Length", "9");
+      Map<String, String> headers =
+          Map.of("Transfer-Encoding", "chunked", "Content-Length", "9", "X-Id", "a\r\nchunked: 1");
       EngineRequest request = new EngineRequest("POST", "/ä b\r\n#?c=%20", headers, new byte[0]);
 
       HTTP.send(LOOPS.current(), server.address(), "", request, reply);
