@@ -6,6 +6,7 @@ import com.sun.management.VMOption;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The garbage collector of this JVM. Free ratios that the user has set stay as they are. */
 final class HotSpotCollector implements HeapSizing.Collector {
@@ -14,18 +15,28 @@ final class HotSpotCollector implements HeapSizing.Collector {
 
   private final List<GarbageCollectorMXBean> generations =
       ManagementFactory.getGarbageCollectorMXBeans();
-  private final HotSpotDiagnosticMXBean flags =
-      ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-  private final boolean setByUser = isSetByUser(MIN_FREE) || isSetByUser(MAX_FREE);
+  private final @Nullable HotSpotDiagnosticMXBean flags = adjustableFlags();
 
-  private boolean isSetByUser(String flag) {
+  /** Returns null if the user has set a ratio, or if this JVM has no such flags. */
+  private static @Nullable HotSpotDiagnosticMXBean adjustableFlags() {
+    try {
+      var flags = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+      return flags == null || isSetByUser(flags, MIN_FREE) || isSetByUser(flags, MAX_FREE)
+          ? null
+          : flags;
+    } catch (IllegalArgumentException notHotSpot) {
+      return null;
+    }
+  }
+
+  private static boolean isSetByUser(HotSpotDiagnosticMXBean flags, String flag) {
     VMOption.Origin origin = flags.getVMOption(flag).getOrigin();
     return origin == VMOption.Origin.VM_CREATION || origin == VMOption.Origin.ENVIRON_VAR;
   }
 
   @Override
   public void keepFree(int minPercent, int maxPercent) {
-    if (!setByUser) {
+    if (flags != null) {
       // The JVM refuses a minimum above the maximum, also between two changes.
       flags.setVMOption(MIN_FREE, "0");
       flags.setVMOption(MAX_FREE, Integer.toString(maxPercent));
