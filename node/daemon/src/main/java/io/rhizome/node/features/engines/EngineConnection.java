@@ -44,7 +44,9 @@ final class EngineConnection extends ChannelInboundHandlerAdapter {
    * #onUnsent} and {@link #onBroken}. The connection is not the receiver's any more from then on.
    */
   interface Receiver {
-    /** The request has a connection. Returns false if it is not to be sent any more. */
+    /**
+     * The request has a connection, or a new one. Returns false if it is not to be sent any more.
+     */
     boolean onConnected(EngineConnection connection);
 
     void onHead(HttpResponse head);

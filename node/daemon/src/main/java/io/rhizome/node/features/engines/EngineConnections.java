@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +84,13 @@ final class EngineConnections implements AutoCloseable {
     IdleConnections ofLoop = idle.computeIfAbsent(loop, first -> new IdleConnections());
     EngineConnection connection = ofLoop.take(engine);
     if (connection != null) {
-      connection.send(request, receiver);
+      Consumer<Receiver> resend =
+          again -> {
+            request.content().readerIndex(0);
+            connect(loop, engine, ofLoop, request, again);
+          };
+      // The body wraps an array, so it needs no release if it is not sent again.
+      connection.send(request.retain(), new ResendingReceiver(receiver, resend, loop.ticker()));
     } else if (!engine.secure() || tls != null) {
       connect(loop, engine, ofLoop, request, receiver);
     } else {

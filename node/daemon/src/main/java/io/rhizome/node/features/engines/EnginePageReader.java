@@ -27,7 +27,7 @@ final class EnginePageReader implements EngineConnection.Receiver {
   private @Nullable Future<?> timer;
   private int status;
 
-  /** Creates a reader whose {@code timeout} begins when the request has a connection. */
+  /** Creates a reader whose {@code timeout} begins when the request first has a connection. */
   EnginePageReader(EventLoop loop, Duration timeout) {
     this.loop = loop;
     this.timeout = timeout;
@@ -41,8 +41,10 @@ final class EnginePageReader implements EngineConnection.Receiver {
   @Override
   public boolean onConnected(EngineConnection given) {
     connection = given;
-    timer = loop.schedule(this::onTimeout, timeout.toNanos(), TimeUnit.NANOSECONDS);
-    return true;
+    if (timer == null) {
+      timer = loop.schedule(this::onTimeout, timeout.toNanos(), TimeUnit.NANOSECONDS);
+    }
+    return !page.isDone();
   }
 
   private void onTimeout() {
