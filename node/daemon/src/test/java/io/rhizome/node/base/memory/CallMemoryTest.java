@@ -41,8 +41,13 @@ class CallMemoryTest {
   private static final int MAX_RESETS = 100;
   private static final int WINDOW_BYTES = 1 << 16;
 
+  /**
+   * Has room for six messages at once, so that a valid one is not refused because of the others.
+   */
+  private static final int BUDGET_BYTES = 8 * MAX_BYTES;
+
   /** The clock is frozen, so that no client counts as stalled. */
-  private final InFlightBytes memory = new InFlightBytes(1_000_000, () -> 0);
+  private final InFlightBytes memory = new InFlightBytes(BUDGET_BYTES, () -> 0);
 
   private final PooledByteBufAllocator buffers = new PooledByteBufAllocator(true);
 
@@ -129,7 +134,7 @@ class CallMemoryTest {
   @Test
   void rejectsPlainAndCompressedMessagesOverBudgetOrSizeLimit() throws Exception {
     InFlightBytes.Hold others = memory.hold();
-    assertThat(others.grow(700_000)).isTrue();
+    assertThat(others.grow(BUDGET_BYTES - 300_000)).isTrue();
     for (String compressor : new String[] {null, "gzip"}) {
       Status full = get(begin(300_000, compressor, ClientCall::halfClose));
       assertThat(full.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
