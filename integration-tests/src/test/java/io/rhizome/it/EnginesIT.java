@@ -249,7 +249,7 @@ final class EnginesIT {
         https.sendAsync(request("/v1/chat/completions", chat(3, true)), BodyHandlers.ofString());
     MockEngine dying = busy();
     engines.stream().filter(other -> other != dying).forEach(other -> other.fail(Fault.NONE));
-    dying.disconnect();
+    dying.crash();
     assertThat(answer.join().body()).contains("\"content\":\"2 \"").contains("data: [DONE]");
   }
 

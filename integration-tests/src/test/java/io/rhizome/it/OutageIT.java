@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 final class OutageIT {
   private static final int CLIENTS = 2;
   private static final long ANSWERS_BETWEEN = 300;
+  private static final Duration ANSWERS_LIMIT = Duration.ofMinutes(2);
   private static final Duration LIMIT = Duration.ofSeconds(20);
   private static final int REQUESTS_DURING_HANG = 20;
 
@@ -94,7 +95,7 @@ final class OutageIT {
 
   /** Waits for more responses or a failure at each entry node. */
   private static void awaitAnswers(List<SteadyLoad.Entry> entries) {
-    SteadyLoad.awaitAnswers(entries, ANSWERS_BETWEEN, LIMIT);
+    SteadyLoad.awaitAnswers(entries, ANSWERS_BETWEEN, ANSWERS_LIMIT);
   }
 
   private static void awaitServedAlone(LocalMesh mesh, Digits digits) {

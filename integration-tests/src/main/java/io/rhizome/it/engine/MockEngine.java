@@ -142,6 +142,15 @@ public final class MockEngine implements AutoCloseable {
     connections.close().awaitUninterruptibly();
   }
 
+  /** Closes all connections, and fails every later request until {@link #fail} repairs it. */
+  public void crash() {
+    run(
+        () -> {
+          var unused = connections.close();
+          core.fail(Fault.FAIL);
+        });
+  }
+
   /** Returns the current statistics. */
   public Counters counters() {
     return call(core::counters);
