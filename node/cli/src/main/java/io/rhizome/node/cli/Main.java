@@ -73,7 +73,7 @@ public final class Main implements Runnable {
     PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
     Main main = new Main();
     CommandLine commands = commands(main, commandName(args).orElse(""));
-    // This waits for the preloader's first step, so it follows the building of the commands.
+    // The next call waits for the preloader's first step, so the commands are built before it.
     GrpcLogs.silence(runsNode);
     IntSupplier command = () -> main.execute(commands, out, err, args);
     // A node would keep the loops of its join for as long as it runs.

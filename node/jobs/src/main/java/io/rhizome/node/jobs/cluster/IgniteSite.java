@@ -240,7 +240,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     listener.run();
   }
 
-  /** One timer is enough, because the plan's deadline never moves to an earlier time. */
+  /** Sets the plan's timer. One is enough, because its deadline never moves to an earlier time. */
   private void setTimer(long delayNanos) {
     if (!timerPending) {
       timerPending = true;
