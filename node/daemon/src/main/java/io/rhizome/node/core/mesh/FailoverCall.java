@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * A call that moves to the next path if its path fails. A call is committed to its path once it was
  * sent; a {@linkplain MeshChannels#REPEATABLE repeatable} one only once the peer answers. Until
  * then, it keeps its messages.
+ *
+ * <p>A GOAWAY ends a connection, and not its path. So a call that one refuses unsent first tries
+ * the same path again, once.
  */
 final class FailoverCall<Q, R> extends ClientCall<Q, R> {
   /** The codes with which gRPC reports a connection that broke or could not be made. */
@@ -50,6 +53,7 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
 
   private volatile @Nullable ClientCall<Q, R> current;
   private volatile boolean committed;
+  private volatile boolean reconnected;
 
   FailoverCall(MethodDescriptor<Q, R> method, CallOptions options, Paths paths) {
     this.method = method;
@@ -63,7 +67,7 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
     if (first == null) {
       listener.onClose(paths.whyNone(), new Metadata());
     } else {
-      serial.execute(() -> new Attempt(listener, headers).start(first));
+      serial.execute(() -> new Attempt(first, listener, headers).start());
     }
   }
 
@@ -126,16 +130,19 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
 
   /** The call on one path. */
   private final class Attempt extends Listener<R> {
+    private final Channel path;
     private final Listener<R> listener;
     private final Metadata headers;
+    private volatile boolean sent;
     private volatile boolean closedByPeer;
 
-    Attempt(Listener<R> listener, Metadata headers) {
+    Attempt(Channel path, Listener<R> listener, Metadata headers) {
+      this.path = path;
       this.listener = listener;
       this.headers = headers;
     }
 
-    void start(Channel path) {
+    void start() {
       Metadata copy = new Metadata();
       copy.merge(headers);
       context.run(
@@ -166,26 +173,37 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      boolean pathFailed = !closedByPeer && BROKEN.contains(status.getCode());
-      if (pathFailed) {
-        paths.onFailed(status);
-      }
-      Channel next = pathFailed && !committed ? paths.next() : null;
+      Channel next = !closedByPeer && BROKEN.contains(status.getCode()) ? pathAfter(status) : null;
       if (next == null) {
         commit();
         listener.onClose(status, trailers);
       } else {
-        serial.execute(() -> new Attempt(listener, headers).start(next));
+        serial.execute(() -> new Attempt(next, listener, headers).start());
       }
+    }
+
+    /** Returns the path to try after the connection failed; null if the call must fail. */
+    private @Nullable Channel pathAfter(Status failure) {
+      // gRPC names a GOAWAY only in the description.
+      if (!sent
+          && !committed
+          && !reconnected
+          && String.valueOf(failure.getDescription()).contains("GOAWAY")) {
+        reconnected = true;
+        return path;
+      }
+      paths.onFailed(failure);
+      return committed ? null : paths.next();
     }
 
     private final class Progress extends ClientStreamTracer.Factory {
       @Override
       public ClientStreamTracer newClientStreamTracer(
-          ClientStreamTracer.StreamInfo info, Metadata sent) {
+          ClientStreamTracer.StreamInfo info, Metadata outbound) {
         return new ClientStreamTracer() {
           @Override
           public void outboundHeaders() {
+            sent = true;
             if (!options.getOption(MeshChannels.REPEATABLE)) {
               commit();
             }
