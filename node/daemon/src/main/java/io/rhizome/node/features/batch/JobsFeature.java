@@ -73,6 +73,7 @@ public final class JobsFeature implements Feature {
   private final Offloader offloader;
   private final KeptJobs kept;
   private final Supplier<Optional<Problem>> lateJobs;
+  private final Supplier<Optional<Problem>> unwrittenSummary;
   private final QuoteService quoteService;
   private final SiteJobService service;
   private final JobExchangeService exchange;
@@ -161,6 +162,11 @@ public final class JobsFeature implements Feature {
         new MeshMarket(node, name, sites.accounts(), offers, copies, samples, quoteService, items);
     JobContext context = new JobContext(self, site, journal, peers, clock, copying, market);
     this.lateJobs = () -> LateJobs.problem(name, context.courses().late());
+    this.unwrittenSummary =
+        () ->
+            site.summaryFault()
+                .filter(fault -> node.state().failure().isEmpty())
+                .map(fault -> summaryProblem(node, fault));
     this.offloader =
         new Offloader(
             context,
@@ -270,9 +276,20 @@ public final class JobsFeature implements Feature {
               fault ->
                   problems.add(
                       ProblemKind.JOBS_UNAVAILABLE.ofThisNode(fault, IgniteSite.remedy(fault))));
+      unwrittenSummary.get().ifPresent(problems::add);
       lateJobs.get().ifPresent(problems::add);
     }
     return problems;
+  }
+
+  private static Problem summaryProblem(FeatureContext node, String fault) {
+    String name = node.advertisement().labels().getOrDefault("name", node.id().shortName());
+    return ProblemKind.DISK_FULL.of(
+        name + " jobs",
+        node.traffic().site(),
+        "the site's job store stays open, because node %s cannot write its summary: %s"
+            .formatted(name, fault),
+        "free space on the disk of the node's directory, or make jobs/ignite in it writable; the store then closes by itself");
   }
 
   @Override

@@ -44,6 +44,9 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   /** A frozen store stays unused for this long after a use, since peers may be leaving already. */
   static final long THAW_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+  /** An idle store tries to write its summary each minute, so an older fault may be over. */
+  private static final long SUMMARY_FAULT_NANOS = 3 * ClosingPlan.QUIET_NANOS;
+
   private final SiteNode node;
   private final StoreFiles files;
   private final Supplier<Cluster.Starter> starters;
@@ -66,6 +69,11 @@ public final class IgniteSite implements JobStores, AutoCloseable {
 
   /** Mirrors the plan for readers that must take no lock. */
   private volatile boolean closed;
+
+  /** The failure of the latest write of the summary. Only the loop sets it. */
+  private volatile @Nullable WriteFault summaryFault;
+
+  private record WriteFault(String reason, long atNanos) {}
 
   /** The use of the member's store by this node. */
   private enum Access {
@@ -156,6 +164,13 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     return (access == Access.GRANTED && now.store() != null) || closedJobs().isPresent()
         ? Optional.empty()
         : Optional.of(now.reason());
+  }
+
+  /** Returns why the summary cannot be written, while that keeps the store open. */
+  public Optional<String> summaryFault() {
+    return Optional.ofNullable(summaryFault)
+        .filter(fault -> nanoTime.getAsLong() - fault.atNanos() < SUMMARY_FAULT_NANOS)
+        .map(WriteFault::reason);
   }
 
   /** Returns the remedy for a {@link #warning}. */
@@ -340,7 +355,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
       if (summary.hasRunningJobs() || !store.unread().isEmpty() || !now.isComplete()) {
         return false;
       }
-      files.writeSummary(encoded);
+      writeSummary(encoded);
     } catch (JobException | IOException | RuntimeException e) {
       log.info("jobs: the store stays open: {}", e.getMessage());
       return false;
@@ -352,6 +367,16 @@ public final class IgniteSite implements JobStores, AutoCloseable {
       access = Access.SUMMARY;
       now.dropStore();
       return true;
+    }
+  }
+
+  private void writeSummary(byte[] encoded) throws IOException {
+    try {
+      files.writeSummary(encoded);
+      summaryFault = null;
+    } catch (IOException e) {
+      summaryFault = new WriteFault(StartFailure.reason(e), nanoTime.getAsLong());
+      throw e;
     }
   }
 

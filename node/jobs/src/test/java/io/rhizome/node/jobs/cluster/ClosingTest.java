@@ -67,6 +67,7 @@ final class ClosingTest {
           .extracting(JobStatus::job)
           .containsExactlyInAnyOrder(jobs);
       assertThat(site.node(name).warning()).isEmpty();
+      assertThat(site.node(name).summaryFault()).isEmpty();
     }
   }
 
@@ -259,10 +260,26 @@ final class ClosingTest {
 
     site.pass(Duration.ofMinutes(5));
     assertThat(site.phases()).doesNotContain(CLOSED);
+    assertThat(site.node("a").summaryFault()).isEmpty();
+    assertThat(site.node("b").summaryFault())
+        .hasValueSatisfying(text -> assertThat(text).contains(".summary.tmp"));
     Files.delete(obstacle);
 
     assertThatAllCloseWith(FIRST);
     assertThat(site.starts).isEqualTo(3);
+  }
+
+  @Test
+  void anUnwrittenSummaryIsNoFaultWhileAJobKeepsTheStoreOpen() throws Exception {
+    run("a", FIRST);
+    site.pass(Duration.ofSeconds(10));
+    Files.createDirectories(site.summaryFile("b").resolveSibling(".summary.tmp/full"));
+    site.passUntil(() -> site.node("b").summaryFault().isPresent());
+
+    site.open("a").add(SECOND);
+    site.pass(Duration.ofMinutes(3));
+
+    assertThat(site.node("b").summaryFault()).isEmpty();
   }
 
   @Test
