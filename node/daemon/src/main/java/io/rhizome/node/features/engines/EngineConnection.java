@@ -16,12 +16,16 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One HTTP/1.1 connection to an engine, behind Netty's codec. It carries one request at a time, and
  * waits among the idle connections in between. Confined to its event loop.
  */
 final class EngineConnection extends ChannelInboundHandlerAdapter {
+  private static final Logger log = LoggerFactory.getLogger(EngineConnection.class);
+
   /**
    * Less than the five seconds after which common engines close an idle connection, so that no
    * request meets one that is just being closed.
@@ -126,6 +130,9 @@ final class EngineConnection extends ChannelInboundHandlerAdapter {
           current.onEnd();
         }
       }
+    } catch (RuntimeException e) {
+      log.error("unexpected error in the response of {}", engine, e);
+      throw e;
     } finally {
       ReferenceCountUtil.release(message);
     }
