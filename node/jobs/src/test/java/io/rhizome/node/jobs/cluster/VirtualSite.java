@@ -41,6 +41,7 @@ final class VirtualSite {
   final MemoryJobStore store = new MemoryJobStore();
   int starts;
   boolean rebalancing;
+  boolean portTaken;
 
   private final Path directory;
   private final SortedMap<String, IgniteSite> nodes = new TreeMap<>();
@@ -164,6 +165,9 @@ final class VirtualSite {
     private final String name;
 
     Member(SiteNode node, Path files, boolean alone) {
+      if (portTaken) {
+        throw new IllegalStateException("Address already in use");
+      }
       name = node.name();
       active &= !members.isEmpty();
       members.add(name);

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.jobs.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.node.jobs.Jobs;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests a store that fails to start, in virtual time. */
+final class OpeningTest {
+  @Test
+  void callersStopWaitingForAStoreThatKeepsFailingToStart(@TempDir Path directory)
+      throws IOException {
+    VirtualSite site = new VirtualSite(directory);
+    site.portTaken = true;
+    site.start("a");
+    IgniteSite node = site.node("a");
+
+    node.use();
+    site.pass(Jobs.OPENING_LIMIT.minus(VirtualSite.STEP));
+    assertThat(node.isOpening()).isTrue();
+
+    site.step();
+    node.use();
+    assertThat(node.isOpening()).isFalse();
+    assertThat(node.warning()).hasValueSatisfying(text -> assertThat(text).contains("in use"));
+
+    site.portTaken = false;
+    site.open("a");
+    assertThat(node.warning()).isEmpty();
+  }
+}
