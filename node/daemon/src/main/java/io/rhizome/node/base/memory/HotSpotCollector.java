@@ -6,6 +6,7 @@ import com.sun.management.VMOption;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The garbage collector of this JVM. Free ratios that the user has set stay as they are. */
@@ -15,12 +16,21 @@ final class HotSpotCollector implements HeapSizing.Collector {
 
   private final List<GarbageCollectorMXBean> generations =
       ManagementFactory.getGarbageCollectorMXBeans();
-  private final @Nullable HotSpotDiagnosticMXBean flags = adjustableFlags();
+  private final @Nullable HotSpotDiagnosticMXBean flags;
+
+  HotSpotCollector() {
+    this(() -> ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class));
+  }
+
+  HotSpotCollector(Supplier<@Nullable HotSpotDiagnosticMXBean> lookup) {
+    flags = adjustableFlags(lookup);
+  }
 
   /** Returns null if the user has set a ratio, or if this JVM has no such flags. */
-  private static @Nullable HotSpotDiagnosticMXBean adjustableFlags() {
+  private static @Nullable HotSpotDiagnosticMXBean adjustableFlags(
+      Supplier<@Nullable HotSpotDiagnosticMXBean> lookup) {
     try {
-      var flags = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+      var flags = lookup.get();
       return flags == null || isSetByUser(flags, MIN_FREE) || isSetByUser(flags, MAX_FREE)
           ? null
           : flags;
