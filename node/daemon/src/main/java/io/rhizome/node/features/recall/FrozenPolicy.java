@@ -8,9 +8,10 @@ import io.rhizome.node.policy.PolicyStatus;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
- * Rewrites the problems of absent voters while no majority is left. Their usual remedy, a
+ * Rewrites the problems of absent nodes while no majority of voters is left. Their usual remedy, a
  * retirement, is a change of policy, and cannot work then.
  */
 public final class FrozenPolicy {
@@ -33,7 +34,7 @@ public final class FrozenPolicy {
         members.get().stream()
             .filter(member -> !member.present() && policy.voters().contains(member.id()))
             .toList();
-    if (voters - away.size() > voters / 2) {
+    if (away.isEmpty() || voters - away.size() > voters / 2) {
       return problems;
     }
     String cause =
@@ -45,8 +46,12 @@ public final class FrozenPolicy {
             ? "run `rhizome policy recover --from " + self + "`"
             : "`rhizome policy status` names the command that recovers policy";
     return problems.stream()
-        .map(problem -> isAbout(problem, away) ? rewrite(problem, cause, wayOut) : problem)
+        .map(problem -> isAbsence(problem) ? rewrite(problem, away, cause, wayOut) : problem)
         .toList();
+  }
+
+  private static boolean isAbsence(Problem problem) {
+    return problem.is(ProblemKind.NODE_ABSENT) || problem.is(ProblemKind.SITE_ABSENT);
   }
 
   private static boolean isAbout(Problem problem, List<KnownMember> voters) {
@@ -58,17 +63,25 @@ public final class FrozenPolicy {
                         && problem.site().equals(voter.site())));
   }
 
-  private static Problem rewrite(Problem problem, String cause, String wayOut) {
+  private static Problem rewrite(
+      Problem problem, List<KnownMember> absentVoters, String cause, String wayOut) {
     ProblemKind kind =
         problem.is(ProblemKind.NODE_ABSENT) ? ProblemKind.NODE_ABSENT : ProblemKind.SITE_ABSENT;
+    String condition =
+        isAbout(problem, absentVoters)
+            ? "if it is gone for good"
+            : "to remove it, first start the absent voters (%s); if they are gone for good"
+                .formatted(
+                    absentVoters.stream().map(KnownMember::name).collect(Collectors.joining(", ")));
     return kind.of(
         problem.subject(),
         problem.site(),
         "%s; without %s, policy is frozen: requests go on, but no key or node can be added or removed"
             .formatted(problem.summary(), cause),
-        "%s; if it is gone for good, %s"
+        "%s; %s, %s"
             .formatted(
                 kind == ProblemKind.NODE_ABSENT ? "start it" : "check the site's link and power",
+                condition,
                 wayOut));
   }
 }

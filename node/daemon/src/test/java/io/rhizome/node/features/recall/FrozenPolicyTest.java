@@ -34,6 +34,26 @@ final class FrozenPolicyTest {
   }
 
   @Test
+  void aNodeOrSiteWithoutAVoteCanBeRemovedOnlyOncePolicyWorks() {
+    Problem site = ProblemKind.SITE_ABSENT.of("shop", "shop", "out of reach", "retire");
+    List<Problem> absences = List.of(AbsenceProblems.of(List.of(ATTIC)).get(0), site);
+
+    assertThat(FrozenPolicy.explain(absences, status(LONG, DESKTOP), () -> ALL, "laptop"))
+        .hasSize(2)
+        .allSatisfy(
+            problem ->
+                assertThat(problem.text())
+                    .contains("policy is frozen", "first start the absent voters (desktop)")
+                    .endsWith("run `rhizome policy recover --from laptop`")
+                    .doesNotContain("retire"));
+  }
+
+  @Test
+  void nothingChangesWhileNoVoterIsKnown() {
+    assertThat(explain(LONG)).isEqualTo(AbsenceProblems.of(ALL));
+  }
+
+  @Test
   void aMinorityOfThreeIsNotToldToRecoverFromItself() {
     assertThat(explain(LONG, DESKTOP, ATTIC, LAPTOP))
         .extracting(Problem::remedy)
