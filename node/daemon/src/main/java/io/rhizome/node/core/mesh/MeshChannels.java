@@ -147,8 +147,7 @@ public final class MeshChannels implements AutoCloseable {
     if (member == null || !member.status().usable()) {
       return null;
     }
-    // Two nodes have only one path, but their requests must outlive a GOAWAY too.
-    return lane != Lane.REQUESTS && view.members().size() <= 2 && !member.relaying().dialsOutOnly()
+    return view.members().size() <= 2 && !member.relaying().dialsOutOnly()
         ? over(PeerPath.direct(peer), lane)
         : new MultipathChannel(options -> new CallPaths(peer, lane, options.getOption(RELAY_RULE)));
   }
