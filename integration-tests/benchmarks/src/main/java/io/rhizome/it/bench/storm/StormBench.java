@@ -53,7 +53,7 @@ public final class StormBench extends RowBenchmark {
   @Override
   public List<String> method() {
     return """
-        virtual: deploy/storm runs %,d seeds of six whole nodes, for ten virtual minutes each.
+        virtual: deploy/storm runs %,d seeds from %d on, with six whole nodes for ten virtual minutes each.
           repeatable: a seed gives the same history twice. daemon_share: the lines of node/daemon
           that ran. speedup: virtual over real time.
         real: %d times, seven node processes at four sites get %d minutes of faults, from seed %d on.
@@ -62,7 +62,7 @@ public final class StormBench extends RowBenchmark {
           out a version. Processes, links, disks, clocks, engines, the broker and the webhook fail,
           alone and in pairs. real_violations: the broken invariants, during the faults and after.
         """
-        .formatted(playedSeeds, realStorms(), realLength().toMinutes(), scale.seed())
+        .formatted(playedSeeds, scale.seed(), realStorms(), realLength().toMinutes(), scale.seed())
         .lines()
         .toList();
   }
@@ -77,7 +77,7 @@ public final class StormBench extends RowBenchmark {
       throws IOException, InterruptedException {
     if (rows.contains(VIRTUAL)) {
       System.out.println(VIRTUAL + ":");
-      findings.add(VIRTUAL, VirtualStorms.run(checkout, playedSeeds));
+      findings.add(VIRTUAL, VirtualStorms.run(checkout, scale.seed(), playedSeeds));
     }
     if (rows.contains(REAL)) {
       System.out.println(REAL + ":");

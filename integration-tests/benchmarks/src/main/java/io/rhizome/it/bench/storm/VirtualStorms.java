@@ -15,11 +15,11 @@ final class VirtualStorms {
   private VirtualStorms() {}
 
   /** Runs the seeds and prints their progress. Returns no readings if the program was aborted. */
-  static Map<String, Double> run(Checkout checkout, int seeds)
+  static Map<String, Double> run(Checkout checkout, long firstSeed, int seeds)
       throws IOException, InterruptedException {
     String program = checkout.root().resolve("deploy/storm").toString();
     Process process =
-        new ProcessBuilder(program, "--seeds", String.valueOf(seeds), "--measure")
+        new ProcessBuilder(program, "--seed=" + firstSeed, "--seeds=" + seeds, "--measure")
             .directory(checkout.root().toFile())
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
