@@ -141,7 +141,7 @@ public final class Remedies implements Activity {
       return onFrozenPolicy(subject, line, start);
     }
     Program command = stage.mesh().operate(via, line.split(" ", -1));
-    if (!command.succeeded() && isRefusal(command)) {
+    if (!command.succeeded() && command.err().contains("accept the loss")) {
       world.reached("a retirement is refused, and the node is started");
       return Outcome.REFUSED;
     }
@@ -164,11 +164,6 @@ public final class Remedies implements Activity {
       world.violation(PROMISE, "only " + subject + " is away, and its remedy is: " + line);
     }
     return areTwoGone() ? Outcome.REFUSED : Outcome.FAILED;
-  }
-
-  private boolean isRefusal(Program command) {
-    return command.err().contains("accept the loss")
-        || (areTwoGone() && command.err().contains("no majority"));
   }
 
   /** A second node that is gone for good may have been a voter too. */
