@@ -48,9 +48,9 @@ final class Answers {
         == output(input, response.path("model_version").asInt());
   }
 
-  static String chatRequest(int tokens, boolean stream) {
+  static String chatRequest(String model, int tokens, boolean stream) {
     return "{\"model\":\"%s\",\"max_tokens\":%d,\"stream\":%b,\"messages\":[{\"role\":\"user\",\"content\":\"count\"}]}"
-        .formatted(Layout.CHAT_MODEL, tokens, stream);
+        .formatted(model, tokens, stream);
   }
 
   /** Returns the text that a mock engine generates. */

@@ -32,7 +32,7 @@ final class JobWork {
   private final Set<String> tookLastJob = ConcurrentHashMap.newKeySet();
   private final AtomicInteger numbers = new AtomicInteger();
 
-  private record Job(int number, long submittedMillis) {
+  record Job(int number, long submittedMillis) {
     String id() {
       return "job-" + number;
     }
@@ -41,10 +41,14 @@ final class JobWork {
       return number % 2 == 1;
     }
 
+    String model() {
+      return isChat() ? Layout.JOB_CHAT_MODEL : Layout.PLACED_MODEL;
+    }
+
     String line(int item) {
       return isChat()
           ? "{\"custom_id\":\"%d\",\"method\":\"POST\",\"url\":\"/v1/chat/completions\",\"body\":%s}"
-              .formatted(item, Answers.chatRequest(LEAST_TOKENS + item, false))
+              .formatted(item, Answers.chatRequest(model(), LEAST_TOKENS + item, false))
           : Answers.tensorRequest(input(item));
     }
 
@@ -97,10 +101,7 @@ final class JobWork {
     Job job = new Job(numbers.getAndIncrement(), history.nowMillis());
     String path =
         "/v1/jobs?model=%s&id=%s&expires=%ds"
-            .formatted(
-                job.isChat() ? Layout.CHAT_MODEL : Layout.PLACED_MODEL,
-                job.id(),
-                retention.toSeconds());
+            .formatted(job.model(), job.id(), retention.toSeconds());
     String lines = IntStream.range(0, ITEMS).mapToObj(job::line).collect(Collectors.joining("\n"));
     NodeCalls.Reply reply = mesh.at(host).post(path, lines);
     history.note(job.id() + " at " + host + ": " + (reply.isOk() ? "accepted" : reply.describe()));

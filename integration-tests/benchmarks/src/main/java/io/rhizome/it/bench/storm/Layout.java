@@ -32,8 +32,14 @@ final class Layout {
   static final String PIPELINE_SITE = "b";
   static final String PIPELINE = "numbers";
 
-  /** The language model of the mock engines. */
+  /** The language model of the mock engines that answers the short chats of clients. */
   static final String CHAT_MODEL = "talk";
+
+  /**
+   * The language model of the same engines that answers the long chats of jobs. Jobs end before the
+   * clients do, so the outputs of a model that served both would drift.
+   */
+  static final String JOB_CHAT_MODEL = "essay";
 
   static final List<String> ENGINE_HOSTS = List.of("a2", "c1");
 

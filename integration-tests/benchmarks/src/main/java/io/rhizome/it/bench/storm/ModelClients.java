@@ -26,7 +26,7 @@ final class ModelClients {
   boolean warmUp(String entry) throws IOException, InterruptedException {
     NodeCalls node = mesh.at(entry);
     return node.post(inferPath(Layout.PINNED_MODEL), Answers.tensorRequest(1)).isOk()
-        && node.post(CHAT_PATH, Answers.chatRequest(1, true)).isOk();
+        && node.post(CHAT_PATH, Answers.chatRequest(Layout.CHAT_MODEL, 1, true)).isOk();
   }
 
   private static String inferPath(String model) {
@@ -49,7 +49,8 @@ final class ModelClients {
   void chat(String entry) throws IOException, InterruptedException {
     int tokens = 4 + numbers.incrementAndGet() % 12;
     long beginMillis = history.nowMillis();
-    NodeCalls.Reply reply = mesh.at(entry).post(CHAT_PATH, Answers.chatRequest(tokens, true));
+    NodeCalls.Reply reply =
+        mesh.at(entry).post(CHAT_PATH, Answers.chatRequest(Layout.CHAT_MODEL, tokens, true));
     String detail = tokens + " tokens: " + reply.describe();
     record(entry, Layout.CHAT_MODEL, beginMillis, judge(reply, tokens), reply.servedBy(), detail);
   }

@@ -127,7 +127,8 @@ final class RecoveryChecks {
         Map.of(
             Layout.PINNED_MODEL + ":1", Layout.PINNED_HOSTS.size(),
             Layout.PLACED_MODEL + ":2", Layout.PLACED_COPIES,
-            Layout.CHAT_MODEL + ":1", Layout.ENGINE_HOSTS.size());
+            Layout.CHAT_MODEL + ":1", Layout.ENGINE_HOSTS.size(),
+            Layout.JOB_CHAT_MODEL + ":1", Layout.ENGINE_HOSTS.size());
     List<String> flaws = new ArrayList<>();
     for (String host : Layout.HOSTS) {
       try {

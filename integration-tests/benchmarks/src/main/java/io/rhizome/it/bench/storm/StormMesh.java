@@ -150,9 +150,9 @@ final class StormMesh implements AutoCloseable {
   }
 
   private void attachEngines() throws IOException, InterruptedException {
+    String models = Layout.CHAT_MODEL + "," + Layout.JOB_CHAT_MODEL;
     for (String host : Layout.ENGINE_HOSTS) {
-      MockEngine engine =
-          own(MockEngine.start("kind=ollama", "models=" + Layout.CHAT_MODEL, "stepMillis=60"));
+      MockEngine engine = own(MockEngine.start("kind=ollama", "models=" + models, "stepMillis=60"));
       engines.put(host, engine);
       node(host).host().offer(ENGINE_PORT, engine.port());
       node(host).process().setEnvironment("RHIZOME_ENGINES", "http://127.0.0.1:" + ENGINE_PORT);
