@@ -11,6 +11,7 @@ import io.atomix.protocols.raft.protocol.AppendResponse;
 import io.atomix.protocols.raft.protocol.RaftResponse;
 import io.atomix.protocols.raft.storage.snapshot.Snapshot;
 import io.atomix.utils.concurrent.Scheduled;
+import io.rhizome.node.policy.raft.disk.VoterFailure;
 import io.rhizome.node.policy.raft.guards.RaftDispatcher;
 import io.rhizome.node.policy.raft.guards.RaftInterceptor;
 import io.rhizome.node.policy.raft.guards.RaftRpc;
@@ -53,6 +54,7 @@ final class IdleHeartbeats implements RaftInterceptor {
   IdleHeartbeats(
       Supplier<RaftContext> raft,
       VoterTransport transport,
+      VoterFailure failure,
       RaftDispatcher.Sender sender,
       ContactTracker contacts,
       VoterProbes probes,
@@ -63,7 +65,7 @@ final class IdleHeartbeats implements RaftInterceptor {
     this.contacts = contacts;
     this.probes = probes;
     this.nanoTime = nanoTime;
-    this.thread = new RaftThread("raft-policy", transport, this::lead);
+    this.thread = new RaftThread("raft-policy", transport, failure, this::lead);
   }
 
   /** The thread on which the server must run. */

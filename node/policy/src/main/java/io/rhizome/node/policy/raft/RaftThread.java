@@ -7,6 +7,8 @@ import io.atomix.utils.concurrent.Scheduled;
 import io.atomix.utils.concurrent.ThreadContext;
 import io.atomix.utils.concurrent.ThreadContextFactory;
 import io.atomix.utils.concurrent.Threads;
+import io.rhizome.node.policy.raft.disk.VoterFailure;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -29,6 +31,8 @@ import org.slf4j.LoggerFactory;
  *   <li>While no task runs or waits, a caller may {@linkplain #tryHere lend its own thread} for a
  *       step that does not block.
  *   <li>Timers wait on the transport's threads, so one that is cancelled wakes nobody.
+ *   <li>A task that fails on a file stops the voter. Atomix would go on with a state that differs
+ *       from its files.
  * </ul>
  */
 final class RaftThread extends AbstractThreadContext {
@@ -40,6 +44,7 @@ final class RaftThread extends AbstractThreadContext {
   private final ThreadContextFactory pool;
   private final ThreadContext worker;
   private final VoterTransport transport;
+  private final VoterFailure failure;
   private final Repeater repeater;
   private final Queue<Runnable> tasks = new ArrayDeque<>();
 
@@ -55,7 +60,8 @@ final class RaftThread extends AbstractThreadContext {
     Scheduled repeat(Duration delay, Duration interval, Runnable task);
   }
 
-  RaftThread(String name, VoterTransport transport, Repeater repeater) {
+  RaftThread(String name, VoterTransport transport, VoterFailure failure, Repeater repeater) {
+    this.failure = failure;
     this.transport = transport;
     this.repeater = repeater;
     var thread = new ScheduledThreadPoolExecutor(1, Threads.namedThreads(name, log));
@@ -132,7 +138,11 @@ final class RaftThread extends AbstractThreadContext {
         task.run();
       }
     } catch (RuntimeException | Error e) {
-      log.error("a task of the voter failed", e);
+      if (e.getCause() instanceof IOException disk) {
+        failure.fail(disk);
+      } else {
+        log.error("a task of the voter failed", e);
+      }
     } finally {
       release();
     }

@@ -5,6 +5,7 @@ import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.impl.RaftServiceManager;
 import io.atomix.protocols.raft.utils.LoadMonitor;
 import io.atomix.utils.concurrent.ThreadContext;
+import io.rhizome.node.policy.raft.disk.VoterFailure;
 import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -31,12 +32,13 @@ final class RaftThreads {
    *
    * @throws IllegalStateException if the Atomix version is not supported
    */
-  RaftThreads(RaftContext raft, RaftThread main, VoterTransport transport) {
+  RaftThreads(RaftContext raft, RaftThread main, VoterTransport transport, VoterFailure failure) {
     this.raft = raft;
     RaftThread state =
         new RaftThread(
             "raft-policy-state",
             transport,
+            failure,
             (delay, interval, task) -> {
               throw new IllegalStateException("the state machine has no periodic task");
             });

@@ -137,7 +137,8 @@ final class Voter implements AutoCloseable {
     contacts = new ContactTracker(nanoTime);
     probes = new VoterProbes(transport, this::others, nanoTime, timeouts, this::onMeasured);
     heartbeats =
-        new IdleHeartbeats(this::server, transport, wire::send, contacts, probes, nanoTime);
+        new IdleHeartbeats(
+            this::server, transport, failure, wire::send, contacts, probes, nanoTime);
     heard = new HeardLeaderGuard(nanoTime, () -> server().getElectionTimeout());
     handOver = new HandOver(this::server, transport, heard, probes, executor, nanoTime);
     interceptors(guard, votes, entries, wire).forEach(each -> each.install(wire.dispatcher()));
@@ -145,7 +146,7 @@ final class Voter implements AutoCloseable {
     proposer = new Proposer(self, protocol, replica);
     UnforcedSegments.remove(config.directory());
     raft = open();
-    threads = new RaftThreads(raft, heartbeats.thread(), transport);
+    threads = new RaftThreads(raft, heartbeats.thread(), transport, failure);
     replay = new LogReplay(raft, shown, failure);
     votes.resumeIn(raft.getTerm());
     afresh = raft.getCluster().getConfiguration() == null;

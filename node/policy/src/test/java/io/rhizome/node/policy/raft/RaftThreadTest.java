@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.atomix.storage.StorageException;
 import io.atomix.utils.concurrent.Scheduled;
+import io.rhizome.node.policy.raft.disk.VoterFailure;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,8 +20,9 @@ import org.junit.jupiter.api.Test;
 class RaftThreadTest {
   private final InMemoryVoterNetwork network = new InMemoryVoterNetwork();
   private final VoterTransport transport = network.of(Voters.node(1));
+  private final VoterFailure failure = new VoterFailure();
   private final RaftThread thread =
-      new RaftThread("raft-test", transport, (delay, interval, task) -> () -> {});
+      new RaftThread("raft-test", transport, failure, (delay, interval, task) -> () -> {});
   private final List<String> ran = new CopyOnWriteArrayList<>();
 
   @AfterEach
@@ -58,6 +62,18 @@ class RaftThreadTest {
         });
 
     awaitRuns("step", "raft-test");
+  }
+
+  @Test
+  void stopsTheVoterIfATaskFailsOnAFile() {
+    thread.execute(
+        () -> {
+          throw new StorageException(new IOException("Input/output error"));
+        });
+    thread.execute(() -> ran.add("next"));
+
+    awaitRuns("next");
+    assertThat(failure.isOfDisk()).isTrue();
   }
 
   @Test

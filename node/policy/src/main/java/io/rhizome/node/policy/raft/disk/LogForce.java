@@ -4,6 +4,7 @@ package io.rhizome.node.policy.raft.disk;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
@@ -77,14 +78,32 @@ public class LogForce {
     }
   }
 
-  /** Stops the voter if another entry might not fit, to prevent a partial write. */
+  /**
+   * Stops the voter if its disk is read-only, or if another entry might be written only in part.
+   */
   public void checkRoom() {
     failure.check();
     try {
       checkRoom(directory);
+      checkWritable();
     } catch (IOException e) {
       failure.fail(e);
       failure.check();
+    }
+  }
+
+  /**
+   * Throws if the disk is read-only. A leader in Atomix would refuse each write, and go on leading.
+   * Permissions do not show a file system that has turned read-only after an error.
+   */
+  private void checkWritable() throws IOException {
+    Optional<Path> newest = newest(directory);
+    try {
+      if (newest.isPresent()) {
+        FileChannel.open(newest.get(), StandardOpenOption.WRITE).close();
+      }
+    } catch (NoSuchFileException e) {
+      // Atomix has just deleted the segment, so the disk takes writes.
     }
   }
 
