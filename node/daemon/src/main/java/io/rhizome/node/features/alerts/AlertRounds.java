@@ -100,7 +100,6 @@ final class AlertRounds {
   private final AlertTracker tracker;
   private final DeliveryLog deliveryLog;
   private final DeliveryExchange exchange;
-  private final boolean startedEmpty;
   private final Map<String, AlertOutbox> outboxes = new ConcurrentHashMap<>();
   private final Map<String, BackgroundTask> deliveryTasks = new HashMap<>();
   private volatile List<TrackedAlert> alerts;
@@ -115,7 +114,6 @@ final class AlertRounds {
     cache = new ReportCache(ports.reports());
     AlertState saved = file.read().orElse(AlertState.getDefaultInstance());
     deliveryLog = new DeliveryLog(self, saved);
-    startedEmpty = saved.getDeliveriesCount() == 0;
     savedLog = deliveryLog.toSave();
     exchange = new DeliveryExchange(self, deliveryLog, ports.peers());
     tracker =
@@ -178,9 +176,7 @@ final class AlertRounds {
     changes.fired().forEach(alert -> recordEvent("fired", alert));
     changes.resolved().forEach(alert -> recordEvent("resolved", alert));
     deliveryTasks.values().forEach(BackgroundTask::start);
-    if (startedEmpty) {
-      exchange.recall(owners, now);
-    }
+    exchange.recall(owners, now);
     exchange.share(owners, now);
     if (!changes.isEmpty() || !savedLog.equals(deliveryLog.toSave())) {
       save();

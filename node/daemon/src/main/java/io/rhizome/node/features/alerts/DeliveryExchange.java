@@ -86,11 +86,12 @@ final class DeliveryExchange {
   }
 
   /**
-   * Asks each heir once for its deliveries, among which may be some that this node has forgotten.
-   * Only an owner asks, because other nodes have seldom sent anything.
+   * Asks each heir once for its deliveries, among which may be some that this node has forgotten:
+   * its state may be lost, or may be old because the disk took no writes. Only an owner or heir
+   * asks, because other nodes have seldom sent anything.
    */
   synchronized void recall(AlertOwners owners, long nowMillis) {
-    for (NodeId heir : owners.heirsOfOwner(self).toList()) {
+    for (NodeId heir : owners.otherHeirs(self).toList()) {
       if (!recalledFrom.contains(heir) && calledMillis.putIfAbsent(heir, nowMillis) == null) {
         var unused =
             peers

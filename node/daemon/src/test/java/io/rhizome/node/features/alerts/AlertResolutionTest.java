@@ -7,6 +7,7 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.store.FileTrees;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -168,6 +169,29 @@ class AlertResolutionTest {
     }
     mesh.reaches = (node, receiver) -> true;
     mesh.run(300);
+
+    assertThat(mesh.told).containsExactly(FIRING, RESOLVED);
+  }
+
+  @Test
+  void anOwnerThatRestartsWithAnOldStateHasItsAlertResolved() throws IOException {
+    mesh.local.put(first, ProblemKind.LINK_CAP.of("earlier", CAP.site(), "spent", "raise it"));
+    mesh.run(40);
+    mesh.local.clear();
+    mesh.run(680);
+    assertThat(mesh.told).hasSize(2);
+    mesh.told.clear();
+    Path state = directory.resolve(first).resolve("state");
+    byte[] old = Files.readAllBytes(state);
+    mesh.local.put(first, CAP);
+    mesh.run(40);
+    mesh.local.clear();
+    FileTrees.delete(directory.resolve(first));
+    Files.createDirectory(directory.resolve(first));
+    Files.write(state, old);
+    mesh.start(first);
+
+    mesh.run(600);
 
     assertThat(mesh.told).containsExactly(FIRING, RESOLVED);
   }

@@ -68,11 +68,11 @@ public final class AlertOwners {
     return Stream.concat(ids(order(alert), 0), formerOwners(alert)).distinct();
   }
 
-  /** The other heirs of the alerts of a node's region; none unless the node owns these. */
-  public Stream<NodeId> heirsOfOwner(NodeId node) {
+  /** The other heirs of the alerts of a node's region; none unless the node is one too. */
+  public Stream<NodeId> otherHeirs(NodeId node) {
     return reports.node(node).stream()
         .map(found -> AlertInfo.newBuilder().setRegion(reports.regionOf(found.site())).build())
-        .filter(alert -> rank(node, alert) < OWNERS)
+        .filter(alert -> heirs(alert).anyMatch(node::equals))
         .flatMap(this::heirs)
         .filter(heir -> !heir.equals(node));
   }
