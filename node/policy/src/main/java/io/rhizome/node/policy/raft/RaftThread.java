@@ -138,8 +138,8 @@ final class RaftThread extends AbstractThreadContext {
         task.run();
       }
     } catch (RuntimeException | Error e) {
-      if (e.getCause() instanceof IOException disk) {
-        failure.fail(disk);
+      if (VoterFailure.isOfDisk(e.getCause())) {
+        failure.fail(new IOException("cannot use the files in policy/raft: " + e.getMessage(), e));
       } else {
         log.error("a task of the voter failed", e);
       }

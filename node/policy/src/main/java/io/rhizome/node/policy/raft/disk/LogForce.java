@@ -2,6 +2,7 @@
 package io.rhizome.node.policy.raft.disk;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -9,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -17,6 +19,7 @@ import java.util.stream.Stream;
  */
 public class LogForce {
   private static final long MIN_FREE_BYTES = 16 << 20;
+  private static final Pattern SEGMENT = Pattern.compile("policy-\\d+\\.log");
 
   private final Path directory;
   private final VoterFailure failure;
@@ -147,8 +150,10 @@ public class LogForce {
   static Optional<Path> newest(Path directory) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       return files
-          .filter(file -> file.getFileName().toString().endsWith(".log"))
+          .filter(file -> SEGMENT.matcher(file.getFileName().toString()).matches())
           .max(Comparator.comparingLong(LogForce::segment));
+    } catch (UncheckedIOException e) {
+      throw new IOException("cannot list " + directory + ": " + e.getMessage(), e);
     }
   }
 

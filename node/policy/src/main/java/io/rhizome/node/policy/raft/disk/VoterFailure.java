@@ -51,7 +51,11 @@ public final class VoterFailure {
 
   /** True if a disk or file system is the cause, which may work again later. */
   public boolean isOfDisk() {
-    Throwable cause = cause();
+    return isOfDisk(cause());
+  }
+
+  /** True if the exception is that of a disk or file system. */
+  public static boolean isOfDisk(@Nullable Throwable cause) {
     return cause instanceof UncheckedIOException
         || (cause instanceof IOException && !(cause instanceof ConnectException));
   }
