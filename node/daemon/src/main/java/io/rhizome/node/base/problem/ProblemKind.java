@@ -39,7 +39,7 @@ public enum ProblemKind {
 
   DISK_FULL(
       Severity.WARNING,
-      "less than 5 GiB and less than a tenth of the disk is free; critical below 100 MiB, or if the node's state cannot be written, as on a read-only disk"),
+      "less than 5 GiB and less than a tenth of the disk is free; critical below 100 MiB, or if the node's state cannot be written, as on a read-only disk; also a warning if only its history or the summary of its job store cannot be written"),
   STATE_LOST(
       Severity.WARNING,
       "a [file of the node](state.md) is damaged, and neither its second copy nor a peer can replace it"),
