@@ -25,7 +25,7 @@ final class ScenariosIT {
   /** The scenarios of each world, divided so that both take about as long. */
   private static final List<String> WORLDS =
       List.of(
-          "VoterLoss,PolicyRecovery,FirstMachine,Enrollment,Retirement,Reports,DamagedFiles,Idle",
+          "VoterLoss,PolicyRecovery,FirstMachine,Enrollment,Retirement,Reports,DamagedFiles,Idle,LateNat",
           "Comeback,Placement,DefaultPlacement,Rollouts,ColdModel,SiteLimits,BrokenLink,Leave,VoterDisk");
 
   @TestFactory

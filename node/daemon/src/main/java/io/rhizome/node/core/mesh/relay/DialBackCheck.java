@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,10 @@ import org.jspecify.annotations.Nullable;
  * <p>It asks after the start and after a change of address, a peer of another site if there is one.
  * After a success, it asks another peer if this node was suspected since. After a failure, it asks
  * the same peer again at growing intervals, which soon corrects a failure by chance.
+ *
+ * <p>A firewall that appears under a running node spares its open connections, and its own probes
+ * keep gossip's way open, so nobody suspects it. Only new connections fail. The node therefore also
+ * asks after a peer has started, but not across a metered link.
  */
 final class DialBackCheck {
   private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -31,6 +36,7 @@ final class DialBackCheck {
   private static final Set<String> LOOPBACK = Set.of("localhost", "::1", "0:0:0:0:0:0:0:1");
 
   private final Map<NodeId, Integer> timesAsked = new HashMap<>();
+  private final Predicate<NodeId> metered;
   private @Nullable Question pending;
   private @Nullable Question answered;
   private @Nullable Endpoint address;
@@ -38,9 +44,11 @@ final class DialBackCheck {
   private long pauseNanos = MIN_PAUSE_NANOS;
   private long nextNanos;
 
-  private record Question(NodeId peer, boolean otherSite, long incarnation) {}
+  /** One request to dial back. {@code starts} is the {@link #hashOfStarts} at its time. */
+  private record Question(NodeId peer, boolean otherSite, long incarnation, long starts) {}
 
-  DialBackCheck(long nowNanos) {
+  DialBackCheck(long nowNanos, Predicate<NodeId> metered) {
+    this.metered = metered;
     nextNanos = nowNanos;
   }
 
@@ -63,24 +71,36 @@ final class DialBackCheck {
     }
     Question last = answered;
     boolean settled = last != null && !unreachable && last.incarnation() == self.incarnation();
-    if (nowNanos - nextNanos < 0 || (settled && last != null && last.otherSite())) {
+    boolean confirmed = settled && last != null && last.otherSite();
+    long starts = hashOfStarts(view);
+    if (nowNanos - nextNanos < 0 || (confirmed && last != null && last.starts() == starts)) {
       return null;
     }
-    Member peer = choose(view, self);
+    Member peer = choose(view, self, id -> !confirmed || !metered.test(id));
     if (peer == null || (settled && !isInOtherSite(self, peer))) {
       return null;
     }
     timesAsked.keySet().retainAll(view.members().keySet());
     timesAsked.merge(peer.id(), 1, Integer::sum);
-    pending = new Question(peer.id(), isInOtherSite(self, peer), self.incarnation());
+    pending = new Question(peer.id(), isInOtherSite(self, peer), self.incarnation(), starts);
     return peer.id();
   }
 
-  private @Nullable Member choose(MembershipView view, Member self) {
+  /** Returns a number that changes when a member joins, restarts or is forgotten. */
+  private static long hashOfStarts(MembershipView view) {
+    long hash = 0;
+    for (Member member : view.members().values()) {
+      hash += member.id().hashCode() + (member.incarnation() >>> 32);
+    }
+    return hash;
+  }
+
+  private @Nullable Member choose(MembershipView view, Member self, Predicate<NodeId> mayAsk) {
     NodeId failed = unreachable && answered != null ? answered.peer() : null;
     return view.members().values().stream()
         .filter(peer -> !peer.id().equals(self.id()) && PeerPaths.canRelay(peer))
         .filter(peer -> PeerPaths.hasAnswered(peer) && !isLoopback(peer.state().mesh()))
+        .filter(peer -> mayAsk.test(peer.id()))
         .min(
             Comparator.comparing((Member peer) -> !isInOtherSite(self, peer))
                 .thenComparing(peer -> failed == null || !peer.id().equals(failed))

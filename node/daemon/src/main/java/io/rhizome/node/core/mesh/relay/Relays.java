@@ -80,7 +80,8 @@ public final class Relays implements AutoCloseable {
     this.membership = membership;
     this.channels = channels;
     this.streams = streams;
-    check = new DialBackCheck(loops.runtime().nanos());
+    check =
+        new DialBackCheck(loops.runtime().nanos(), peer -> channels.links().to(peer).isMetered());
     this.circuits = new Circuits(self, loops, channels.links(), enrolled::isNode, this::invite);
   }
 

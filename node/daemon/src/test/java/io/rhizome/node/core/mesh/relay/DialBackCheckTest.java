@@ -14,7 +14,8 @@ class DialBackCheckTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long DAY = 86_400 * SECOND;
 
-  private final DialBackCheck check = new DialBackCheck(0);
+  private boolean metered;
+  private final DialBackCheck check = new DialBackCheck(0, peer -> metered);
   private final Member self = member(0, "a");
   private final Member neighbour = member(1, "a");
   private final Member remote = member(2, "b");
@@ -37,6 +38,25 @@ class DialBackCheckTest {
     check.onAnswer(0, true);
     assertThat(check.onTick(DAY, view(self, neighbour))).isNull();
     assertThat(check.onTick(DAY, view(self, neighbour, remote))).isEqualTo(id(2));
+  }
+
+  @Test
+  void asksAgainAfterAPeerHasStartedUnlessTheLinkIsMetered() {
+    assertThat(check.onTick(0, view(self, remote))).isEqualTo(id(2));
+    check.onAnswer(0, true);
+    Member refuted =
+        new Member(id(2), remote.status(), remote.incarnation() + 1, remote.state(), 0);
+    assertThat(check.onTick(DAY, view(self, refuted))).isNull();
+
+    Member restarted =
+        new Member(id(2), remote.status(), remote.incarnation() + (1L << 32), remote.state(), 0);
+    assertThat(check.onTick(DAY, view(self, restarted))).isEqualTo(id(2));
+    check.onAnswer(DAY, true);
+
+    metered = true;
+    assertThat(check.onTick(2 * DAY, view(self, restarted, third))).isNull();
+    metered = false;
+    assertThat(check.onTick(2 * DAY, view(self, restarted, third))).isEqualTo(id(3));
   }
 
   @Test
