@@ -85,7 +85,9 @@ public final class Storm implements Scenario {
   @Override
   public void play(World world) throws Exception {
     Map<String, Function<Stage, Activity>> chosen = activities();
-    world.choice("activities", chosen.keySet()).ifPresent(chosen.keySet()::retainAll);
+    world
+        .choice("activities", chosen.keySet(), "check the spelling")
+        .ifPresent(chosen.keySet()::retainAll);
     Stage stage = new Stage(world, new Mesh(world, SITES));
     Map<String, Activity> activities = new LinkedHashMap<>();
     chosen.forEach((name, create) -> activities.put(name, create.apply(stage)));

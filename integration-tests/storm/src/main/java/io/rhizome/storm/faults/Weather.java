@@ -40,7 +40,10 @@ public final class Weather {
     List<String> chosen =
         stage
             .world()
-            .choice("faults", faults.keySet())
+            .choice(
+                "faults",
+                faults.keySet(),
+                "check the spelling, or add the fault's activity to --activities")
             .orElse(names.subList(0, Math.max(MIN_KINDS, names.size() / 2)));
     faults.keySet().retainAll(chosen);
   }

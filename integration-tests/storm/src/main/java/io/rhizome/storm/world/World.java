@@ -104,14 +104,16 @@ public final class World {
    * Returns the names that an option lists, unless it is absent or {@code default}. The word {@code
    * none} lists none.
    */
-  public Optional<List<String>> choice(String option, Set<String> known) {
+  public Optional<List<String>> choice(String option, Set<String> known, String remedy) {
     Optional<List<String>> names =
         option(option)
             .filter(list -> !list.equals("default"))
             .map(list -> list.equals("none") ? List.of() : List.of(list.split(",", -1)));
-    if (!known.containsAll(names.orElse(List.of()))) {
+    List<String> unknown =
+        names.orElse(List.of()).stream().filter(name -> !known.contains(name)).toList();
+    if (!unknown.isEmpty()) {
       System.out.println(
-          "--" + option + " takes some of " + known + ", not " + names.orElseThrow());
+          "--" + option + " takes some of " + known + ", not " + unknown + "; " + remedy);
       Scheduler.exit(WRONG_USAGE);
     }
     return names;
