@@ -44,12 +44,10 @@ class DialBackCheckTest {
   void asksAgainAfterAPeerHasStartedUnlessTheLinkIsMetered() {
     assertThat(check.onTick(0, view(self, remote))).isEqualTo(id(2));
     check.onAnswer(0, true);
-    Member refuted =
-        new Member(id(2), remote.status(), remote.incarnation() + 1, remote.state(), 0);
+    Member refuted = remoteWith(remote.incarnation() + 1);
     assertThat(check.onTick(DAY, view(self, refuted))).isNull();
 
-    Member restarted =
-        new Member(id(2), remote.status(), remote.incarnation() + (1L << 32), remote.state(), 0);
+    Member restarted = remoteWith(remote.incarnation() + (1L << 32));
     assertThat(check.onTick(DAY, view(self, restarted))).isEqualTo(id(2));
     check.onAnswer(DAY, true);
 
@@ -57,6 +55,18 @@ class DialBackCheckTest {
     assertThat(check.onTick(2 * DAY, view(self, restarted, third))).isNull();
     metered = false;
     assertThat(check.onTick(2 * DAY, view(self, restarted, third))).isEqualTo(id(3));
+  }
+
+  private Member remoteWith(long incarnation) {
+    return new Member(
+        remote.id(),
+        remote.status(),
+        incarnation,
+        remote.state(),
+        remote.rttNanos(),
+        remote.reachability(),
+        null,
+        remote.relaying());
   }
 
   @Test
