@@ -57,8 +57,9 @@ def check(since: float, allowed: list[str]) -> bool:
             if skipped is not None:
                 test = f"{class_name}#{case.get('name')}"
                 reason = (skipped.get("message") or skipped.text or "no reason given").strip().partition("\n")[0]
-                print(f"{'skipped as planned' if test in allowed else 'SKIPPED, but must run'}: {test}: {reason}")
-                passed &= test in allowed
+                planned = test in allowed or class_name.partition("$")[0] in allowed
+                print(f"{'skipped as planned' if planned else 'SKIPPED, but must run'}: {test}: {reason}")
+                passed &= planned
     # A filter or a wrong class name drops tests without reporting a skip.
     for class_name in declared_classes():
         # ArchUnit reports a class without its package.
@@ -72,7 +73,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("command", choices=("totals", "check"), help="sum the outcomes, or check that all tests ran")
     parser.add_argument("started", type=Path, help="a file that was written when the run began")
-    parser.add_argument("allowed", nargs="*", metavar="CLASS#METHOD", help="a test that may be skipped")
+    parser.add_argument("allowed", nargs="*", metavar="CLASS[#METHOD]", help="a class or test that may be skipped")
     arguments = parser.parse_args()
     since = arguments.started.stat().st_mtime
     if arguments.command == "check":

@@ -94,7 +94,7 @@ start_docker() {
     docker version >/dev/null 2>&1 && return
     sleep 1
   done
-  echo "dockerd did not start, so ContainersIT will be skipped and this run will fail:" >&2
+  echo "dockerd did not start, so ContainersIT will be skipped and a nightly run will fail:" >&2
   tail -n 20 "$work/dockerd.log" >&2
 }
 
@@ -145,7 +145,7 @@ prepare_tests() {
   preparing=
 }
 
-# run_tests PROFILE [CLASS#METHOD...]: fails if a test fails, or if any test but the named ones did not run.
+# run_tests PROFILE [CLASS[#METHOD]...]: fails if a test fails, or if any test but the named ones did not run.
 run_tests() {
   mvn -B -ntp "-P$1" verify && python3 .ci/reports.py check "$work/started" "${@:2}"
 }

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -27,6 +28,10 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * disconnections.
  */
 @Order(1)
+@EnabledIfSystemProperty(
+    named = "rhizome.nightly",
+    matches = "true",
+    disabledReason = "takes minutes: mvn -Pnightly verify")
 final class ContainersIT {
   private static final int BYSTANDER = ContainerMesh.HEALTH_CHECKED;
   private static final long ANSWERS_BETWEEN = 100;

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -35,6 +36,10 @@ import org.junit.jupiter.api.io.TempDir;
  * skipped, and says so. It builds the archive, unless {@code RHIZOME_PACKAGES} names a directory
  * that {@code deploy/package} wrote.
  */
+@EnabledIfSystemProperty(
+    named = "rhizome.nightly",
+    matches = "true",
+    disabledReason = "takes minutes: mvn -Pnightly verify")
 final class HomeIT {
   private static final String CODE = "[0-9a-z]{4}-[0-9a-z]{4}-[0-9a-z]{4}";
   private static final String BASE_URL = "OPENAI_BASE_URL=http://127.0.0.1:8000/v1";

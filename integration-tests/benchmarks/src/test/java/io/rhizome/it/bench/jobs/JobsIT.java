@@ -11,11 +11,16 @@ import java.time.Duration;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
  * Checks on real nodes that accepted jobs finish despite crashes, and outlast a closing of the
  * store.
  */
+@EnabledIfSystemProperty(
+    named = "rhizome.nightly",
+    matches = "true",
+    disabledReason = "takes minutes: mvn -Pnightly verify")
 final class JobsIT {
   private static final int ITEMS = 2_000;
   private static final Duration LIMIT = Duration.ofMinutes(5);
