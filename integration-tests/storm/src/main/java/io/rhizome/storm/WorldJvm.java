@@ -61,7 +61,7 @@ public final class WorldJvm {
           "-XX:+UseSerialGC",
           "-XX:TieredStopAtLevel=1",
           "-XX:ReservedCodeCacheSize=200m",
-          // These four save about a twelfth of the CPU time, and leave the history as it is.
+          // The next four flags save about a twelfth of the CPU time, and keep the history.
           "-XX:InitialCodeCacheSize=64m",
           "-XX:-UseCodeCacheFlushing",
           "-XX:+UseBiasedLocking",

@@ -44,7 +44,7 @@ final class DialBackCheck {
   private long pauseNanos = MIN_PAUSE_NANOS;
   private long nextNanos;
 
-  /** One request to dial back. {@code starts} is the {@link #hashOfStarts} at its time. */
+  /** A request to dial back. {@code starts} is the {@link #hashOfStarts} at its time. */
   private record Question(NodeId peer, boolean otherSite, long incarnation, long starts) {}
 
   DialBackCheck(long nowNanos, Predicate<NodeId> metered) {
