@@ -178,7 +178,7 @@ public final class Node implements AutoCloseable {
     add(new ConflictsFeature(node));
     add(new EnginesFeature(node, requests.engines));
     PlacementFeature placement = add(new PlacementFeature(node, sites));
-    add(new JobsFeature(node, cluster.peerHost(), sites, placement.jobCopies()));
+    add(new JobsFeature(node, cluster::peerHost, sites, placement.jobCopies()));
     add(new RolloutFeature(node, placement));
     PipelinesFeature pipelines = add(new PipelinesFeature(node));
     quorum.refuseLosses(pipelines::lossesOf);

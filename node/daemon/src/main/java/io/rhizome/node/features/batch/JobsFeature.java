@@ -87,7 +87,8 @@ public final class JobsFeature implements Feature {
   /**
    * Loads the journal. Nothing runs before {@link #start}. Peers reach its store at {@code host}.
    */
-  public JobsFeature(FeatureContext node, String host, SitesFeature sites, JobCopies copies)
+  public JobsFeature(
+      FeatureContext node, Supplier<String> host, SitesFeature sites, JobCopies copies)
       throws IOException {
     NodeConfig config = node.config();
     SortedMap<String, String> labels = node.advertisement().labels();

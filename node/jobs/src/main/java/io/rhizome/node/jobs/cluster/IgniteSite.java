@@ -272,8 +272,9 @@ public final class IgniteSite implements JobStores, AutoCloseable {
 
   /** Returns the state that this node reports to its peers. */
   public synchronized SitePeer.Part part() {
+    String host = member == null ? node.host().get() : member.host();
     return new SitePeer.Part(
-        InetSocketAddress.createUnresolved(node.host(), node.discoveryPort()),
+        InetSocketAddress.createUnresolved(host, node.discoveryPort()),
         plan.phase(),
         files.revision(),
         access == Access.SUMMARY ? plan.summary().digest() : "",

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the node's id, used for claims and as Ignite's consistent id
  * @param directory the data directory, created if necessary
- * @param host the only address that is bound and advertised
+ * @param host the node's current address, the only one that is bound; must be thread-safe and must
+ *     not block
  * @param discoveryPort Ignite's discovery port
  * @param dataPort Ignite's communication port
  * @param neighbours the reachable peers; must be thread-safe and must not block
@@ -26,10 +27,16 @@ import org.jspecify.annotations.Nullable;
 public record SiteNode(
     String name,
     Path directory,
-    String host,
+    Supplier<String> host,
     int discoveryPort,
     int dataPort,
     Supplier<Collection<SitePeer>> neighbours,
     @Nullable SSLContext tls,
     boolean forced,
-    Duration gone) {}
+    Duration gone) {
+  /** Returns these settings with an address that no longer follows the node's. */
+  SiteNode withHost(String fixed) {
+    return new SiteNode(
+        name, directory, () -> fixed, discoveryPort, dataPort, neighbours, tls, forced, gone);
+  }
+}

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * This node's member of the site's Ignite cluster, from one opening of the store to its closing.
- * Executes {@link SitePlan}. One thread calls it, except for {@link #current}.
+ * Executes {@link SitePlan}. One thread calls it, except for {@link #current} and {@link #host}.
  *
  * <p>Ignite refuses a node whose history has diverged from the cluster's. The node then opens its
  * store in isolation, exports the results for a later import, sets the store aside and starts
@@ -41,6 +41,7 @@ final class StoreMember implements AutoCloseable {
   private final LongSupplier nanoTime;
   private final AtomicLong generation;
   private volatile Current current;
+  private volatile String host;
   private SitePlan plan;
   private @Nullable Cluster cluster;
 
@@ -99,6 +100,7 @@ final class StoreMember implements AutoCloseable {
     this.nanoTime = nanoTime;
     this.generation = generation;
     this.current = Current.without(Stage.STARTING, generation.get(), JobException.STARTING);
+    this.host = node.host().get();
     this.plan = plan();
     this.pausedUntilNanos = nanoTime.getAsLong();
     plan.setAbsences(absences);
@@ -110,6 +112,11 @@ final class StoreMember implements AutoCloseable {
 
   Current current() {
     return current;
+  }
+
+  /** Returns the address of Ignite's latest start. Ignite stays there if the node moves. */
+  String host() {
+    return host;
   }
 
   /** Takes the plan's next action. */
@@ -221,7 +228,7 @@ final class StoreMember implements AutoCloseable {
     }
     generation.incrementAndGet();
     try {
-      cluster = starter.start(node, files.ignite(), false);
+      cluster = startAtCurrentHost(false);
     } catch (RuntimeException e) {
       if (StartFailure.of(e) == StartFailure.DIVERGED) {
         log.warn("jobs: this node's store diverged from the site's while they were disconnected");
@@ -235,10 +242,15 @@ final class StoreMember implements AutoCloseable {
     }
   }
 
+  private Cluster startAtCurrentHost(boolean alone) {
+    host = node.host().get();
+    return starter.start(node.withHost(host), files.ignite(), alone);
+  }
+
   /** Opens the store in isolation and exports its results. */
   private void salvage() throws IOException {
     boolean exported = false;
-    try (Cluster alone = starter.start(node, files.ignite(), true)) {
+    try (Cluster alone = startAtCurrentHost(true)) {
       alone.activate();
       alone.acceptLosses();
       Site site = site(alone.status());

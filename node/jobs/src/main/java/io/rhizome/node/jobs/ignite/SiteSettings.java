@@ -108,7 +108,7 @@ final class SiteSettings {
 
   private static TcpDiscoverySpi discovery(SiteNode node, boolean alone) {
     TcpDiscoverySpi discovery = new TcpDiscoverySpi();
-    discovery.setLocalAddress(node.host());
+    discovery.setLocalAddress(node.host().get());
     discovery.setLocalPort(node.discoveryPort());
     discovery.setLocalPortRange(0);
     discovery.setIpFinder(new Others(node, alone));
@@ -117,7 +117,7 @@ final class SiteSettings {
 
   private static TcpCommunicationSpi communication(SiteNode node) {
     TcpCommunicationSpi communication = new TcpCommunicationSpi();
-    communication.setLocalAddress(node.host());
+    communication.setLocalAddress(node.host().get());
     communication.setLocalPort(node.dataPort());
     communication.setLocalPortRange(0);
     communication.setSelectorsCount(1);
@@ -160,7 +160,7 @@ final class SiteSettings {
     @Override
     public Collection<InetSocketAddress> getRegisteredAddresses() {
       List<InetSocketAddress> all = new ArrayList<>();
-      all.add(new InetSocketAddress(node.host(), node.discoveryPort()));
+      all.add(new InetSocketAddress(node.host().get(), node.discoveryPort()));
       if (!alone) {
         for (SitePeer neighbour : node.neighbours().get()) {
           neighbour.said().map(SitePeer.Part::store).map(Others::lookedUp).ifPresent(all::add);

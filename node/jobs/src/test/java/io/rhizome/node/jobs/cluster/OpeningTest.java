@@ -32,4 +32,27 @@ final class OpeningTest {
     site.open("a");
     assertThat(node.warning()).isEmpty();
   }
+
+  @Test
+  void bindsTheCurrentAddressAtEachStartAndAdvertisesTheBoundOne(@TempDir Path directory)
+      throws IOException {
+    VirtualSite site = new VirtualSite(directory);
+    site.start("a");
+    IgniteSite node = site.node("a");
+    site.open("a");
+
+    site.host = "192.0.2.2";
+    site.step();
+    assertThat(node.part().store().getHostString()).isEqualTo("192.0.2.1");
+    site.passUntil(site::isClosed);
+    assertThat(node.part().store().getHostString()).isEqualTo("192.0.2.2");
+
+    site.portTaken = true;
+    node.use();
+    site.step();
+    site.portTaken = false;
+    site.host = "192.0.2.3";
+    site.open("a");
+    assertThat(node.part().store().getHostString()).isEqualTo("192.0.2.3");
+  }
 }

@@ -105,7 +105,7 @@ final class TestSite implements AutoCloseable {
       return new SiteNode(
           name,
           directory.resolve(name),
-          "127.0.0.1",
+          () -> "127.0.0.1",
           one.getLocalPort(),
           two.getLocalPort(),
           neighbours,

@@ -43,6 +43,9 @@ final class VirtualSite {
   boolean rebalancing;
   boolean portTaken;
 
+  /** The address of all nodes. No other can be bound. */
+  String host = "192.0.2.1";
+
   private final Path directory;
   private final SortedMap<String, IgniteSite> nodes = new TreeMap<>();
   private final Map<String, SitePeer.Part> reports = new TreeMap<>();
@@ -65,7 +68,7 @@ final class VirtualSite {
           new SiteNode(
               name,
               directory.resolve(name),
-              "127.0.0.1",
+              () -> host,
               1,
               2,
               () -> neighbours(name),
@@ -167,6 +170,9 @@ final class VirtualSite {
     Member(SiteNode node, Path files, boolean alone) {
       if (portTaken) {
         throw new IllegalStateException("Address already in use");
+      }
+      if (!node.host().get().equals(host)) {
+        throw new IllegalStateException("Cannot assign requested address");
       }
       name = node.name();
       active &= !members.isEmpty();
