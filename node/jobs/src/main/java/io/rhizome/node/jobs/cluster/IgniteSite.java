@@ -189,7 +189,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     return access != Access.GRANTED
         && access != Access.SUMMARY
         && stage != Stage.BLOCKED
-        && (stage != Stage.RETRYING || !isOverdue());
+        && !isOverdue();
   }
 
   private boolean isOverdue() {
