@@ -24,7 +24,7 @@ public interface JobStores {
 
   /**
    * Returns the jobs as they were when the store closed. They are present while it is closed, and
-   * while it opens again without a fault.
+   * while it opens again without a fault. In a site of one node, they also outlast a fault.
    */
   Optional<SortedMap<JobId, JobStatus>> closedJobs();
 

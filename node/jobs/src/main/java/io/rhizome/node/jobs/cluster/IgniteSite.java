@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -61,6 +62,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   private Access access;
   private long accessSinceNanos;
   private boolean timerPending;
+  private boolean hasReportingPeers;
   private Runnable onOpening = () -> {};
   private @Nullable StoreMember member;
 
@@ -161,7 +163,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   /** Returns why the store is unavailable although it is needed. */
   public synchronized Optional<String> warning() {
     Current now = memberState();
-    return (access == Access.GRANTED && now.store() != null) || closedJobs().isPresent()
+    return (access == Access.GRANTED && now.store() != null) || isClosedOrReopeningNormally()
         ? Optional.empty()
         : Optional.of(now.reason());
   }
@@ -198,18 +200,29 @@ public final class IgniteSite implements JobStores, AutoCloseable {
 
   @Override
   public synchronized Optional<SortedMap<JobId, JobStatus>> closedJobs() {
+    return isClosedOrReopeningNormally() || isReopeningAlone()
+        ? Optional.of(plan.summary().jobs())
+        : Optional.empty();
+  }
+
+  private boolean isClosedOrReopeningNormally() {
     Stage stage = memberState().stage();
     // The summary of a node without a store says nothing about the jobs of a store that opens.
-    boolean valid =
-        switch (access) {
-          case SUMMARY -> true;
-          case THAWING, REOPENING ->
-              !plan.summary().digest().isEmpty()
-                  && (stage == Stage.STARTING || stage == Stage.SERVING)
-                  && !isOverdue();
-          case GRANTED, RECOVERING -> false;
-        };
-    return valid ? Optional.of(plan.summary().jobs()) : Optional.empty();
+    return switch (access) {
+      case SUMMARY -> true;
+      case THAWING, REOPENING ->
+          !plan.summary().digest().isEmpty()
+              && (stage == Stage.STARTING || stage == Stage.SERVING)
+              && !isOverdue();
+      case GRANTED, RECOVERING -> false;
+    };
+  }
+
+  /** No other node can change the jobs in this case, so the summary stays true after a fault. */
+  private boolean isReopeningAlone() {
+    return (access == Access.THAWING || access == Access.REOPENING)
+        && !hasReportingPeers
+        && plan.summary().nodes().equals(Set.of(node.name()));
   }
 
   @Override
@@ -225,7 +238,11 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   /** Notes that a peer has reported, come or gone. Does not block. */
   public void onPeersChanged() {
     Collection<SitePeer> neighbours = node.neighbours().get();
-    update(nowNanos -> plan.onPeers(nowNanos, neighbours));
+    update(
+        nowNanos -> {
+          hasReportingPeers = neighbours.stream().anyMatch(peer -> peer.said().isPresent());
+          plan.onPeers(nowNanos, neighbours);
+        });
   }
 
   /** Passes an event to the plan, and follows its transition. */

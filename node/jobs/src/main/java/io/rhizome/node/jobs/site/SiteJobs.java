@@ -221,7 +221,7 @@ public final class SiteJobs implements Jobs {
     return answer.isPresent() ? answer.get() : open.ask(context.openStore());
   }
 
-  /** Returns whether the store is closed, and no node is known to want it. */
+  /** Returns whether the summary answers, and no opening is about to replace it. */
   private boolean isResting() {
     return !context.stores().isOpening() && context.stores().closedJobs().isPresent();
   }

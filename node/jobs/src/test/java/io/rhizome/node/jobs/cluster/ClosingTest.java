@@ -291,9 +291,30 @@ final class ClosingTest {
     site.pass(Duration.ofSeconds(5));
     assertThat(site.node("b").warning())
         .hasValueSatisfying(text -> assertThat(text).contains("cannot be written"));
+    assertThat(site.node("b").closedJobs()).as("its peers may change the jobs").isEmpty();
     Files.delete(obstacle);
 
     assertThatAllCloseWith(FIRST);
+  }
+
+  @Test
+  void aLoneNodeThatCannotOpenItsStoreListsItsJobsUntilAPeerAppears() throws Exception {
+    site.crash("b");
+    site.crash("c");
+    runAndClose();
+    Files.createDirectory(directory.resolve("a/probe"));
+    IgniteSite node = site.node("a");
+
+    node.use();
+    site.pass(MINUTE.multipliedBy(2));
+    assertThat(node.closedJobs().orElseThrow()).containsOnlyKeys(FIRST.id());
+    assertThat(node.isOpening()).isFalse();
+    assertThat(node.warning())
+        .hasValueSatisfying(text -> assertThat(text).contains("cannot be written"));
+
+    site.start("b");
+    site.step();
+    assertThat(node.closedJobs()).isEmpty();
   }
 
   @Test
