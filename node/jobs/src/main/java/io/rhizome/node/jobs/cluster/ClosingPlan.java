@@ -46,6 +46,9 @@ final class ClosingPlan {
   /** The time that a frozen node waits for the others. */
   static final long FROZEN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  /** The time without a quorum before a warning. It lets a starting node find its peers. */
+  private static final long MINORITY_NANOS = TimeUnit.MINUTES.toNanos(1);
+
   private final long goneNanos;
   private final String self;
 
@@ -60,6 +63,14 @@ final class ClosingPlan {
 
   /** The time of the last use, or of freezing. */
   private long sinceNanos;
+
+  /**
+   * Counts the summary's nodes that are not live. A live one need not report while it is closed.
+   */
+  private int missingNodes;
+
+  /** The time when the quorum was lost. It has no meaning while there is one. */
+  private long minoritySinceNanos;
 
   /**
    * Creates the plan of a node that starts.
@@ -143,12 +154,17 @@ final class ClosingPlan {
       summary = written;
       sinceNanos = nowNanos;
       absentSince.clear();
+      missingNodes = 0;
     }
     return freezing;
   }
 
   /** Follows the peers of a frozen or closed store. */
   void onPeers(long nowNanos, Collection<SitePeer> neighbours) {
+    if (hasQuorum()) {
+      minoritySinceNanos = nowNanos;
+    }
+    missingNodes = absentNodes(neighbours).size();
     if (phase != FROZEN && phase != CLOSED) {
       return;
     }
@@ -191,11 +207,28 @@ final class ClosingPlan {
       // This node may be the absent one.
       absentSince.replaceAll((name, since) -> nowNanos);
     }
+    absentNodes(neighbours).forEach(name -> absentSince.putIfAbsent(name, nowNanos));
+    absentSince.keySet().removeAll(reported);
+  }
+
+  private Set<String> absentNodes(Collection<SitePeer> neighbours) {
     Set<String> absent = new TreeSet<>(summary.nodes());
     absent.remove(self);
     neighbours.forEach(neighbour -> absent.remove(neighbour.name()));
-    absent.forEach(name -> absentSince.putIfAbsent(name, nowNanos));
-    absentSince.keySet().removeAll(reported);
+    return absent;
+  }
+
+  /** Returns a warning if too few of the summary's nodes are live to open the store. */
+  Optional<String> quorumWarning(long nowNanos) {
+    int counted = summary.nodes().size();
+    return hasQuorum() || nowNanos - minoritySinceNanos < MINORITY_NANOS
+        ? Optional.empty()
+        : Optional.of(StartFailure.tooFewNodes(counted - missingNodes, counted));
+  }
+
+  private boolean hasQuorum() {
+    int counted = summary.nodes().size();
+    return counted == 0 || counted - missingNodes >= Site.quorum(counted);
   }
 
   /**

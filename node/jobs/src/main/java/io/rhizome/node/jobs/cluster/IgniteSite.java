@@ -160,10 +160,13 @@ public final class IgniteSite implements JobStores, AutoCloseable {
         : now.current();
   }
 
-  /** Returns why the store is unavailable although it is needed. */
+  /** Returns why the store is unavailable although it is needed, or why it could not open. */
   public synchronized Optional<String> warning() {
+    if (isClosedOrReopeningNormally()) {
+      return plan.quorumWarning(nanoTime.getAsLong());
+    }
     Current now = memberState();
-    return (access == Access.GRANTED && now.store() != null) || isClosedOrReopeningNormally()
+    return access == Access.GRANTED && now.store() != null
         ? Optional.empty()
         : Optional.of(now.reason());
   }

@@ -60,6 +60,11 @@ public enum StartFailure {
     return reason;
   }
 
+  /** Returns the reason of a store that lacks its quorum. */
+  static String tooFewNodes(int here, int counted) {
+    return "the job store waits for more of its nodes: %d of %d are here".formatted(here, counted);
+  }
+
   /** Returns the remedy for a store that is closed for the given reason. */
   static String remedy(String reason) {
     String all = reason.toLowerCase(Locale.ROOT);
@@ -76,7 +81,7 @@ public enum StartFailure {
       return "upgrade all nodes of the site to one release";
     }
     if (all.contains("more of its nodes") || all.contains("cut off")) {
-      return "jobs wait until a majority of the site's nodes can reach each other; start the absent ones, and open jobs.port and jobs.dataPort between them";
+      return "jobs wait until a majority of the site's nodes can reach each other; start the absent ones, and open jobs.port and jobs.dataPort between them; if they are gone for good, see 'Rebuilding the store' in docs/reference/job-store.md";
     }
     return reason.equals(JobException.STARTING) || all.contains("joins the rest")
         ? "wait a minute; if it lasts, open jobs.port and jobs.dataPort between the site's nodes"

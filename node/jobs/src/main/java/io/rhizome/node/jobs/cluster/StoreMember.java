@@ -181,8 +181,7 @@ final class StoreMember implements AutoCloseable {
               null,
               site(status),
               Optional.of(status),
-              "the job store waits for more of its nodes: %d of %d are here"
-                  .formatted(status.here(), status.counted().size()));
+              StartFailure.tooFewNodes(status.here(), status.counted().size()));
       return;
     }
     files.setBaselineChanges(now.baselineChanges());

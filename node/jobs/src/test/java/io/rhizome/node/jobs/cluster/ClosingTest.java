@@ -207,10 +207,34 @@ final class ClosingTest {
   }
 
   @Test
-  void aMinorityListsItsJobsAndReportsAProblemOnlyOnceItIsToOpen() throws Exception {
+  void aClosedStoreWarnsAfterAMinuteWithoutItsMajority() throws Exception {
+    runAndClose();
+    site.names().forEach(site::crash);
+    site.start("a");
+    IgniteSite node = site.node("a");
+
+    for (int outage = 0; outage < 2; outage++) {
+      site.pass(MINUTE);
+      assertThat(node.warning()).isEmpty();
+      site.step();
+      assertThat(node.warning().orElseThrow()).contains("1 of 3");
+      assertThat(IgniteSite.remedy(node.warning().orElseThrow()))
+          .contains("start the absent ones", "Rebuilding the store");
+      assertThat(node.closedJobs()).isPresent();
+
+      site.start("b");
+      site.step();
+      assertThat(node.warning()).isEmpty();
+      site.crash("b");
+    }
+    assertThat(site.starts).isZero();
+  }
+
+  @Test
+  void aMinorityReportsAProblemAtOnceIfItIsToOpen() throws Exception {
     runAndClose();
     site.cut.add("c");
-    site.pass(LONG);
+    site.pass(Duration.ofSeconds(5));
     assertThat(site.node("c").closedJobs()).isPresent();
     assertThat(site.node("c").warning()).isEmpty();
 
@@ -245,6 +269,7 @@ final class ClosingTest {
     site.crash("b");
     site.pass(LONG);
     assertThat(site.starts).as("a site of two needs no majority").isEqualTo(2);
+    assertThat(site.node("c").warning()).isEmpty();
     site.start("d");
 
     assertThatAllCloseWith(FIRST);
