@@ -60,6 +60,12 @@ final class SitePlan {
   /** The time that a node of a restarted two-node site waits before it activates alone. */
   static final long ALONE_NANOS = 10 * SECOND;
 
+  /**
+   * Replaces {@link #ALONE_NANOS} while the other node is starting its store. It leaves half of a
+   * caller's minute for this node's own start.
+   */
+  static final long STARTING_PEER_NANOS = 30 * SECOND;
+
   /** The kind of action. {@code COUNT} sets the baseline. */
   enum Kind {
     NOTHING,
@@ -217,9 +223,18 @@ final class SitePlan {
       boolean waits = awaitsReplicas(neighbours, own) && now - stoppedSinceNanos < SLOW_START_NANOS;
       return Action.of(waits ? Kind.NOTHING : Kind.ACTIVATE);
     }
+    long waitNanos = awaitsStartingPeer(neighbours, own) ? STARTING_PEER_NANOS : ALONE_NANOS;
     boolean alone =
-        own.here() >= Site.quorum(own.counted().size()) && now - stoppedSinceNanos >= ALONE_NANOS;
+        own.here() >= Site.quorum(own.counted().size()) && now - stoppedSinceNanos >= waitNanos;
     return Action.of(alone ? Kind.ACTIVATE : Kind.NOTHING);
+  }
+
+  /** Returns whether a node of the baseline wants the store, but has no cluster yet. */
+  private static boolean awaitsStartingPeer(Collection<SitePeer> neighbours, ClusterStatus own) {
+    return neighbours.stream()
+        .filter(peer -> own.counted().contains(peer.name()))
+        .flatMap(peer -> peer.said().stream())
+        .anyMatch(part -> part.phase() == StorePhase.OPEN && part.group().isEmpty());
   }
 
   /**

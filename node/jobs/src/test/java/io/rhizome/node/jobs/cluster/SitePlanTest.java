@@ -120,6 +120,23 @@ final class SitePlanTest {
   }
 
   @Test
+  void oneNodeOfTwoWaitsLongerOnlyWhileTheOtherStartsItsStore() {
+    Optional<ClusterStatus> half = status(false, "a", Set.of("a"), Set.of("a", "b"));
+    List<SitePeer> starting = withStore("b", 3, Optional.empty());
+    SitePlan plan = plan("a", true);
+    assertThat(kind(plan.next(0, starting, half))).isEqualTo(Kind.NOTHING);
+
+    for (SitePeer other : List.of(silent("b"), in("b", new Group("b", 1, false)), idle("c"))) {
+      assertThat(kind(plan.next(SitePlan.ALONE_NANOS, List.of(other), half)))
+          .isEqualTo(Kind.ACTIVATE);
+    }
+    assertThat(kind(plan.next(SitePlan.STARTING_PEER_NANOS - 1, starting, half)))
+        .isEqualTo(Kind.NOTHING);
+    assertThat(kind(plan.next(SitePlan.STARTING_PEER_NANOS, starting, half)))
+        .isEqualTo(Kind.ACTIVATE);
+  }
+
+  @Test
   void addsANewNodeToTheBaselineOnceItIsStable() {
     SitePlan plan = plan("a", true);
     assertThat(kind(plan.next(0, List.of(), status(true, "a", Set.of("a"), Set.of("a")))))
