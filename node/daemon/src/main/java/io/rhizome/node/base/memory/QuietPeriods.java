@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when a node gives memory back. Shrinking the Java heap pauses the node, so two conditions
  * must hold for 30 seconds: the node is quiet, and it has something to give back. A node that stays
- * idle therefore pauses once.
+ * idle therefore pauses once. A node that gets a request now and then, as from a monitor, is never
+ * quiet for so long. It shrinks after four minutes of such light work, between two requests.
  *
  * <p>Trimming the C heap needs no pause, so it is tried first. It is also repeated at doubling
  * intervals after a shrink, because the JIT compiler frees its memory later. Not thread-safe.
@@ -18,6 +19,12 @@ final class QuietPeriods {
 
   /** The quiet samples with a surplus, in a row, that lead to a shrink. */
   private static final int SURPLUS_SAMPLES = 3;
+
+  /** The samples of light work with a surplus, in a row, that lead to a shrink. */
+  private static final int LIGHT_SAMPLES = 24;
+
+  /** Light work has at most one request a second, so a pause seldom meets one. */
+  private static final long LIGHT_REQUESTS = SAMPLE_PERIOD.toSeconds();
 
   /** An idle node fills its young generation now and then. More collections mean work. */
   private static final int IDLE_COLLECTIONS = 3;
@@ -55,6 +62,7 @@ final class QuietPeriods {
   private @Nullable Sample previous;
   private long samplesSinceShrink;
   private int surplusSamples;
+  private int lightSamples;
 
   /** The least memory since the last shrink; 0 at first, because a start leaves garbage. */
   private long settledBytes;
@@ -63,16 +71,20 @@ final class QuietPeriods {
 
   /** Takes the next sample. Call {@link #onShrunk} after a {@link Step#SHRINK}. */
   Step onSample(Sample now) {
-    boolean quiet = isQuiet(now);
+    boolean quiet = now.activeRequests() == 0 && didAtMost(0, now);
+    boolean light = didAtMost(LIGHT_REQUESTS, now);
     if (previous != null && previous.threads() - now.threads() >= ENDED_THREADS) {
       // A subsystem may still be closing. A shrink now would be the last, and miss its garbage.
       surplusSamples = 0;
+      lightSamples = 0;
     }
     previous = now;
     samplesSinceShrink++;
     settledBytes = Math.min(settledBytes, now.bytes());
     surplusSamples = quiet && hasSurplus(now) ? surplusSamples + 1 : 0;
-    if (surplusSamples >= SURPLUS_SAMPLES) {
+    lightSamples = light && hasSurplus(now) ? lightSamples + 1 : 0;
+    if (surplusSamples >= SURPLUS_SAMPLES
+        || (lightSamples >= LIGHT_SAMPLES && now.activeRequests() == 0)) {
       return Step.SHRINK;
     }
     boolean trimDue = surplusSamples > 0 || Long.bitCount(samplesSinceShrink) == 1;
@@ -84,14 +96,14 @@ final class QuietPeriods {
     previous = after;
     samplesSinceShrink = 0;
     surplusSamples = 0;
+    lightSamples = 0;
     settledBytes = after.bytes();
     settledThreads = after.threads();
   }
 
-  private boolean isQuiet(Sample now) {
+  private boolean didAtMost(long requests, Sample now) {
     return previous != null
-        && now.activeRequests() == 0
-        && now.endedRequests() == previous.endedRequests()
+        && now.endedRequests() - previous.endedRequests() <= requests
         && now.collections() - previous.collections() <= IDLE_COLLECTIONS;
   }
 

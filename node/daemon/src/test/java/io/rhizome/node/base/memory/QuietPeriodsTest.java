@@ -29,10 +29,17 @@ class QuietPeriodsTest {
     settle();
     mib += 50;
 
-    assertThat(pausesIn(20, () -> ended++)).isEmpty();
+    assertThat(pausesIn(100, () -> ended += 11)).isEmpty();
     assertThat(pausesIn(2, () -> {})).isEmpty();
     assertThat(pausesIn(1, () -> ended++)).isEmpty();
     assertThat(pausesIn(20, () -> {})).containsExactly(3);
+  }
+
+  @Test
+  void givesBackOnceAfterFourMinutesInWhichAMonitorKeepsAsking() {
+    settle();
+    mib += 50;
+    assertThat(pausesIn(100, () -> ended++)).containsExactly(24);
   }
 
   @Test
