@@ -202,8 +202,9 @@ public final class Bench {
       throws IOException, InterruptedException {
     ResultFile earlier =
         ResultFile.read(directory(benchmark.scale.quick(), checkout), benchmark.name());
+    Commit commit = Commit.read(checkout.root());
     Result result = benchmark.run(checkout, rows, earlier);
-    write(result, checkout);
+    write(result, commit, checkout);
     return conclude(result);
   }
 
@@ -212,6 +213,7 @@ public final class Bench {
     System.out.println("Method of " + benchmark.name() + ":");
     benchmark.method().forEach(line -> System.out.println("  " + line));
     System.out.println();
+    Commit commit = Commit.read(checkout.root());
     CpuTicks began = CpuTicks.read();
     Result result = benchmark.run(checkout);
     double stolen = CpuTicks.read().stolenShareSince(began);
@@ -221,7 +223,7 @@ public final class Bench {
           "a hypervisor withheld %.0f%% of the CPU time, which lengthens measured times%n",
           100 * stolen);
     }
-    write(result, checkout);
+    write(result, commit, checkout);
     return conclude(result);
   }
 
@@ -229,11 +231,12 @@ public final class Bench {
     return quick ? checkout.root().resolve(QUICK_RESULTS) : checkout.results();
   }
 
-  private static void write(Result result, Checkout checkout)
+  /** Writes a result of the commit at which its run began, since a later one was not built. */
+  private static void write(Result result, Commit commit, Checkout checkout)
       throws IOException, InterruptedException {
     if (result.allFigures().stream().anyMatch(figure -> figure.form() != Figure.Form.SKIPPED)) {
       Path directory = directory(result.quick(), checkout);
-      Path file = result.write(directory, Commit.read(checkout.root()), Machine.read());
+      Path file = result.write(directory, commit, Machine.read());
       System.out.println("written to " + checkout.root().relativize(file));
     }
   }

@@ -84,10 +84,12 @@ final class ResultFile {
     return parts;
   }
 
-  /** Returns true if every row was run, or found impossible, at exactly this commit. */
+  /** Returns true if every row ran to its end, or was found impossible, at exactly this commit. */
   boolean isWholeRunOf(String commit) {
     return origin().commit().equals(commit)
         && !json.path("dirty").asBoolean()
+        && figures().stream()
+            .noneMatch(each -> each.form() != Figure.Form.SKIPPED && Double.isNaN(each.value()))
         && keptRows().values().stream().allMatch(row -> row.commit().equals(commit))
         && json.path("skipped")
             .valueStream()

@@ -22,7 +22,8 @@ final class AllBenchmarksTest {
   private void write(
       String name, Commit commit, Map<String, String> skipped, Map<String, Origin> kept)
       throws IOException {
-    List<Figure> figures = List.of(Figure.none("lost", name.equals("misses") ? 1 : 0));
+    double lost = Map.of("misses", 1.0, "aborts", Double.NaN).getOrDefault(name, 0.0);
+    List<Figure> figures = List.of(Figure.none("lost", lost), Figure.skipped("other"));
     new Result(name, List.of(), false, 0, figures, List.of(), List.of(), skipped, kept)
         .write(results, commit, Machine.read());
   }
@@ -46,6 +47,13 @@ final class AllBenchmarksTest {
     assertThat(runAll("misses", "second")).isOne();
 
     assertThat(ran).containsExactly("crashes", "first", "misses", "second");
+  }
+
+  @Test
+  void repeatsABenchmarkInWhichARowWasAborted() throws Exception {
+    assertThat(runAll("aborts", "misses")).isOne();
+    assertThat(runAll("aborts", "misses")).isOne();
+    assertThat(ran).containsExactly("aborts", "misses", "aborts");
   }
 
   @Test
