@@ -58,7 +58,8 @@ public enum ProblemKind {
   CLOCK_WRONG(
       Severity.WARNING,
       "a node's clock was never set, or differs from its peers' by more than two minutes"),
-  JOBS_UNAVAILABLE(Severity.WARNING, "the site's job store is needed, but does not open"),
+  JOBS_UNAVAILABLE(
+      Severity.WARNING, "the site's job store does not open, or lacks a majority of its nodes"),
   JOB_LATE(
       Severity.WARNING,
       "a running job is not expected to end by its [time to finish by](jobs.md#a-time-to-finish-by)"),
