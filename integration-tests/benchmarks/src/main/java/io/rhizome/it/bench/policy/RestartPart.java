@@ -56,9 +56,11 @@ final class RestartPart {
     String before = log(mesh.node(torn));
     mesh.start(mesh.all());
     write(mesh);
-    return log(mesh.node(torn))
-        .substring(before.length())
-        .contains("dropping an incomplete policy log entry");
+    mesh.awaitVoters();
+    String logged = log(mesh.node(torn)).substring(before.length());
+    // A node that had recorded the entry as committed gives up its whole log.
+    return logged.contains("dropping an incomplete policy log entry")
+        || logged.contains("the log of this node's policy is damaged: it ends at entry");
   }
 
   /**
