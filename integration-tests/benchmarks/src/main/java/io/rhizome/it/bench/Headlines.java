@@ -76,7 +76,7 @@ final class Headlines {
                   start,
                   benchmark,
                   PLACEHOLDER.matcher(rest).replaceAll(found -> number(result, found)),
-                  met ? "" : " This misses a limit."));
+                  met ? "" : " This misses at least one limit."));
     }
 
     private static String number(ResultFile result, MatchResult placeholder) {

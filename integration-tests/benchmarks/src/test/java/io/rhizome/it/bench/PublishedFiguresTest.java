@@ -80,7 +80,7 @@ final class PublishedFiguresTest {
     assertThat(
             Headlines.render(
                 publish("idle", Map.of(), memory, cpu, wakes, Figure.required("threads", 26, 25))))
-        .contains("26 threads", "This misses a limit.");
+        .contains("26 threads", "This misses at least one limit.");
   }
 
   @Test
