@@ -58,6 +58,13 @@ final class HeapSizing {
     collector.keepFree(scarce ? SCARCE_FREE_PERCENT : BUSY_FREE_PERCENT, 100);
   }
 
+  /** Grows the heap now, unless memory is scarce. */
+  void grow() {
+    if (!scarce) {
+      collector.collect();
+    }
+  }
+
   /**
    * Returns the heap's free pages to the operating system. A second collection then adds untouched
    * space, without which the next requests would cause a full collection.

@@ -45,6 +45,7 @@ public final class MemoryReclaimer {
     QuietPeriods.Sample before = sample();
     switch (quiet.onSample(before)) {
       case WAIT -> {}
+      case GROW -> heap.grow();
       case TRIM -> NativeMemory.trim();
       case SHRINK -> {
         heap.shrink();

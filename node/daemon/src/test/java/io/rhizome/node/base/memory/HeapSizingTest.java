@@ -27,6 +27,17 @@ class HeapSizingTest {
   }
 
   @Test
+  void growsOnDemandUnlessMemoryIsScarce() {
+    new HeapSizing(collector, 192L << 20).grow();
+    assertThat(collector.sizes).isEmpty();
+
+    HeapSizing ample = new HeapSizing(collector, 512L << 20);
+    ample.shrink();
+    ample.grow();
+    assertThat(collector.sizes).containsExactly(20, 50, 200);
+  }
+
+  @Test
   void staysSmallUnderAMemoryLimitThatTheHeapCouldExceed() {
     new HeapSizing(collector, 192L << 20).shrink();
     collector.collect();
