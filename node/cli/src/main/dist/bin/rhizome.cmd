@@ -45,7 +45,7 @@ set "flags=-Xms32m -Xmx%heap% -XX:MaxDirectMemorySize=%direct%%heap:~-1% -XX:New
 set "flags=%flags% -XX:-ShrinkHeapInSteps -XX:MarkSweepDeadRatio=0 -XX:SoftRefLRUPolicyMSPerMB=50"
 set "flags=%flags% -XX:MetaspaceSize=96m -XX:CompileThresholdScaling=4 -XX:-UsePerfData"
 set "flags=%flags% -XX:+ExitOnOutOfMemoryError -Dai.djl.offline=true"
-set "flags=%flags% -Dio.grpc.netty.useCustomAllocator=false"
+set "flags=%flags% -Dio.grpc.netty.useCustomAllocator=true"
 for %%p in (java.base/java.io java.base/java.lang java.base/java.lang.invoke java.base/java.lang.reflect) do call :open %%p
 for %%p in (java.base/java.math java.base/java.net java.base/java.nio java.base/java.text) do call :open %%p
 for %%p in (java.base/java.time java.base/java.util java.base/java.util.concurrent) do call :open %%p
