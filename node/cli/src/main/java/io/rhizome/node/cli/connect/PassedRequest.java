@@ -26,6 +26,7 @@ import io.rhizome.node.request.serving.reply.Continuation;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,9 @@ import org.reactivestreams.Subscription;
 final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
   /** The response header that names the entry. */
   private static final String ENTRY = "rhizome-entry";
+
+  /** An answer of up to this length is held until it is whole, so another entry can replace it. */
+  private static final int MAX_HELD_BYTES = 64 * 1024;
 
   /** The headers of the local hop. Clients send placeholders for keys, which must not arrive. */
   private static final List<String> DROPPED =
@@ -253,6 +257,8 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
   private final class Relay implements Subscriber<HttpObject> {
     private final RoamingRequest<EntryConnection>.Attempt attempt;
     private final CompletableFuture<Void> delivered = new CompletableFuture<>();
+    private final List<HttpObject> heldBody = new ArrayList<>();
+    private @Nullable ResponseHeaders heldHeaders;
     private @Nullable Subscription subscription;
 
     Relay(RoamingRequest<EntryConnection>.Attempt attempt) {
@@ -269,12 +275,29 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
     public void onNext(HttpObject piece) {
       if (!(piece instanceof ResponseHeaders headers)) {
         attempt.onProgress();
-        passBody(piece);
+        if (heldHeaders == null) {
+          passBody(piece);
+        } else {
+          heldBody.add(piece);
+          requestNext();
+        }
       } else if (headers.status().isInformational()) {
         requestNext();
+      } else if (isBuffered() && isShort(headers)) {
+        heldHeaders = headers;
+        attempt.onProgress();
+        requestNext();
       } else {
-        attempt.onAnswer(verdict(headers), () -> begin(headers));
+        offer(headers);
       }
+    }
+
+    private static boolean isShort(ResponseHeaders headers) {
+      return headers.contentLength() > 0 && headers.contentLength() <= MAX_HELD_BYTES;
+    }
+
+    private void offer(ResponseHeaders headers) {
+      attempt.onAnswer(verdict(headers), () -> begin(headers));
     }
 
     private void begin(ResponseHeaders headers) {
@@ -296,6 +319,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
           fail(RoamingRequest.Failure.UNAVAILABLE, "no other entry continues the answer");
         }
       }
+      heldBody.forEach(this::passBody);
       delivered.complete(null);
     }
 
@@ -336,6 +360,9 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
 
     @Override
     public void onComplete() {
+      if (heldHeaders != null) {
+        offer(heldHeaders);
+      }
       var unused =
           delivered.thenRun(
               () -> {

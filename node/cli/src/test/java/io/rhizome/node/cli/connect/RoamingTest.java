@@ -51,6 +51,7 @@ final class RoamingTest {
   private final List<FakeEntry> mesh = new CopyOnWriteArrayList<>();
   private final List<AggregatedHttpRequest> received = new CopyOnWriteArrayList<>();
   private final AtomicBoolean breakNext = new AtomicBoolean();
+  private final AtomicBoolean cutNext = new AtomicBoolean();
   private final AtomicBoolean refuseNext = new AtomicBoolean();
   private final AtomicReference<String> busyAtPath = new AtomicReference<>("");
   private final AtomicBoolean cancelled = new AtomicBoolean();
@@ -94,6 +95,13 @@ final class RoamingTest {
     if (breakNext.getAndSet(false)) {
       disconnect(ctx);
       return HttpResponse.streaming();
+    }
+    if (cutNext.getAndSet(false)) {
+      HttpResponseWriter out = HttpResponse.streaming();
+      out.write(ResponseHeaders.builder(HttpStatus.OK).contentLength(8).build());
+      out.write(HttpData.ofUtf8("half"));
+      var unused = out.whenConsumed().thenRun(() -> disconnect(ctx));
+      return out;
     }
     if (request.path().equals(busyAtPath.get())) {
       busyAtPath.set("");
@@ -206,6 +214,23 @@ final class RoamingTest {
 
     assertThat(client.post("/v1/chat/completions", "{}").status().code()).isEqualTo(200);
     assertThat(received).extracting(AggregatedHttpRequest::contentUtf8).containsExactly("{}", "{}");
+  }
+
+  @Test
+  void replacesAShortAnswerThatBreaksOff() {
+    for (String path : List.of("/v2/models/digits/infer", "/v1/chat/completions")) {
+      cutNext.set(true);
+      assertThat(client.post(path, "{}").contentUtf8()).isIn("a", "b");
+    }
+    assertThat(received).hasSize(4);
+  }
+
+  @Test
+  void reportsABrokenShortAnswerThatMustNotRunTwice() {
+    cutNext.set(true);
+
+    assertThat(client.post("/v1/responses", "{}").status()).isEqualTo(HttpStatus.BAD_GATEWAY);
+    assertThat(received).hasSize(1);
   }
 
   @Test
