@@ -20,9 +20,7 @@ public final class RoundDriver implements Executor, AutoCloseable {
   /** The most tasks of {@link #submit} that wait for their turn. */
   private static final int MAX_WAITING = 1_024;
 
-  /**
-   * The delay of a haseighted round. A burst of events thus causes at most eight rounds a second.
-   */
+  /** The delay of a hastened round. A burst of events thus causes at most eight rounds a second. */
   private static final long HASTE_NANOS = 125_000_000L;
 
   private final String name;
