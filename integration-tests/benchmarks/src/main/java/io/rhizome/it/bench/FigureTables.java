@@ -110,6 +110,7 @@ final class FigureTables {
                 keptByCommit
                     .computeIfAbsent(origin.shortCommit(), commit -> new ArrayList<>())
                     .add("`" + row + "`"));
+    keptByCommit.remove(result.origin().shortCommit());
     List<String> kept = new ArrayList<>();
     keptByCommit.forEach((commit, rows) -> kept.add(String.join(", ", rows) + " at " + commit));
     return "%s, commit %s%s:\n\n"
