@@ -119,6 +119,9 @@ final class ClusterWiring {
             config.identity().roster(),
             config.identity().meshKey(),
             seal);
+    if (isFirstStart()) {
+      enrollmentFile.markUnfounded();
+    }
     enrolled = new PolicyEnrolledMembers(enrollments.known());
     id = identity.nodeId();
     if (!enrolled.isNode(id)) {
@@ -191,6 +194,11 @@ final class ClusterWiring {
   /** True if the node never ran before. */
   boolean isFirstStart() {
     return epoch.isFirstStart() && enrollments.founding() != null;
+  }
+
+  /** True if this is the first start, or if all earlier runs ended before they had a policy. */
+  boolean neverHadPolicy() {
+    return enrollments.founding() != null && enrollmentFile.isUnfounded();
   }
 
   /** Starts gossip, which sends the advertisement and updates the membership from then on. */

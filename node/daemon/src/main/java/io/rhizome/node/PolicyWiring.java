@@ -170,7 +170,9 @@ final class PolicyWiring {
             cluster.id,
             cluster.enrollments.known().founder().orElseThrow(),
             new BootstrapDecision(
-                cluster.id, cluster.isFirstStart(), cluster.enrollments.known().nodes().size() > 1),
+                cluster.id,
+                cluster.neverHadPolicy(),
+                cluster.enrollments.known().nodes().size() > 1),
             cluster.config.policy().replaceVoterAfter(),
             cluster.seal),
         new QuorumDependencies(

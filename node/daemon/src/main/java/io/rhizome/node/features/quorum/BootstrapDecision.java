@@ -23,11 +23,11 @@ import java.util.stream.Collectors;
  * reported most often. Example: the founder starts with an empty directory. Two of three peers
  * report the voters a, b and c, so it follows them.
  *
- * @param firstStart whether the directory shows no earlier run; also true for a fresh copy of the
+ * @param neverHadPolicy whether no earlier run had a policy; also true for a fresh copy of the
  *     directory after a disk loss
  * @param hasPeers whether the mesh was created with more than one node
  */
-public record BootstrapDecision(NodeId self, boolean firstStart, boolean hasPeers) {
+public record BootstrapDecision(NodeId self, boolean neverHadPolicy, boolean hasPeers) {
   /** The time that the founder of a single-node mesh waits for other nodes. */
   static final long ALONE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -86,7 +86,7 @@ public record BootstrapDecision(NodeId self, boolean firstStart, boolean hasPeer
                   .formatted(version)
               + " NODE` with the one that has the newest");
     }
-    return firstStart
+    return neverHadPolicy
         ? new Verdict.Found()
         : new Verdict.Stranded(
             "this node founded the mesh's policy and has lost its directory, and no other node that"
