@@ -30,6 +30,7 @@ import io.rhizome.node.core.identity.Signing;
 import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.core.identity.enrollment.InitialEnrollments;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.identity.enrollment.UnfoundedMark;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.members.Sightings;
 import io.rhizome.node.core.members.SightingsFile;
@@ -94,6 +95,7 @@ final class ClusterWiring {
   volatile BooleanSupplier isPairing = () -> false;
 
   private final BootEpoch epoch;
+  private final UnfoundedMark unfounded;
 
   ClusterWiring(NodeConfig config, ShutdownSequence shutdown, NodeRuntime runtime)
       throws IOException {
@@ -119,8 +121,11 @@ final class ClusterWiring {
             config.identity().roster(),
             config.identity().meshKey(),
             seal);
+    unfounded = new UnfoundedMark(state.in("policy"));
     if (isFirstStart()) {
-      enrollmentFile.markUnfounded();
+      unfounded.set();
+    } else if (enrollments.founding() == null) {
+      unfounded.clear();
     }
     enrolled = new PolicyEnrolledMembers(enrollments.known());
     id = identity.nodeId();
@@ -196,9 +201,9 @@ final class ClusterWiring {
     return epoch.isFirstStart() && enrollments.founding() != null;
   }
 
-  /** True if this is the first start, or if all earlier runs ended before they had a policy. */
+  /** True if this is the first start, or if all earlier runs ended before they knew of a policy. */
   boolean neverHadPolicy() {
-    return enrollments.founding() != null && enrollmentFile.isUnfounded();
+    return enrollments.founding() != null && unfounded.isSet();
   }
 
   /** Starts gossip, which sends the advertisement and updates the membership from then on. */

@@ -7,6 +7,7 @@ import io.rhizome.storm.world.Scenario;
 import io.rhizome.storm.world.World;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -36,6 +37,18 @@ final class FoundingScenario implements Scenario {
       mesh.restart(1);
       mesh.eventually(
           () -> assertThat(mesh.log(1)).anyMatch(line -> line.contains("has lost its directory")));
+      assertThat(policy.resolve("raft")).doesNotExist();
+
+      // Without its count of starts, the founder looks new until its peer reports a policy.
+      mesh.kill(1);
+      Files.delete(policy.resolveSibling("identity/epoch"));
+      Files.delete(policy.resolveSibling("identity/.epoch.checked"));
+      mesh.restart(1);
+      assertThat(policy.resolve("unfounded")).exists();
+      mesh.restart(2);
+      mesh.eventually(() -> assertThat(policy.resolve("unfounded")).doesNotExist());
+      mesh.kill(2);
+      world.pass(Duration.ofMinutes(1));
       assertThat(policy.resolve("raft")).doesNotExist();
     }
   }

@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
  * reported most often. Example: the founder starts with an empty directory. Two of three peers
  * report the voters a, b and c, so it follows them.
  *
- * @param neverHadPolicy whether no earlier run had a policy; also true for a fresh copy of the
- *     directory after a disk loss
+ * @param neverHadPolicy whether this node has never heard of a policy; also true for a fresh copy
+ *     of the directory after a disk loss
  * @param hasPeers whether the mesh was created with more than one node
  */
 public record BootstrapDecision(NodeId self, boolean neverHadPolicy, boolean hasPeers) {

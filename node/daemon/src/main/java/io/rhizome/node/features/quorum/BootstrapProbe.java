@@ -26,23 +26,25 @@ final class BootstrapProbe {
   private static final long RETRY_MILLIS = 100;
   private static final long STRANDED_MILLIS = TimeUnit.SECONDS.toMillis(15);
 
-  private final BootstrapDecision decision;
   private final EpochExchange exchange;
   private final Supplier<MembershipView> membership;
   private final ScheduledExecutorService thread;
   private final Outcome outcome;
   private final LongSupplier nanoTime;
+  private BootstrapDecision decision;
   private boolean running;
   private long startedNanos;
 
   /**
-   * Callbacks that end a probe.
+   * The callbacks of a probe.
    *
    * @param moot whether this node has meanwhile obtained a policy elsewhere
    * @param found bootstraps a new policy
    * @param follow follows the voters that other nodes reported
+   * @param exists records that the mesh has a policy, so that no later run founds one
    */
-  record Outcome(BooleanSupplier moot, Runnable found, Consumer<SortedSet<NodeId>> follow) {}
+  record Outcome(
+      BooleanSupplier moot, Runnable found, Consumer<SortedSet<NodeId>> follow, Runnable exists) {}
 
   BootstrapProbe(
       BootstrapDecision decision,
@@ -85,6 +87,10 @@ final class BootstrapProbe {
   }
 
   private void onAnswers(int asked, List<PeerPolicy> answers) {
+    if (decision.neverHadPolicy() && answers.stream().anyMatch(peer -> peer.version() > 0)) {
+      decision = new BootstrapDecision(decision.self(), false, decision.hasPeers());
+      outcome.exists().run();
+    }
     BootstrapDecision.Verdict verdict =
         decision.decide(nanoTime.getAsLong() - startedNanos, asked, answers);
     if (verdict instanceof BootstrapDecision.Verdict.Found) {

@@ -2,6 +2,7 @@
 package io.rhizome.node.features.quorum;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.enrollment.UnfoundedMark;
 import io.rhizome.node.features.quorum.QuorumState.Action;
 import io.rhizome.node.features.quorum.QuorumState.State;
 import io.rhizome.node.features.quorum.QuorumState.StoredVote;
@@ -115,7 +116,8 @@ final class QuorumDriver {
             new BootstrapProbe.Outcome(
                 () -> state.state() != State.FOLLOWER || !voters().isEmpty(),
                 () -> on(QuorumState::onFounding),
-                found -> stores.follower().onVoters(List.copyOf(found))));
+                found -> stores.follower().onVoters(List.copyOf(found)),
+                () -> inSteps(List.of(new UnfoundedMark(config.directory())::clear), () -> {})));
     survey = new LoneVoterSurvey(self, ports, exchange, stores, thread);
     epochs.onNewer(epoch -> on(now -> now.onEpoch(epochs.current().orElse(epoch))));
   }

@@ -32,9 +32,7 @@ public final class EnrollmentFile {
           .secret();
 
   private final StateFile<Enrollments> file;
-
-  /** Lies beside the policy, so a node that loses that directory does not found a second one. */
-  private final StateFile<String> unfounded;
+  private final UnfoundedMark unfounded;
 
   /** The file of that policy directory. Restricts the directory to its owner if it exists. */
   public EnrollmentFile(StateDirectory policy) throws IOException {
@@ -43,16 +41,7 @@ public final class EnrollmentFile {
       requireOwner(directory);
     }
     this.file = policy.file("admissions", ADMISSIONS);
-    this.unfounded = policy.file("unfounded", StateFormat.derived(StateFormat.Codec.TEXT));
-  }
-
-  /** Records that this node has never had a policy. The first {@link #save} ends that. */
-  public void markUnfounded() {
-    unfounded.writeEventually("This node has not had a policy yet.\n");
-  }
-
-  public boolean isUnfounded() {
-    return unfounded.read().isPresent();
+    this.unfounded = new UnfoundedMark(policy);
   }
 
   /** A node of the wrong user could never save a revocation. A read-only disk is only reported. */
@@ -79,7 +68,7 @@ public final class EnrollmentFile {
   /** Saves the membership and syncs it to disk. */
   public void save(Enrollments enrollments) throws IOException {
     file.write(enrollments);
-    unfounded.delete();
+    unfounded.clear();
   }
 
   /** Saves the membership once the disk takes it. */
