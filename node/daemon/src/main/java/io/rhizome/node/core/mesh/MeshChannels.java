@@ -39,6 +39,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -252,7 +253,7 @@ public final class MeshChannels implements AutoCloseable {
     }
   }
 
-  /** Starts the checks that are due, and ends needless detours. */
+  /** Starts the checks that are due, and ends needless detours and stalled connections. */
   private void reviewPaths() {
     MembershipView view = membership.get();
     checks.onTick(loops.runtime().nanos(), view).forEach(this::run);
@@ -268,6 +269,32 @@ public final class MeshChannels implements AutoCloseable {
             }
           }
         });
+    closeAbandoned(path -> isAvoided(view, path));
+  }
+
+  /** A relay that is not the first choice may still carry the calls that residency restricts. */
+  private boolean isAvoided(MembershipView view, PeerPath path) {
+    Member peer = view.members().get(path.peer());
+    if (peer == null) {
+      return false;
+    }
+    int rank = PeerPaths.firstHops(view, peer, checks.findings(peer.id())).indexOf(path.firstHop());
+    return rank < 0 || (rank > 0 && path.isDirect());
+  }
+
+  /**
+   * Lets the calls that return to a path open new connections. TCP doubles its pause after each
+   * lost packet, so an old connection can stay silent for as long again as its link was down.
+   */
+  private void closeAbandoned(Predicate<PeerPath> paths) {
+    connections.forEach(
+        (key, connection) -> {
+          if (connection.calls().isAbandoned()
+              && paths.test(key.path())
+              && connections.remove(key, connection)) {
+            connection.channel().shutdown();
+          }
+        });
   }
 
   private boolean isNeedlessDetour(MembershipView view, PeerPath path, PeerConnection connection) {
@@ -280,6 +307,9 @@ public final class MeshChannels implements AutoCloseable {
   private void run(PathChecks.Check check) {
     Consumer<Boolean> result =
         works -> {
+          if (works) {
+            closeAbandoned(check.path()::equals);
+          }
           PathChecks.Check next = checks.onResult(loops.runtime().nanos(), check, works);
           if (next != null) {
             run(next);

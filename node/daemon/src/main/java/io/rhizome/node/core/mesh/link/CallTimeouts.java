@@ -58,6 +58,9 @@ public final class CallTimeouts implements ClientInterceptor {
   private volatile long transferNanos;
   private volatile long readNanos;
 
+  /** True if no byte has arrived since the latest call began. */
+  private volatile boolean unanswered;
+
   /** Confined to the channel's event loop, as is {@link #uploadEndNanos}. */
   private TlsRecords records = new TlsRecords();
 
@@ -92,6 +95,11 @@ public final class CallTimeouts implements ClientInterceptor {
     return standingCalls.get() > 0 ? Liveness.Use.STREAM : Liveness.Use.IDLE;
   }
 
+  /** True if all calls have ended, and the latest without a byte from the peer. */
+  public boolean isAbandoned() {
+    return unanswered && use() == Liveness.Use.IDLE;
+  }
+
   /** Notes that the channel has a new connection. */
   void onConnected() {
     records = new TlsRecords();
@@ -100,6 +108,7 @@ public final class CallTimeouts implements ClientInterceptor {
   void onRead(ByteBuf bytes) {
     long now = nanoTime.getAsLong();
     readNanos = now;
+    unanswered = false;
     records.onBytes(bytes);
     if (records.missingBytes() > 0
         || bytes.readableBytes() > LinkEstimate.TRICKLE_BYTES
@@ -192,7 +201,7 @@ public final class CallTimeouts implements ClientInterceptor {
     }
   }
 
-  private static final class WatchedCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
+  private final class WatchedCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
     private final AtomicInteger open;
     private final @Nullable Watchdog watchdog;
 
@@ -205,6 +214,7 @@ public final class CallTimeouts implements ClientInterceptor {
     @Override
     public void start(Listener<R> listener, Metadata headers) {
       open.incrementAndGet();
+      unanswered = true;
       super.start(
           new SimpleForwardingClientCallListener<>(listener) {
             @Override

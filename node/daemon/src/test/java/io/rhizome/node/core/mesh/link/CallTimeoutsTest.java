@@ -97,6 +97,17 @@ final class CallTimeoutsTest {
   }
 
   @Test
+  void isAbandonedFromTheEndOfAnUnansweredCallUntilAByteArrives() throws Exception {
+    assertThat(timeouts.isAbandoned()).isFalse();
+
+    secondsUntilFailure(() -> assertThat(timeouts.isAbandoned()).isFalse());
+    assertThat(timeouts.isAbandoned()).isTrue();
+
+    receiveHeartbeat();
+    assertThat(timeouts.isAbandoned()).isFalse();
+  }
+
+  @Test
   void waitsWhileDataArrivesButNotForever() throws Exception {
     assertThat(secondsUntilFailure(this::receiveData)).isEqualTo(600);
   }

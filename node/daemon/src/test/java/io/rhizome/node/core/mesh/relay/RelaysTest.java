@@ -31,6 +31,7 @@ import io.rhizome.node.core.mesh.Circuits;
 import io.rhizome.node.core.mesh.Lane;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.MeshServer;
+import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.RelayRule;
 import io.rhizome.node.core.mesh.RelayTicket;
@@ -43,6 +44,7 @@ import io.rhizome.node.keys.Roster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -61,6 +63,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -459,6 +462,26 @@ class RelaysTest {
     caller.channels.onMembershipChange(caller.view());
 
     assertThat(caller.channels.to(first.id)).isNotNull().isNotSameAs(before);
+  }
+
+  @Test
+  void aDetourClosesTheDirectConnectionWhoseCallsWentUnanswered() throws Exception {
+    try (ServerSocket mute = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+      Member peer =
+          RelayViews.member(second.id, "second", new Endpoint("127.0.0.1", mute.getLocalPort()));
+      members.keySet().retainAll(List.of(caller.id));
+      members.put(second.id, peer);
+      var direct = Objects.requireNonNull(caller.channels.to(second.id));
+      var call = caller.call(second.id, Lane.CONTROL, PeerCalls.within(Duration.ofMillis(1)));
+      assertThatThrownBy(call::get).isInstanceOf(ExecutionException.class);
+      assertThat(direct.isShutdown()).isFalse();
+
+      members.put(first.id, RelayViews.member(first.id, "first", first.server.localAddress()));
+      members.put(second.id, RelayViews.via(peer, first.id));
+      caller.channels.startReviews();
+
+      await(direct::isShutdown);
+    }
   }
 
   private boolean dialBack(Side side, Endpoint address) throws Exception {
