@@ -69,7 +69,7 @@ public final class FirstPolicy {
         ? List.of(
             ProblemKind.POLICY_INCOMPLETE.ofThisNode(
                 "no voter has sent the mesh's policy yet, or only a part, so this node refuses clients",
-                "if that lasts, check that it can reach the mesh port of a voter, and that `rhizome policy status` shows a majority"))
+                "if that lasts, check that it can reach the mesh port of a voter, and that `rhizome policy status` shows a majority; if no voter has a policy, see `rhizome policy recover --help`"))
         : List.of();
   }
 }
