@@ -148,6 +148,7 @@ public final class Node implements AutoCloseable {
                 cluster.channels,
                 streams));
     mesh = startMeshServer(ports);
+    cluster.membership.onChange(view -> relays.onMembershipChange());
     relays.start(mesh, gossip, cluster.blocking, requests.routing::mayCarry);
     cluster.enrolled.onChange(now -> relays.closeRevoked());
     api = ports.startGrpc();

@@ -180,6 +180,15 @@ final class ServingWiring {
       boolean busy = engines.isBusy() || serving.hasWorkWithin(IDLE_TICK.toNanos());
       return (busy ? BUSY_TICK : IDLE_TICK).toNanos();
     }
+
+    /** A custom router is promised a tick a second. */
+    @Override
+    public boolean canSleep() {
+      return engines.isUnused()
+          && !routing.hasCustomRouters()
+          && !serving.engineNames().awaitsAnswers()
+          && !serving.hasWorkWithin(RoundDriver.SLEEP_ROUNDS * IDLE_TICK.toNanos());
+    }
   }
 
   /** Starts the export to StatsD, if one is configured. All features must exist by now. */

@@ -109,6 +109,19 @@ public final class PlacementAgent {
     return quiet.isResting() && silent.isEmpty();
   }
 
+  /** True if it rests and waits for no peer, so that the driver may skip rounds. */
+  public boolean canSleep() {
+    return isResting() && waiting.keySet().stream().allMatch(view.membership().self()::equals);
+  }
+
+  /** Counts rounds that were skipped, so that standing reports are repeated in time. */
+  public void skipRounds(int skipped) {
+    for (int i = 0; i < skipped; i++) {
+      rounds++;
+      runner.onRound();
+    }
+  }
+
   /** The report of this node for all models. */
   public NodeReport report() {
     int epoch = bootEpochOf(view.membership().self());

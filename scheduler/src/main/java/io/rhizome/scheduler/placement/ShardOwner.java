@@ -132,6 +132,21 @@ public final class ShardOwner {
         .toList();
   }
 
+  /** True if no move is planned and no peer's report is due, so that the driver may skip rounds. */
+  public boolean canSleep() {
+    return wanted.isEmpty() && shards.values().stream().allMatch(Shard::isSettled);
+  }
+
+  /** Extends the lease of this node's own report, which each skipped round would have renewed. */
+  public void skipRounds(int skipped) {
+    for (Shard shard : shards.values()) {
+      shard.leases.computeIfPresent(
+          view.membership().self(),
+          (self, lease) ->
+              new Lease(lease.report(), lease.renewedNanos() + skipped * roundNanos, lease.term()));
+    }
+  }
+
   private boolean isResting(NodeId node) {
     return shards.values().stream()
         .map(shard -> shard.leases.get(node))
@@ -202,6 +217,16 @@ public final class ShardOwner {
               wanted.putIfAbsent(node, 0);
             }
           });
+    }
+
+    boolean isSettled() {
+      NodeId self = view.membership().self();
+      return rounds > PlacementTiming.TAKEOVER_ROUNDS
+          && offers.isEmpty()
+          && unloadRounds.isEmpty()
+          && guard.attempts().stream().allMatch(LoadHistory.Attempt::crashed)
+          && leases.keySet().stream()
+              .allMatch(node -> node.equals(self) || hasStandingReport(node));
     }
 
     boolean hasStandingReport(NodeId node) {

@@ -32,6 +32,7 @@ public final class Routers {
   private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9_]{0,62}");
 
   private final SortedMap<String, Supplier<? extends Router>> byName = new TreeMap<>();
+  private final int builtIn;
 
   /**
    * Registers the built-in and the given routers.
@@ -54,6 +55,7 @@ public final class Routers {
     add(TwoChoices::new);
     add(Weighted::new);
     add(ZoneAware::new);
+    builtIn = byName.size();
     found.forEach(this::add);
   }
 
@@ -78,6 +80,11 @@ public final class Routers {
               + " and "
               + router.getClass().getName());
     }
+  }
+
+  /** True if any router is not a built-in one. */
+  public boolean hasCustom() {
+    return byName.size() > builtIn;
   }
 
   /** The names of all registered routers. */

@@ -42,6 +42,44 @@ class ShardOwnerTest {
   }
 
   @Test
+  void sleepsOnlyWhileAllPeersRestAndNoMoveIsPlanned() {
+    mesh.node("a1").has(Replica.State.READY);
+    mesh.node("a2");
+    playRounds(0, 6, ReportTerm.ROUND);
+    assertThat(owner.canSleep()).isFalse();
+
+    playRounds(6, 7, ReportTerm.RESTING);
+    assertThat(owner.canSleep()).isTrue();
+
+    mesh.node("a2").has(Replica.State.READY);
+    playRounds(7, 8, ReportTerm.RESTING);
+    assertThat(owner.canSleep()).as("with a copy too many").isFalse();
+  }
+
+  @Test
+  void stillCountsItsOwnCopyAfterASleep() {
+    mesh.node("a1").has(Replica.State.STORED);
+    mesh.node("a2").has(Replica.State.STORED);
+    mesh.node(mesh.membership().self()).has(Replica.State.READY);
+    playRounds(0, 6, ReportTerm.RESTING);
+
+    owner.skipRounds(9);
+
+    assertThat(owner.onRound(15 * SECOND)).isEmpty();
+    assertThat(owner.canSleep()).isTrue();
+  }
+
+  private void playRounds(int from, int to, ReportTerm ofPeers) {
+    for (int round = from; round < to; round++) {
+      for (NodeId id : mesh.membership().members().keySet()) {
+        ReportTerm term = id.equals(mesh.membership().self()) ? ReportTerm.ROUND : ofPeers;
+        owner.onReport(round * SECOND, id, ALL, mesh.node(id).measure(), term);
+      }
+      owner.onRound(round * SECOND);
+    }
+  }
+
+  @Test
   void nodesThatMustWaitWithTheirLoadsFetchAtOnce() {
     ShardOwner ofEight = new ShardOwner(mesh, model -> Optional.of(PlannerFixture.replicas(8, 8)));
     mesh.node("a0").has(Replica.State.READY);

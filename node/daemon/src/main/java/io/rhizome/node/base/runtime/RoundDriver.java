@@ -17,6 +17,9 @@ import org.slf4j.LoggerFactory;
 public final class RoundDriver implements Executor, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RoundDriver.class);
 
+  /** The intervals after which a sleep ends by itself, for changes that no event announces. */
+  public static final int SLEEP_ROUNDS = 10;
+
   /** The most tasks of {@link #submit} that wait for their turn. */
   private static final int MAX_WAITING = 1_024;
 
@@ -30,6 +33,10 @@ public final class RoundDriver implements Executor, AutoCloseable {
   private final Semaphore waiting = new Semaphore(MAX_WAITING);
   private boolean running;
   private boolean hastened;
+  private boolean asleep;
+
+  /** True if {@link #onEvent} was called since the latest round began. */
+  private volatile boolean hadEvent;
 
   /** The number of the next round. A timer that was set for an earlier number does nothing. */
   private long nextRound;
@@ -43,6 +50,14 @@ public final class RoundDriver implements Executor, AutoCloseable {
 
     /** The time from the end of a round to the start of the next; see {@link TimerGrid}. */
     long intervalNanos();
+
+    /**
+     * True after a round if nothing is due for {@link #SLEEP_ROUNDS} intervals. Call {@link
+     * RoundDriver#onEvent} after a change that may end this.
+     */
+    default boolean canSleep() {
+      return false;
+    }
 
     /** Called before the first round of a series, and after its last. */
     default void onRunning(boolean running) {}
@@ -71,7 +86,22 @@ public final class RoundDriver implements Executor, AutoCloseable {
   public synchronized void hasten() {
     if (running && !hastened) {
       hastened = true;
-      scheduleRound(HASTE_NANOS);
+      grid.schedule(timerOfNextRound(), HASTE_NANOS);
+    }
+  }
+
+  /** Ends a sleep, without making rounds more frequent. It is cheap enough for each request. */
+  public void onEvent() {
+    if (!hadEvent) {
+      endSleep();
+    }
+  }
+
+  private synchronized void endSleep() {
+    hadEvent = true;
+    if (asleep) {
+      asleep = false;
+      grid.scheduleAtStep(timerOfNextRound(), rounds.intervalNanos(), 1);
     }
   }
 
@@ -99,7 +129,12 @@ public final class RoundDriver implements Executor, AutoCloseable {
 
   private synchronized void endRound() {
     if (rounds.hasWork()) {
-      scheduleRound(rounds.intervalNanos());
+      asleep = !hadEvent && rounds.canSleep();
+      if (asleep) {
+        grid.scheduleAtStep(timerOfNextRound(), rounds.intervalNanos(), SLEEP_ROUNDS);
+      } else {
+        grid.schedule(timerOfNextRound(), rounds.intervalNanos());
+      }
     } else {
       cancelTimers();
       running = false;
@@ -107,14 +142,16 @@ public final class RoundDriver implements Executor, AutoCloseable {
     }
   }
 
-  private void scheduleRound(long delayNanos) {
+  private Runnable timerOfNextRound() {
     long round = nextRound;
-    grid.schedule(() -> unlessClosed(tasks::executeHere, () -> runRound(round)), delayNanos);
+    return () -> unlessClosed(tasks::executeHere, () -> runRound(round));
   }
 
   private void cancelTimers() {
     nextRound++;
     hastened = false;
+    asleep = false;
+    hadEvent = false;
   }
 
   /** Runs a step between two rounds. The caller bounds the number of its steps. */
@@ -160,6 +197,7 @@ public final class RoundDriver implements Executor, AutoCloseable {
   @Override
   public synchronized void close() {
     running = false;
+    asleep = false;
     tasks.close();
   }
 }

@@ -65,6 +65,13 @@ final class TimerGrid {
     slotAfter(delayNanos).tasks().add(task);
   }
 
+  /** Runs a task once, at the n-th multiple of a period from now. */
+  synchronized void scheduleAtStep(Runnable task, long periodNanos, int n) {
+    long nowNanos = clock.getAsLong() - originNanos;
+    long stepNanos = stretch(periodNanos);
+    slotAt(nowNanos, (nowNanos / stepNanos + n) * stepNanos).tasks().add(task);
+  }
+
   private Slot slotAfter(long delayNanos) {
     long nowNanos = clock.getAsLong() - originNanos;
     long stepNanos = stretch(delayNanos % SECOND_NANOS == 0 ? SECOND_NANOS : delayNanos);
@@ -72,6 +79,10 @@ final class TimerGrid {
         delayNanos == 0
             ? nowNanos
             : (nowNanos + stretch(delayNanos) + stepNanos / 2) / stepNanos * stepNanos;
+    return slotAt(nowNanos, dueNanos);
+  }
+
+  private Slot slotAt(long nowNanos, long dueNanos) {
     Slot slot = slots.get(dueNanos);
     if (slot == null) {
       slot = new Slot(new ConcurrentLinkedQueue<>(), new ArrayList<>());

@@ -193,6 +193,7 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
               .toList());
     }
     advertise();
+    onUse.run();
     return status(engine);
   }
 
@@ -216,6 +217,7 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
         }
       }
       advertise();
+      onUse.run();
     }
   }
 
@@ -465,7 +467,9 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     return conflicts.chosenHolders(model);
   }
 
-  /** Sets the callback for the first request after a pause, which needs a tick soon. */
+  /**
+   * Sets the callback for a new engine and the first request after a pause, which need a tick soon.
+   */
   public void onUse(Runnable callback) {
     onUse = callback;
   }
@@ -480,9 +484,14 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
             && ports.gpus().get().stream().anyMatch(gpu -> gpu.busyPercent() > 0));
   }
 
+  /** True if there is no engine and no GPU, so that {@link #tick} only follows the membership. */
+  public boolean isUnused() {
+    return engines.isEmpty() && started.isEmpty() && !usedBefore && ports.gpus().get().isEmpty();
+  }
+
   /**
-   * Starts due probes and updates the advertisement. Call it every second, and soon after the
-   * membership has changed.
+   * Starts due probes and updates the advertisement. Call it every second unless {@link #isUnused},
+   * and soon after the membership has changed.
    */
   public void tick() {
     usedBefore = used;

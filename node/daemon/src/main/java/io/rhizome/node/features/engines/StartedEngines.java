@@ -72,6 +72,10 @@ final class StartedEngines {
     return byInstance.values().stream().anyMatch(started -> started.engine().running() > 0);
   }
 
+  boolean isEmpty() {
+    return byInstance.isEmpty();
+  }
+
   /** Frees the slots of stalled requests, and forgets the processes that have ended. */
   void tick() {
     byInstance.values().forEach(started -> started.engine().tickQueues());

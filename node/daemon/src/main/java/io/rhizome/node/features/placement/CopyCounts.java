@@ -110,6 +110,16 @@ final class CopyCounts {
     }
   }
 
+  /** True unless a shortage is about to become a problem. */
+  synchronized boolean canSleep() {
+    return shortFor.values().stream().allMatch(counts -> counts >= PATIENCE);
+  }
+
+  /** Lets the next round count. */
+  void onSlept() {
+    round = 0;
+  }
+
   /** Drops all counts, once policy has no Placement. */
   void clear() {
     publish(List.of());

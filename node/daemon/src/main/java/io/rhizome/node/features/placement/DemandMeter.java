@@ -29,6 +29,8 @@ final class DemandMeter {
   /** The versions whose jobs must run at this site. */
   private volatile List<VersionKey> jobs = List.of();
 
+  private volatile Runnable onActivity = () -> {};
+
   private record Totals(long runs, long nanos) {}
 
   DemandMeter(Serving serving, long nowNanos) {
@@ -40,11 +42,27 @@ final class DemandMeter {
 
   /** Begins or ends counting requests. */
   void setCounting(boolean counting) {
-    serving.counters().observeEntries(counting ? this::count : null);
+    serving.counters().observeStarts(counting ? this::onStarted : null);
+  }
+
+  /** Sets the listener for requests and for changes of the jobs. It must not block. */
+  void onActivity(Runnable listener) {
+    onActivity = listener;
+  }
+
+  private void onStarted(Request request) {
+    if (request.isEntering()) {
+      count(request);
+    }
+    onActivity.run();
   }
 
   void setJobs(List<VersionKey> needed) {
+    List<VersionKey> before = jobs;
     jobs = needed.stream().limit(PlacementMessages.MAX_JOBS).toList();
+    if (!jobs.equals(before)) {
+      onActivity.run();
+    }
   }
 
   List<VersionKey> jobs() {
@@ -64,6 +82,11 @@ final class DemandMeter {
             && !serving.holders(key.model()).all(key.version()).isEmpty())) {
       entered.merge(key, 1.0, Double::sum);
     }
+  }
+
+  /** Notes that there were no requests from the last update until then. */
+  void skipTo(long nanos) {
+    List.of(demand, busySeconds, runs).forEach(rates -> rates.update(nanos, Map.of()));
   }
 
   void update(long nowNanos) {

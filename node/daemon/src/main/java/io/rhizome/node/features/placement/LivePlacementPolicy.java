@@ -31,7 +31,12 @@ import org.slf4j.LoggerFactory;
 public final class LivePlacementPolicy implements PlacementPolicy, Failover {
   private static final Logger log = LoggerFactory.getLogger(LivePlacementPolicy.class);
   private static final Set<String> KINDS =
-      Set.of(Kind.PLACEMENT.text(), Kind.MODEL.text(), Kind.ROUTE.text());
+      Set.of(
+          Kind.PLACEMENT.text(),
+          Kind.MODEL.text(),
+          Kind.ROUTE.text(),
+          Kind.SITE.text(),
+          Kind.ROLLOUT.text());
 
   private final PolicyStore store;
   private final Routing routing;
@@ -84,6 +89,11 @@ public final class LivePlacementPolicy implements PlacementPolicy, Failover {
 
   boolean hasDocuments() {
     return hasDocuments;
+  }
+
+  /** True if rules may change without a new document, as a rollout advances. */
+  boolean hasRollouts() {
+    return !store.snapshot().list(Kind.ROLLOUT.text()).isEmpty();
   }
 
   boolean isEnforcing() {

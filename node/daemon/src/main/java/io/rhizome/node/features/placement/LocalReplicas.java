@@ -160,6 +160,11 @@ public final class LocalReplicas {
         .withJobs(meter.jobs());
   }
 
+  /** Ages the last reading of the resources. */
+  void skipRounds(int skipped) {
+    reusesLeft -= skipped;
+  }
+
   private NodeResources readResources(long evictableBytes, boolean resting) {
     if (!resting || --reusesLeft <= 0) {
       resources = facts.resources(evictableBytes);

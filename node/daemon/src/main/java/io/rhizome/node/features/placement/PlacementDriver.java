@@ -69,6 +69,7 @@ public final class PlacementDriver implements AutoCloseable {
     thread = runtime.rounds("placement", new PlacementRounds());
     agent = new PlacementAgent(view, policy, this::send, runner);
     owner = new ShardOwner(view, policy);
+    replicas.meter.onActivity(thread::onEvent);
   }
 
   /** Takes part in placement. Call it after the node has loaded the models of its last run. */
@@ -81,6 +82,11 @@ public final class PlacementDriver implements AutoCloseable {
   public void onPolicyChange() {
     policyChanged = true;
     thread.wake();
+    thread.onEvent();
+  }
+
+  void onMembershipChange() {
+    thread.onEvent();
   }
 
   private void send(PlacementAgent.Call call) {
@@ -110,7 +116,13 @@ public final class PlacementDriver implements AutoCloseable {
   CompletableFuture<ShardOwner.Answer> onReport(
       NodeId from, Shards shards, NodeReport report, ReportTerm term) {
     return thread.isRunning() && policy.isEnforcing()
-        ? thread.submit(() -> owner.onReport(runtime.nanos(), from, shards, report, term))
+        ? thread.submit(
+            () -> {
+              if (!from.equals(view.membership().self())) {
+                thread.onEvent();
+              }
+              return owner.onReport(runtime.nanos(), from, shards, report, term);
+            })
         : CompletableFuture.failedFuture(
             new IllegalStateException("this node enforces no Placement"));
   }
@@ -120,6 +132,7 @@ public final class PlacementDriver implements AutoCloseable {
     return thread.submit(
         () -> {
           agent.onReportWanted(owner);
+          thread.onEvent();
           return owner;
         });
   }
@@ -154,6 +167,9 @@ public final class PlacementDriver implements AutoCloseable {
   }
 
   private final class PlacementRounds implements RoundDriver.Rounds {
+    private boolean canSleep;
+    private long lastNanos;
+
     @Override
     public boolean hasWork() {
       return started && policy.hasDocuments();
@@ -161,7 +177,12 @@ public final class PlacementDriver implements AutoCloseable {
 
     @Override
     public void runRound() {
-      replicas.meter.update(runtime.nanos());
+      if (canSleep) {
+        canSleep = false;
+        countSkippedRounds();
+      }
+      lastNanos = runtime.nanos();
+      replicas.meter.update(lastNanos);
       if (progressed) {
         progressed = false;
         runner.onProgress();
@@ -175,6 +196,30 @@ public final class PlacementDriver implements AutoCloseable {
         agent.onRound(runtime.nanos());
       }
       counts.onRound();
+      canSleep =
+          (agent.canSleep() || !policy.isEnforcing())
+              && !policy.hasRollouts()
+              && owner.canSleep()
+              && counts.canSleep();
+    }
+
+    private void countSkippedRounds() {
+      long roundNanos = intervalNanos();
+      long passed = (runtime.nanos() - lastNanos + roundNanos / 2) / roundNanos;
+      // Any more than a sleep is a pause of the process.
+      int skipped = (int) Math.min(passed - 1, RoundDriver.SLEEP_ROUNDS);
+      if (skipped > 0) {
+        agent.skipRounds(skipped);
+        owner.skipRounds(skipped);
+        replicas.skipRounds(skipped);
+        replicas.meter.skipTo(lastNanos + skipped * roundNanos);
+        counts.onSlept();
+      }
+    }
+
+    @Override
+    public boolean canSleep() {
+      return canSleep;
     }
 
     @Override

@@ -77,6 +77,7 @@ public final class PlacementFeature implements Feature {
             .add(
                 new PlacementDriver(
                     facts, rules, replicas, peers, counts, node.events(), node.runtime()));
+    node.membership().onChange(view -> driver.onMembershipChange());
     jobCopies = new JobCopies(facts, rules, driver, replicas.meter);
     service =
         new PlacementService(

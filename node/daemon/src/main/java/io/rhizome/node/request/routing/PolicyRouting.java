@@ -201,6 +201,11 @@ public final class PolicyRouting implements Routing {
     return rules.engineRouters();
   }
 
+  /** True if a plug-in has added a router. */
+  public boolean hasCustomRouters() {
+    return routers.hasCustom();
+  }
+
   @Override
   public RouteRules rules(Request request) {
     RouteRules all = RouteRules.NONE;

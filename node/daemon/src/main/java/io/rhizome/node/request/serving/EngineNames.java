@@ -20,6 +20,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,7 @@ public final class EngineNames {
   private final AbsentHolders absent;
   private final Map<Advertisement, List<String>> known = new ConcurrentHashMap<>();
   private final Queue<Advertisement> unknown = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger runningQueries = new AtomicInteger();
   private volatile Set<Advertisement> present = Set.of();
   private long seenVersion = -1;
 
@@ -118,9 +120,15 @@ public final class EngineNames {
       if (next.node().equals(members.self())) {
         known.replace(next, local(next.model()));
       } else if (known.containsKey(next)) {
+        runningQueries.incrementAndGet();
         forwarder.probeLoad(next.node(), next.model(), "", new Query(next));
       }
     }
+  }
+
+  /** True while a query is under way, which a tick repeats if it fails. */
+  public boolean awaitsAnswers() {
+    return runningQueries.get() > 0;
   }
 
   /** True if queries wait for the next tick. */
@@ -159,11 +167,14 @@ public final class EngineNames {
     }
 
     @Override
-    public void onLoad(Load load, HopReport.@Nullable Payload payload) {}
+    public void onLoad(Load load, HopReport.@Nullable Payload payload) {
+      runningQueries.decrementAndGet();
+    }
 
     @Override
     public void onNoResponse(String why) {
       unknown.add(asked);
+      runningQueries.decrementAndGet();
     }
   }
 }

@@ -117,7 +117,9 @@ final class LoadProbes {
           @Override
           public void onNoResponse(String why) {
             log.debug("{} did not answer the load probe: {}", view.nameOf(peer), why);
-            boolean unused = peers.onFailure(clock.getAsLong(), peer, false);
+            if (peers.onFailure(clock.getAsLong(), peer, false)) {
+              onUnreachable.accept(peer);
+            }
             question.done().run();
           }
         });

@@ -472,8 +472,8 @@ public final class Serving {
   }
 
   /**
-   * Updates the load domains and probes ejected peers. Call it every second, and soon after the
-   * membership has changed or a peer was unreachable.
+   * Updates the load domains and probes ejected peers. Call it every second while it has work or a
+   * custom router, and soon after the membership has changed or a peer was unreachable.
    */
   public void tick() {
     domains.tick(membership.get());

@@ -19,6 +19,10 @@ class RoundDriverTest {
   private final BlockingQueue<Boolean> changes = new LinkedBlockingQueue<>();
   private final RoundDriver driver = NodeRuntime.system().rounds("test", new FailingRounds());
 
+  private final SteppedTimers timers = new SteppedTimers();
+  private final List<Long> millis = new ArrayList<>();
+  private Runnable duringRound = () -> {};
+
   @AfterEach
   void close() {
     driver.close();
@@ -54,9 +58,54 @@ class RoundDriverTest {
 
   @Test
   void hastensOneRoundForABurstOfEventsAndThenKeepsItsInterval() {
-    SteppedTimers timers = new SteppedTimers();
-    List<Long> millis = new ArrayList<>();
-    RoundDriver.Rounds everyFiveSeconds =
+    RoundDriver stepped = everyFiveSeconds(false);
+    stepped.wake();
+    timers.advance(Duration.ofSeconds(2));
+
+    stepped.hasten();
+    stepped.hasten();
+    timers.advance(Duration.ofSeconds(6));
+
+    assertThat(millis).containsExactly(0L, 2_135L, 7_035L);
+  }
+
+  @Test
+  void sleepsForTenIntervals() {
+    everyFiveSeconds(true).wake();
+
+    timers.advance(Duration.ofSeconds(101));
+
+    assertThat(millis).containsExactly(0L, 50_250L, 100_500L);
+  }
+
+  @Test
+  void runsAfterAnEventWhenItWouldHaveWithoutSleep() {
+    RoundDriver stepped = everyFiveSeconds(true);
+    stepped.wake();
+    timers.advance(Duration.ofSeconds(13));
+
+    for (int second = 0; second < 5; second++) {
+      stepped.onEvent();
+      timers.advance(Duration.ofSeconds(1));
+    }
+    timers.advance(Duration.ofSeconds(40));
+
+    assertThat(millis).containsExactly(0L, 15_075L, 20_100L);
+  }
+
+  @Test
+  void staysAwakeAfterAnEventDuringARound() {
+    RoundDriver stepped = everyFiveSeconds(true);
+    duringRound = stepped::onEvent;
+    stepped.wake();
+
+    timers.advance(Duration.ofSeconds(6));
+
+    assertThat(millis).containsExactly(0L, 5_025L);
+  }
+
+  private RoundDriver everyFiveSeconds(boolean canSleep) {
+    RoundDriver.Rounds rounds =
         new RoundDriver.Rounds() {
           @Override
           public boolean hasWork() {
@@ -66,27 +115,21 @@ class RoundDriverTest {
           @Override
           public void runRound() {
             millis.add(timers.now() / 1_000_000);
+            duringRound.run();
           }
 
           @Override
           public long intervalNanos() {
             return SECONDS.toNanos(5);
           }
+
+          @Override
+          public boolean canSleep() {
+            return canSleep;
+          }
         };
-    RoundDriver stepped =
-        new RoundDriver(
-            "test",
-            everyFiveSeconds,
-            new TimerGrid(timers::now, timers, Runnable::run),
-            Runnable::run);
-    stepped.wake();
-    timers.advance(Duration.ofSeconds(2));
-
-    stepped.hasten();
-    stepped.hasten();
-    timers.advance(Duration.ofSeconds(6));
-
-    assertThat(millis).containsExactly(0L, 2_135L, 7_035L);
+    return new RoundDriver(
+        "test", rounds, new TimerGrid(timers::now, timers, Runnable::run), Runnable::run);
   }
 
   @Test

@@ -41,6 +41,7 @@ final class DialBackCheck {
   private @Nullable Question answered;
   private @Nullable Endpoint address;
   private boolean unreachable;
+  private boolean pausing;
   private long pauseNanos = MIN_PAUSE_NANOS;
   private long nextNanos;
 
@@ -55,6 +56,11 @@ final class DialBackCheck {
   /** True if the latest peer that tried could not connect. */
   boolean isUnreachable() {
     return unreachable;
+  }
+
+  /** True if time alone makes no question due. */
+  boolean isSettled() {
+    return pending == null && !pausing;
   }
 
   /** Returns the peer to ask now, or null. The caller must report the outcome. */
@@ -73,7 +79,8 @@ final class DialBackCheck {
     boolean settled = last != null && !unreachable && last.incarnation() == self.incarnation();
     boolean confirmed = settled && last != null && last.otherSite();
     long starts = hashOfStarts(view);
-    if (nowNanos - nextNanos < 0 || (confirmed && last != null && last.starts() == starts)) {
+    pausing = nowNanos - nextNanos < 0;
+    if (pausing || (confirmed && last != null && last.starts() == starts)) {
       return null;
     }
     Member peer = choose(view, self, id -> !confirmed || !metered.test(id));
@@ -136,6 +143,7 @@ final class DialBackCheck {
 
   private void pause(long nowNanos) {
     pending = null;
+    pausing = true;
     nextNanos = nowNanos + pauseNanos;
     growPause();
   }

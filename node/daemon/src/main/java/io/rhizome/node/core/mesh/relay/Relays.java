@@ -11,6 +11,7 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.mesh.v1.DialBackRequest;
 import io.rhizome.mesh.v1.RelayServiceGrpc;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.base.runtime.ShutdownSequence;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.mesh.Circuits;
@@ -65,6 +66,7 @@ public final class Relays implements AutoCloseable {
   private final Circuits circuits;
   private final DialBackCheck check;
   private final ShutdownSequence ticks = new ShutdownSequence();
+  private volatile Runnable onChange = () -> {};
   private RelayAdvice advice = RelayAdvice.NONE;
   private List<NodeId> logged = List.of();
 
@@ -102,20 +104,16 @@ public final class Relays implements AutoCloseable {
       Executor blocking,
       BiPredicate<Member, Member> mayCarry) {
     serve(server, blocking);
-    Runnable tick = () -> tick(gossip, mayCarry);
-    ticks.add(
-        loops
-            .runtime()
-            .every(
-                TICK,
-                () -> {
-                  tick.run();
-                  // A lost stream to a relay cuts this node off, so it looks twice as often.
-                  if (needsRelays()) {
-                    loops.runtime().delayed(TICK.dividedBy(2)).execute(tick);
-                  }
-                }));
+    RoundDriver driver =
+        ticks.add(loops.runtime().rounds("relays", new Ticks(() -> tick(gossip, mayCarry))));
+    onChange = driver::onEvent;
+    driver.wake();
     channels.startReviews();
+  }
+
+  /** Ends a sleep, since this node may have to find out again whether peers can reach it. */
+  public void onMembershipChange() {
+    onChange.run();
   }
 
   /** Starts the part that needs no gossip. */
@@ -185,6 +183,39 @@ public final class Relays implements AutoCloseable {
 
   private synchronized boolean needsRelays() {
     return !advice.equals(RelayAdvice.NONE) || !logged.isEmpty();
+  }
+
+  private synchronized boolean isSettled() {
+    return !needsRelays() && check.isSettled();
+  }
+
+  private final class Ticks implements RoundDriver.Rounds {
+    private final Runnable tick;
+
+    Ticks(Runnable tick) {
+      this.tick = tick;
+    }
+
+    @Override
+    public boolean hasWork() {
+      return true;
+    }
+
+    @Override
+    public void runRound() {
+      tick.run();
+    }
+
+    /** A lost stream to a relay cuts this node off, so it looks twice as often. */
+    @Override
+    public long intervalNanos() {
+      return TICK.toNanos() / (needsRelays() ? 2 : 1);
+    }
+
+    @Override
+    public boolean canSleep() {
+      return isSettled();
+    }
   }
 
   private static Set<NodeId> members(MembershipView view, Predicate<Member> which) {

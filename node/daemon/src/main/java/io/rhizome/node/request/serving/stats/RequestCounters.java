@@ -46,7 +46,7 @@ public final class RequestCounters {
   private final TokenCounters tokens = new TokenCounters();
   private final ConcurrentMap<ModelKey, ModelCounters> models = new ConcurrentHashMap<>();
 
-  private volatile @Nullable Consumer<Request> entryObserver;
+  private volatile @Nullable Consumer<Request> startObserver;
 
   /** Identifies a model version by name and version counter. */
   public record ModelKey(String model, long version) implements Comparable<ModelKey> {
@@ -99,14 +99,14 @@ public final class RequestCounters {
     (fromClient ? fromClients : fromPeers).add(nanos);
   }
 
-  /** Sets the observer of requests that enter the mesh here; null for none. It must not block. */
-  public void observeEntries(@Nullable Consumer<Request> observer) {
-    entryObserver = observer;
+  /** Sets the observer of requests from clients and peers; null for none. It must not block. */
+  public void observeStarts(@Nullable Consumer<Request> observer) {
+    startObserver = observer;
   }
 
   public void addStarted(Request request) {
-    Consumer<Request> observer = entryObserver;
-    if (observer != null && request.isEntering()) {
+    Consumer<Request> observer = startObserver;
+    if (observer != null) {
       observer.accept(request);
     }
   }

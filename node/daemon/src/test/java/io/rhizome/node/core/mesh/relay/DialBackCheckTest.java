@@ -33,6 +33,17 @@ class DialBackCheckTest {
   }
 
   @Test
+  void isSettledOnlyOnceItsQuestionAndThePauseAfterItHaveEnded() {
+    assertThat(check.onTick(0, view(self, remote))).isEqualTo(id(2));
+    assertThat(check.isSettled()).isFalse();
+    check.onAnswer(0, true);
+    assertThat(check.isSettled()).isFalse();
+
+    assertThat(check.onTick(DAY, view(self, remote))).isNull();
+    assertThat(check.isSettled()).isTrue();
+  }
+
+  @Test
   void aNeighboursSuccessHoldsOnlyUntilAnotherSiteCanBeAsked() {
     assertThat(check.onTick(0, view(self, neighbour))).isEqualTo(id(1));
     check.onAnswer(0, true);
