@@ -14,7 +14,7 @@ import java.util.List;
  * @param nodes the number of nodes, each a holder and an entry node
  * @param workers the number of workers per node
  * @param serviceMillis the mean of the exponential execution time, which each request carries
- * @param heatSeconds the initial warm-up, at each of its load levels
+ * @param heatSeconds the initial warm-up, at the first load level
  * @param warmUpSeconds the warm-up at each load level
  * @param countedSeconds the measured time at each load level
  * @param simulations the number of simulation seeds, all with the same requests
@@ -29,9 +29,6 @@ record LivePlan(
     int simulations) {
   /** The load levels, in percent of the total capacity. */
   static final List<Integer> PERCENTS = List.of(70, 90);
-
-  /** The levels of the initial warm-up. The full load would starve cold JVMs of CPU. */
-  static final List<Integer> HEAT_PERCENTS = List.of(5, 10, 20, 30, 40, 55, 70);
 
   /** The maximum number of queued requests per node. */
   static final int QUEUE_CAPACITY = 256;
@@ -61,9 +58,9 @@ record LivePlan(
     return trial(percent, hopNanos, warmUpSeconds, countedSeconds);
   }
 
-  /** Returns a trial of the initial warm-up. */
-  Trial heat(int percent) {
-    return trial(percent, 0, heatSeconds, 0);
+  /** Returns the initial warm-up trial. */
+  Trial heat() {
+    return trial(PERCENTS.get(0), 0, heatSeconds, 0);
   }
 
   private Trial trial(int percent, long hopNanos, int warmUp, int counted) {

@@ -62,9 +62,7 @@ final class LiveRow {
       long hopNanos = mesh.hopNanos();
       readings.put("live_nodes", (double) plan.nodes());
       readings.put("live_hop_ms", hopNanos / NANOS_PER_MILLI);
-      for (int percent : LivePlan.HEAT_PERCENTS) {
-        RequestStatistics unused = load.run(plan.heat(percent), HEAT_SEED + seed + percent);
-      }
+      RequestStatistics unused = load.run(plan.heat(), HEAT_SEED + seed);
       for (int percent : LivePlan.PERCENTS) {
         compare(mesh, load, plan.trial(percent, hopNanos), percent);
       }
