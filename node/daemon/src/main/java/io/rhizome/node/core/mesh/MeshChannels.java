@@ -30,6 +30,7 @@ import java.net.NoRouteToHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -90,6 +91,10 @@ public final class MeshChannels implements AutoCloseable {
   private final ConcurrentMap<Key, PeerConnection> connections = new ConcurrentHashMap<>();
   private final ConcurrentMap<NodeId, SslContext> contexts = new ConcurrentHashMap<>();
   private final PathChecks checks;
+
+  /** The stalled connections that take no new calls. Their last calls still end with the peer. */
+  private final Set<PeerConnection> finishing = ConcurrentHashMap.newKeySet();
+
   private volatile @Nullable OwnRelay ownRelay;
   private volatile boolean closed;
 
@@ -213,6 +218,11 @@ public final class MeshChannels implements AutoCloseable {
   public void onMembershipChange(MembershipView view) {
     reviewAfter(FIRST_REVIEW);
     contexts.keySet().retainAll(view.members().keySet());
+    finishing.stream()
+        .filter(
+            connection ->
+                connection.fate(view, loops.runtime().nanos()) == PeerConnection.Fate.ABORT)
+        .forEach(connection -> connection.channel().shutdownNow());
     connections.forEach(
         (key, connection) -> {
           PeerConnection.Fate fate = connection.fate(view, loops.runtime().nanos());
@@ -269,7 +279,7 @@ public final class MeshChannels implements AutoCloseable {
             }
           }
         });
-    closeAbandoned(path -> isAvoided(view, path));
+    closeStalled(path -> isAvoided(view, path));
   }
 
   /** A relay that is not the first choice may still carry the calls that residency restricts. */
@@ -286,12 +296,14 @@ public final class MeshChannels implements AutoCloseable {
    * Lets the calls that return to a path open new connections. TCP doubles its pause after each
    * lost packet, so an old connection can stay silent for as long again as its link was down.
    */
-  private void closeAbandoned(Predicate<PeerPath> paths) {
+  private void closeStalled(Predicate<PeerPath> paths) {
+    finishing.removeIf(connection -> connection.channel().isTerminated());
     connections.forEach(
         (key, connection) -> {
-          if (connection.calls().isAbandoned()
+          if (connection.isStalled(loops.runtime().nanos())
               && paths.test(key.path())
               && connections.remove(key, connection)) {
+            finishing.add(connection);
             connection.channel().shutdown();
           }
         });
@@ -305,10 +317,13 @@ public final class MeshChannels implements AutoCloseable {
   }
 
   private void run(PathChecks.Check check) {
+    long beganNanos = loops.runtime().nanos();
     Consumer<Boolean> result =
-        works -> {
+        connected -> {
+          // The link may have healed after the check's last packet.
+          boolean works = connected || hasConnectedSince(check.path(), beganNanos);
           if (works) {
-            closeAbandoned(check.path()::equals);
+            closeStalled(check.path()::equals);
           }
           PathChecks.Check next = checks.onResult(loops.runtime().nanos(), check, works);
           if (next != null) {
@@ -330,6 +345,13 @@ public final class MeshChannels implements AutoCloseable {
       channel.shutdownNow(); // The event loops have shut down.
     }
     awaitConnected(channel, result);
+  }
+
+  private boolean hasConnectedSince(PeerPath path, long nanos) {
+    return connections.entrySet().stream()
+        .anyMatch(
+            entry ->
+                entry.getKey().path().equals(path) && entry.getValue().hasConnectedSince(nanos));
   }
 
   /**
@@ -532,5 +554,6 @@ public final class MeshChannels implements AutoCloseable {
     closed = true;
     connections.values().forEach(connection -> connection.channel().shutdownNow());
     connections.clear();
+    finishing.forEach(connection -> connection.channel().shutdownNow());
   }
 }

@@ -27,7 +27,7 @@ record PeerConnection(
   /** The minimum age at which a failing connection is replaced. */
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** Bytes within this time outweigh the suspicion of a relay. */
+  /** Bytes within this time outweigh the suspicion of a relay, and a call that was given up. */
   private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** What happens to a connection after a change of the membership, from mild to severe. */
@@ -48,6 +48,16 @@ record PeerConnection(
   boolean isStuck(long nowNanos) {
     return channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE
         && nowNanos - madeNanos > RETRY_NANOS;
+  }
+
+  /** True if it has been silent for a while, in which a call was given up. */
+  boolean isStalled(long nowNanos) {
+    return calls.isUnanswered() && nowNanos - calls.readNanos() > RECENT_NANOS;
+  }
+
+  /** True if it was made after that time, and is connected. */
+  boolean hasConnectedSince(long nanos) {
+    return madeNanos - nanos > 0 && channel.getState(false) == ConnectivityState.READY;
   }
 
   Fate fate(MembershipView view, long nowNanos) {

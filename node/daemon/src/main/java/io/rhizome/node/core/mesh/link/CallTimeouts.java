@@ -58,7 +58,7 @@ public final class CallTimeouts implements ClientInterceptor {
   private volatile long transferNanos;
   private volatile long readNanos;
 
-  /** True if no byte has arrived since the latest call began. */
+  /** True if no byte has arrived since a call was cancelled or timed out. */
   private volatile boolean unanswered;
 
   /** Confined to the channel's event loop, as is {@link #uploadEndNanos}. */
@@ -95,9 +95,9 @@ public final class CallTimeouts implements ClientInterceptor {
     return standingCalls.get() > 0 ? Liveness.Use.STREAM : Liveness.Use.IDLE;
   }
 
-  /** True if all calls have ended, and the latest without a byte from the peer. */
-  public boolean isAbandoned() {
-    return unanswered && use() == Liveness.Use.IDLE;
+  /** True if no byte has arrived since a call was given up. */
+  public boolean isUnanswered() {
+    return unanswered;
   }
 
   /** Notes that the channel has a new connection. */
@@ -214,7 +214,6 @@ public final class CallTimeouts implements ClientInterceptor {
     @Override
     public void start(Listener<R> listener, Metadata headers) {
       open.incrementAndGet();
-      unanswered = true;
       super.start(
           new SimpleForwardingClientCallListener<>(listener) {
             @Override
@@ -225,6 +224,10 @@ public final class CallTimeouts implements ClientInterceptor {
 
             @Override
             public void onClose(Status status, Metadata trailers) {
+              if (status.getCode() == Status.Code.CANCELLED
+                  || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+                unanswered = true;
+              }
               open.decrementAndGet();
               super.onClose(explain(watchdog == null ? status : watchdog.end(status)), trailers);
             }

@@ -97,14 +97,14 @@ final class CallTimeoutsTest {
   }
 
   @Test
-  void isAbandonedFromTheEndOfAnUnansweredCallUntilAByteArrives() throws Exception {
-    assertThat(timeouts.isAbandoned()).isFalse();
+  void isUnansweredFromATimeOutUntilAByteArrives() throws Exception {
+    assertThat(timeouts.isUnanswered()).isFalse();
 
-    secondsUntilFailure(() -> assertThat(timeouts.isAbandoned()).isFalse());
-    assertThat(timeouts.isAbandoned()).isTrue();
+    secondsUntilFailure(this::receiveHeartbeat);
+    assertThat(timeouts.isUnanswered()).isTrue();
 
     receiveHeartbeat();
-    assertThat(timeouts.isAbandoned()).isFalse();
+    assertThat(timeouts.isUnanswered()).isFalse();
   }
 
   @Test

@@ -475,12 +475,17 @@ class RelaysTest {
       var call = caller.call(second.id, Lane.CONTROL, PeerCalls.within(Duration.ofMillis(1)));
       assertThatThrownBy(call::get).isInstanceOf(ExecutionException.class);
       assertThat(direct.isShutdown()).isFalse();
+      var running = caller.call(second.id, Lane.CONTROL, ONCE);
 
       members.put(first.id, RelayViews.member(first.id, "first", first.server.localAddress()));
       members.put(second.id, RelayViews.via(peer, first.id));
       caller.channels.startReviews();
 
       await(direct::isShutdown);
+
+      members.remove(second.id);
+      caller.channels.onMembershipChange(caller.view());
+      assertThatThrownBy(running::get).hasMessageContaining("UNAVAILABLE");
     }
   }
 
