@@ -31,7 +31,6 @@ import io.rhizome.node.core.mesh.Circuits;
 import io.rhizome.node.core.mesh.Lane;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.MeshServer;
-import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.RelayRule;
 import io.rhizome.node.core.mesh.RelayTicket;
@@ -63,7 +62,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -472,8 +470,8 @@ class RelaysTest {
       members.keySet().retainAll(List.of(caller.id));
       members.put(second.id, peer);
       var direct = Objects.requireNonNull(caller.channels.to(second.id));
-      var call = caller.call(second.id, Lane.CONTROL, PeerCalls.within(Duration.ofMillis(1)));
-      assertThatThrownBy(call::get).isInstanceOf(ExecutionException.class);
+      var call = caller.call(second.id, Lane.CONTROL, ONCE.withDeadlineAfter(Duration.ofMillis(1)));
+      assertThatThrownBy(call::get).hasMessageContaining("DEADLINE_EXCEEDED");
       assertThat(direct.isShutdown()).isFalse();
       var running = caller.call(second.id, Lane.CONTROL, ONCE);
 
@@ -485,7 +483,7 @@ class RelaysTest {
 
       members.remove(second.id);
       caller.channels.onMembershipChange(caller.view());
-      assertThatThrownBy(running::get).hasMessageContaining("UNAVAILABLE");
+      assertThatThrownBy(running::get).hasMessageContaining("or restarted");
     }
   }
 
