@@ -122,13 +122,14 @@ class EngineRegistryTest {
     engines.onUse(calls::incrementAndGet);
     assertThat(engines.isBusy()).isFalse();
     engines.attach(engine("first").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+    assertThat(calls).as("a new engine ends the sleep").hasValue(1);
 
     ask(engines, "a");
     engines.tick();
     assertThat(engines.isBusy()).isTrue();
     ask(engines, "b");
 
-    assertThat(calls).hasValue(1);
+    assertThat(calls).hasValue(2);
     await()
         .until(
             () -> {
