@@ -6,7 +6,7 @@
 
   <groupId>io.rhizome</groupId>
   <artifactId>rhizome</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>${revision}</version>
   <packaging>pom</packaging>
   <name>Rhizome</name>
   <description>A peer-to-peer mesh for AI inference</description>
@@ -29,6 +29,8 @@
   </modules>
 
   <properties>
+    <!-- The version of Rhizome. The program, the scripts and the packages take it from here. -->
+    <revision>0.5.0-SNAPSHOT</revision>
     <classes.directory>classes</classes.directory>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -563,6 +565,25 @@
           <argLine>${test.jvm.quick} ${test.jvm.flags}</argLine>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
+      </plugin>
+      <plugin>
+        <!-- Writes the revision into the poms that `mvn install` publishes. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>1.8.0</version>
+        <configuration>
+          <flattenMode>resolveCiFriendliesOnly</flattenMode>
+          <updatePomFile>true</updatePomFile>
+          <outputDirectory>${project.build.directory}</outputDirectory>
+        </configuration>
+        <executions>
+          <execution>
+            <phase>verify</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.rhizome</groupId>
     <artifactId>rhizome</artifactId>
-    <version>0.4.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>rhizome-simulator</artifactId>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.rhizome</groupId>
     <artifactId>rhizome-node</artifactId>
-    <version>0.4.0-SNAPSHOT</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>rhizome-node-policy</artifactId>

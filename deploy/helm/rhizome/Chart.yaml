@@ -3,6 +3,7 @@ apiVersion: v2
 name: rhizome
 description: Nodes of Rhizome, a peer-to-peer mesh for AI inference
 type: application
-version: 0.4.0
-appVersion: 0.4.0
+# Helm reads no other file, so these repeat the revision of pom.xml. VersionTest compares them.
+version: 0.5.0
+appVersion: 0.5.0
 kubeVersion: ">=1.27.0-0"
