@@ -33,8 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>{@code RHIZOME_REAL_ENGINES} names a directory that {@code .ci/install-engines} filled, and
  * {@code RHIZOME_OPENAI_PYTHON} a Python with the package {@code openai}. Without them the test is
- * skipped, and says so. It builds the archive, unless {@code RHIZOME_PACKAGES} names a directory
- * that {@code deploy/package} wrote.
+ * skipped, and says so. It takes the archive that {@code deploy/install} names, unless {@code
+ * RHIZOME_PACKAGES} names a directory that {@code deploy/package} wrote.
  */
 @EnabledIfSystemProperty(
     named = "rhizome.nightly",
@@ -88,27 +88,36 @@ final class HomeIT {
 
   private Path archive() throws IOException, InterruptedException {
     String built = System.getenv("RHIZOME_PACKAGES");
-    Path packages = built == null ? dir.resolve("packages") : Path.of(built).toAbsolutePath();
     if (built == null) {
-      Command.run(
-              checkout.root(),
-              LIMIT.multipliedBy(2),
-              List.of(
-                  "env",
-                  "MAVEN_REPOSITORY=" + System.getProperty("maven.repository", ""),
-                  "deploy/package",
-                  "--local",
-                  "--from",
-                  checkout.distribution().toString(),
-                  "--out",
-                  packages.toString()))
-          .orThrow();
+      return installFromCheckout();
     }
+    Path packages = Path.of(built).toAbsolutePath();
     String platform = System.getProperty("os.arch").replace("amd64", "x86_64");
     try (var found =
         Files.newDirectoryStream(packages, "rhizome-[0-9]*-linux-" + platform + ".tar.gz")) {
       return found.iterator().next();
     }
+  }
+
+  /** Returns the archive for other machines, which is the last line that the command prints. */
+  private Path installFromCheckout() throws IOException, InterruptedException {
+    Path home = dir.resolve("builder");
+    List<String> command =
+        List.of(
+            "env",
+            "HOME=" + home,
+            "MAVEN_REPOSITORY=" + System.getProperty("maven.repository", ""),
+            "deploy/install",
+            "--from",
+            checkout.distribution().toString());
+    List<String> printed =
+        Command.run(checkout.root(), LIMIT.multipliedBy(2), command)
+            .orThrow()
+            .out()
+            .lines()
+            .toList();
+    assertThat(home.resolve(".local/bin/rhizome")).isExecutable();
+    return Path.of(printed.get(printed.size() - 1).strip());
   }
 
   @AfterEach
