@@ -46,7 +46,7 @@ final class FirstStepsIT {
   /** The commands of the two pages that this test cannot run, and why. It runs all others. */
   private static final Map<String, String> NOT_RUN =
       Map.of(
-          "deploy/package --local", "It starts Maven. HomeIT runs it on the built distribution.",
+          "deploy/install", "It starts Maven. HomeIT runs it on the built distribution.",
           "deploy/demo", "It takes a minute and may start Maven. .ci/run runs it after the tests.",
           "mvn -B -ntp verify", "It is the build that runs this test.",
           "mvn -B -ntp -Pproduct package",

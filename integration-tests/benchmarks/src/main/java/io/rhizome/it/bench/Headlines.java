@@ -1,95 +1,106 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
+import java.math.BigDecimal;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Generates the README's figures from the result files. A headline appears if all its figures were
- * measured, whether they are good or not.
+ * Generates the README's table of figures from the result files. Each row shows one figure beside
+ * its threshold. It appears if that figure was measured, whether it is good or not.
  */
 final class Headlines {
-  /** Matches {@code {FIGURE:DECIMALS}}. */
-  private static final Pattern PLACEHOLDER = Pattern.compile("\\{(\\w+):(\\d)}");
+  private static final String HEADER = "| figure | measured | aim |\n|---|---|---|\n";
+  private static final Pattern DECIMAL = Pattern.compile("\\d+\\.\\d+");
 
   private static final List<Headline> ALL =
       List.of(
           new Headline(
-              "idle",
-              "An idle node",
-              "of three, with a small model, takes {rss_mb:0} MiB and {cpu_percent:1}% of a core. It has"
-                  + " {threads:0} threads, which wake {wakes_per_s:0} times a second."),
-          new Headline(
-              "stream",
-              "As a gateway,",
-              "a node passes {rival_rps_ratio:2} times the requests a second of the better of SMG and"
-                  + " vllm-router, and needs {rival_token_cpu_ratio:2} times its CPU for a token."),
-          new Headline(
-              "stream",
-              "A hop",
-              "through a second node adds {ttft_added_ms:1} ms to a chat's first token, and keeps"
-                  + " {token_rate_ratio:2} of the token rate, with mock engines."),
-          new Headline(
               "faults",
-              "A crash",
-              "of one of a model's two nodes under load pauses the answers for at most"
-                  + " {gap_kill_ms:0} ms. Over all kinds of fault, {failed:0} requests fail."),
-          new Headline(
-              "comeback",
-              "A node comes back",
-              "after ten kinds of change while it was off, such as a full disk or damaged files. It"
-                  + " serves within {worst_s:0} s of being ready, and {failed:0} of the ten fail."),
+              "gap_kill_ms",
+              "Longest pause in answers",
+              "when one of a model's two nodes is killed under load",
+              " ms"),
           new Headline(
               "swarm",
-              "A model",
-              "reaches five nodes at three emulated sites in {torrent_ratio:2} of BitTorrent's time,"
-                  + " and enters each site {site_copies:2} times."),
+              "torrent_ratio",
+              "Time to copy a model",
+              "to five nodes at three emulated sites, relative to BitTorrent",
+              "×"),
+          new Headline(
+              "stream",
+              "rival_rps_ratio",
+              "Chats a second",
+              "through a warm node to a mock engine, relative to the better of SMG and vllm-router",
+              "×"),
+          new Headline(
+              "stream",
+              "rival_token_cpu_ratio",
+              "CPU time for a token",
+              "in that node, relative to the better of SMG and vllm-router",
+              "×"),
+          new Headline(
+              "hop",
+              "p50_added_ratio",
+              "Median latency that a second node adds",
+              "to a small request, relative to a plain gRPC proxy",
+              "×"),
           new Headline(
               "jobs",
-              "A job",
-              "ends with {results:0} results after all nodes were killed in its middle. Over all kinds"
-                  + " of fault, {lost:0} results are lost and {duplicates:0} repeated."));
+              "lost",
+              "Results that batch jobs lose",
+              "under the benchmark's crashes, partitions and full disks",
+              ""),
+          new Headline(
+              "start",
+              "rss_mb",
+              "Memory of a node",
+              "that has just started, without a model",
+              " MiB"));
 
   private Headlines() {}
 
-  /** A list item whose bold start links to its benchmark. */
-  private record Headline(String benchmark, String start, String rest) {
-    Optional<String> render(ResultFile result) {
-      List<Optional<Figure>> figures =
-          PLACEHOLDER
-              .matcher(rest)
-              .results()
-              .map(found -> result.measured(found.group(1)))
-              .toList();
-      if (figures.stream().anyMatch(Optional::isEmpty)) {
-        return Optional.empty();
-      }
-      boolean met = figures.stream().flatMap(Optional::stream).allMatch(Figure::meetsThresholds);
-      return Optional.of(
-          "- **[%s](docs/design/benchmarks.md#%s)** %s%s\n"
-              .formatted(
-                  start,
-                  benchmark,
-                  PLACEHOLDER.matcher(rest).replaceAll(found -> number(result, found)),
-                  met ? "" : " This misses at least one limit."));
+  /**
+   * A row of the table.
+   *
+   * @param subject what the figure measures, as the text of the link to its benchmark
+   * @param conditions the scenario, and the rival if there is one
+   * @param unit follows both the value and the threshold
+   */
+  private record Headline(
+      String benchmark, String figure, String subject, String conditions, String unit) {
+    Optional<String> render(Map<String, ResultFile> results) {
+      return results.getOrDefault(benchmark, ResultFile.NONE).measured(figure).map(this::row);
     }
 
-    private static String number(ResultFile result, MatchResult placeholder) {
-      double value = result.measured(placeholder.group(1)).orElseThrow().value();
-      return String.format(Locale.ROOT, "%,." + placeholder.group(2) + "f", value);
+    private String row(Figure measured) {
+      String verdict = measured.meetsThresholds() ? measured.shortfall().orElse("") : "missed";
+      return "| [%s](%s#%s) %s | %s | %s%s |\n"
+          .formatted(
+              subject,
+              GeneratedFiles.PAGE,
+              benchmark,
+              conditions,
+              withoutTrailingZeros(measured.text()) + unit,
+              withoutTrailingZeros(measured.thresholdText()) + unit,
+              verdict.isEmpty() ? "" : ": **" + verdict + "**");
     }
   }
 
-  /** Returns the headlines as a Markdown list. */
+  /** Returns the headlines as a Markdown table, or nothing if none was measured. */
   static String render(Map<String, ResultFile> results) {
-    return ALL.stream()
-        .flatMap(
-            each -> each.render(results.getOrDefault(each.benchmark, ResultFile.NONE)).stream())
-        .collect(Collectors.joining());
+    String rows =
+        ALL.stream().flatMap(each -> each.render(results).stream()).collect(Collectors.joining());
+    return rows.isEmpty() ? "" : HEADER + rows;
+  }
+
+  /** Shortens numbers without rounding, which could make a miss look like its threshold. */
+  private static String withoutTrailingZeros(String text) {
+    return DECIMAL
+        .matcher(text)
+        .replaceAll(number -> new BigDecimal(number.group()).stripTrailingZeros().toPlainString());
   }
 }

@@ -63,24 +63,25 @@ final class PublishedFiguresTest {
   }
 
   @Test
-  void aHeadlineAppearsWhenAllItsFiguresAreMeasuredAndAdmitsAMiss() throws IOException {
-    Figure memory = Figure.reported("rss_mb", 120.4);
-    Figure cpu = Figure.reported("cpu_percent", 0.46);
-    Figure wakes = Figure.required("wakes_per_s", 12, 20);
+  void aHeadlineShowsItsFigureBesideTheThresholdAndAdmitsAMiss() throws IOException {
+    assertThat(headlines("faults", Figure.required("gap_kill_ms", 84.2, 250)))
+        .contains("benchmarks.md#faults")
+        .endsWith("| 84.2 ms | at most 250 ms |\n");
+    assertThat(headlines("faults", Figure.required("gap_kill_ms", 250.1, 250)))
+        .endsWith("| 250.1 ms | at most 250 ms: **missed** |\n");
+  }
 
-    assertThat(
-            Headlines.render(
-                publish("idle", Map.of(), memory, cpu, wakes, Figure.skipped("threads"))))
-        .isEmpty();
-    assertThat(
-            Headlines.render(
-                publish("idle", Map.of(), memory, cpu, wakes, Figure.required("threads", 21, 25))))
-        .contains("#idle", "120 MiB and 0.5% of a core", "21 threads", "12 times")
-        .doesNotContain("misses");
-    assertThat(
-            Headlines.render(
-                publish("idle", Map.of(), memory, cpu, wakes, Figure.required("threads", 26, 25))))
-        .contains("26 threads", "This misses at least one limit.");
+  @Test
+  void aHeadlineAdmitsALossToItsRivalWithinTheThreshold() throws IOException {
+    Figure slower =
+        Figure.required("p50_added_ratio", 1.2, 1.3).against("a proxy", Figure.Better.LOWER);
+
+    assertThat(headlines("hop", slower)).endsWith("| 1.2× | at most 1.3×: **behind a proxy** |\n");
+  }
+
+  @Test
+  void aSkippedFigureHasNoHeadline() throws IOException {
+    assertThat(headlines("faults", Figure.skipped("gap_kill_ms"))).isEmpty();
   }
 
   @Test
@@ -90,6 +91,10 @@ final class PublishedFiguresTest {
     assertThat(miss.isOpen(Map.of())).isTrue();
     assertThat(miss.isOpen(publish("hop", Map.of(), Figure.skipped("lost")))).isTrue();
     assertThat(miss.isOpen(publish("hop", Map.of(), Figure.none("lost", 0)))).isFalse();
+  }
+
+  private String headlines(String benchmark, Figure figure) throws IOException {
+    return Headlines.render(publish(benchmark, Map.of(), figure));
   }
 
   private Map<String, ResultFile> publish(String name, Map<String, Origin> kept, Figure... figures)
