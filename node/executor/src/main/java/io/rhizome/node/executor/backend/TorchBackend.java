@@ -158,7 +158,7 @@ public final class TorchBackend implements Backend {
     boolean good = false;
     try {
       model.load(file.getParent(), file.getFileName().toString(), Map.of("mapLocation", "true"));
-      TorchModel loaded = new TorchModel(model, manifest);
+      TorchModel loaded = new TorchModel(model, manifest, TorchSignature.read(file));
       good = true;
       return loaded;
     } catch (IOException | MalformedModelException | RuntimeException e) {

@@ -38,8 +38,15 @@ final class TorchModel implements LoadedModel {
   private final PtSymbolBlock block;
   private final List<TensorSpec> outputs;
 
-  /** Takes ownership of the model. */
-  TorchModel(Model model, Manifest manifest) {
+  /** The position of each declared input among the arguments, and of each output in the result. */
+  private final int[] inputPositions;
+
+  private final int[] outputPositions;
+
+  /** Takes ownership of the model, unless the declared names contradict the signature. */
+  TorchModel(Model model, Manifest manifest, TorchSignature signature) throws InferenceException {
+    this.inputPositions = signature.bindInputs(manifest.inputs());
+    this.outputPositions = signature.bindOutputs(manifest.outputs());
     this.model = model;
     this.block = (PtSymbolBlock) model.getBlock();
     this.outputs = manifest.outputs();
@@ -62,7 +69,7 @@ final class TorchModel implements LoadedModel {
         Tensor input = inputs.get(i);
         NDArray array =
             manager.create(copies.get(i), shape(input), TorchBackend.type(input.datatype()));
-        arguments[i] = IValue.from((PtNDArray) array);
+        arguments[inputPositions[i]] = IValue.from((PtNDArray) array);
       }
       try (IValue result = block.forward(arguments)) {
         return read(result.toNDList((PtNDManager) manager));
@@ -92,7 +99,7 @@ final class TorchModel implements LoadedModel {
     List<Tensor> tensors = new ArrayList<>(arrays.size());
     for (int i = 0; i < arrays.size(); i++) {
       String name = outputs.get(i).name();
-      tensors.add(read(name, find(arrays, i, name)));
+      tensors.add(read(name, find(arrays, outputPositions[i], name)));
     }
     return tensors;
   }
