@@ -86,6 +86,11 @@ public interface Executor extends AutoCloseable {
         InferenceException.Code.NOT_LOADED, "model " + id.shortName() + " has no server here");
   }
 
+  /** Returns whether a model is batched, and why; empty if it is not loaded. */
+  default Optional<Batching> batching(Digest id) {
+    return Optional.empty();
+  }
+
   /**
    * Returns the request's batching constraints, or empty if it must run alone. Does not validate
    * the request.

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * model, so it costs other nodes no memory or time.
  */
 public final class OnnxBackend implements Backend {
+  /** The parameter for the cores that one request computes on. */
+  public static final String THREADS = "threads";
+
   private static final String SUFFIX = ".onnx";
 
   private final @Nullable Path libraries;
@@ -145,7 +148,7 @@ public final class OnnxBackend implements Backend {
 
   /** The cores that one request computes on: the parameter {@code threads}, or 1. */
   private static int threads(Manifest manifest) throws InferenceException {
-    String text = manifest.parameters().getOrDefault("threads", "1");
+    String text = manifest.parameters().getOrDefault(THREADS, "1");
     if (!text.matches("[1-9]\\d{0,2}")) {
       throw new InferenceException(
           Code.UNLOADABLE, "parameter 'threads' must be from 1 to 999, not '" + text + "'");

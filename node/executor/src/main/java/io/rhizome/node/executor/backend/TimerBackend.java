@@ -28,6 +28,10 @@ import java.util.concurrent.locks.LockSupport;
  * </ul>
  */
 public final class TimerBackend implements Backend {
+  /** The names of the parameters. */
+  public static final List<String> PARAMETERS =
+      List.of("service_millis", "jitter", "seed", "scale_input");
+
   private static final double MAX_MILLIS = 600_000;
 
   @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
+import io.rhizome.node.executor.Batching;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.StopSignal;
@@ -11,13 +12,18 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Runs a {@link BatchSizeSearch} on a loaded model, using zero tensors of typical sizes. On the CPU
- * it measures thread CPU time, because other work shares the cores. There, text models save a third
- * with 4 to 8 rows, and image models save nothing.
+ * Decides how a loaded model is batched. A {@link BatchSizeSearch} finds the size that pays, and a
+ * {@link RowTrial} must then show that batches change no answer.
+ *
+ * <p>The search uses zero tensors of typical sizes. On the CPU it measures thread CPU time, because
+ * other work shares the cores. There, text models save a third with 4 to 8 rows, and image models
+ * save nothing.
  */
 final class BatchTrial {
 
@@ -29,16 +35,38 @@ final class BatchTrial {
   private static final int IMAGE_RANK = 4;
   private static final long LENGTH = 32;
 
+  private static final String NO_GAIN = "larger calls were not faster on this node";
+
   private BatchTrial() {}
 
-  /** Returns the largest worthwhile batch size, or 1 if batching does not help. */
-  static int mostRows(ResidentModel resident, ExecutorClocks clocks) throws InferenceException {
-    if (resident.inline()
-        || !resident.model().allowsBatching()
-        || !isBatchable(resident.manifest())) {
-      return 1;
+  /** Tries a model that serves no requests yet. Blocks. */
+  static Batching decide(ResidentModel resident, ExecutorClocks clocks) throws InferenceException {
+    Map<String, String> parameters = resident.manifest().parameters();
+    Optional<Batching> ruledOut =
+        Batching.forbiddenBy(parameters).or(() -> obstacle(resident).map(Batching::off));
+    if (ruledOut.isPresent()) {
+      return ruledOut.get();
     }
     LongSupplier work = clocks.workOn(resident.device());
+    int rows = Math.min(fastestRows(resident, work), Batching.allowedRows(parameters));
+    if (rows == 1 && !resident.steps().runsInParts()) {
+      return Batching.off(NO_GAIN);
+    }
+    try {
+      new RowTrial(resident, work).run(rows, BatchTrial::typicalSize);
+    } catch (RowTrial.NotShownException e) {
+      return Batching.off(String.valueOf(e.getMessage()));
+    } catch (InferenceException | RuntimeException | OutOfMemoryError e) {
+      // The model has passed its warm-up, so it can still serve each request alone.
+      return Batching.off("the trial of joined rows failed: " + e.getMessage());
+    }
+    return new Batching(
+        rows, true, rows == 1 ? NO_GAIN : "trial rows got the same answers joined as alone");
+  }
+
+  /** Returns the largest worthwhile batch size, or 1 if batching does not help. */
+  private static int fastestRows(ResidentModel resident, LongSupplier work)
+      throws InferenceException {
     long giveUpNanos = work.getAsLong() + BUDGET_NANOS;
     try {
       return BatchSizeSearch.mostRows(
@@ -51,23 +79,35 @@ final class BatchTrial {
     }
   }
 
-  private static boolean isBatchable(Manifest model) {
-    return Stream.of(model.inputs(), model.outputs())
-            .flatMap(List::stream)
-            .allMatch(TensorSpec::hasAnyBatch)
-        && model.inputs().stream().noneMatch(spec -> spec.datatype() == Datatype.BYTES);
+  /** Returns the reason why the model cannot be tried, if there is one. */
+  private static Optional<String> obstacle(ResidentModel resident) {
+    Manifest model = resident.manifest();
+    if (resident.inline() || !resident.model().allowsBatching()) {
+      return Optional.of("the engine '" + model.engine() + "' runs each request alone");
+    }
+    for (TensorSpec input : model.inputs()) {
+      if (input.datatype() == Datatype.BYTES) {
+        return Optional.of("input '" + input.name() + "' holds strings, which cannot be tried");
+      }
+    }
+    return Stream.concat(model.inputs().stream(), model.outputs().stream())
+        .filter(spec -> !spec.hasAnyBatch())
+        .findFirst()
+        .map(spec -> "the first dimension of " + spec + " is not -1");
+  }
+
+  private static long typicalSize(TensorSpec input) {
+    return input.shape().size() == IMAGE_RANK ? IMAGE_SIZE : LENGTH;
   }
 
   private static long time(ResidentModel resident, int rows, LongSupplier clock)
       throws InferenceException {
     List<Tensor> zeros = new ArrayList<>();
     for (TensorSpec spec : resident.manifest().inputs()) {
-      long size = spec.shape().size() == IMAGE_RANK ? IMAGE_SIZE : LENGTH;
-      zeros.add(Tensors.zeros(spec, resident.model().exampleShape(spec, rows, size)));
+      zeros.add(Tensors.zeros(spec, resident.model().exampleShape(spec, rows, typicalSize(spec))));
     }
-    List<String> outputs = resident.manifest().outputs().stream().map(TensorSpec::name).toList();
     long start = clock.getAsLong();
-    resident.run(zeros, outputs, StopSignal.never());
+    resident.calls(StopSignal.never()).runInParts(zeros);
     return clock.getAsLong() - start;
   }
 }

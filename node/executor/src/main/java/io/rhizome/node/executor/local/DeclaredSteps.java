@@ -79,6 +79,11 @@ final class DeclaredSteps implements AutoCloseable {
     return task == null && classifier == null;
   }
 
+  /** Returns whether the cost of a row is known, so that a large request can run in parts. */
+  boolean runsInParts() {
+    return task != null;
+  }
+
   /** Returns the expected inputs: encoded or raw, depending on those given. */
   List<TensorSpec> inputs(List<Tensor> given) {
     return areEncoded(given) ? manifest.clientInputs() : manifest.inputs();

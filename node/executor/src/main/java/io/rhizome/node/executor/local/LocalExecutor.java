@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
+import io.rhizome.node.executor.Batching;
 import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.InferenceException;
@@ -30,7 +31,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -243,10 +243,9 @@ public final class LocalExecutor implements Executor {
       if (!(model instanceof ModelServer)) {
         WarmUp.run(resident, clocks);
         long taken = memory.usedBytes(device) - before;
-        OptionalInt known = trials.mostRows(id, device);
-        int mostRows = known.isPresent() ? known.getAsInt() : BatchTrial.mostRows(resident, clocks);
-        resident.setMaxBatchRows(mostRows);
-        trials.add(id, manifest, device, taken, mostRows);
+        Optional<Batching> known = trials.batching(id, manifest, device);
+        resident.setBatching(known.isPresent() ? known.get() : BatchTrial.decide(resident, clocks));
+        trials.add(id, manifest, device, taken, resident.batching());
       }
       good = true;
       return resident;
@@ -348,10 +347,17 @@ public final class LocalExecutor implements Executor {
   }
 
   @Override
+  public Optional<Batching> batching(Digest id) {
+    return Optional.ofNullable(slots.get(id))
+        .map(slot -> slot.resident)
+        .map(ResidentModel::batching);
+  }
+
+  @Override
   public Optional<Batch> batch(Inference request) {
     Slot slot = slots.get(request.model());
     ResidentModel resident = slot == null ? null : slot.resident;
-    if (resident == null || resident.mostRows() == 1 || request.inputs().isEmpty()) {
+    if (resident == null || resident.batching().mostRows() == 1 || request.inputs().isEmpty()) {
       return Optional.empty();
     }
     OptionalLong costClass = resident.steps().costClass(request.inputs());
@@ -372,9 +378,9 @@ public final class LocalExecutor implements Executor {
       kind.add(input.shape().subList(1, input.shape().size()));
     }
     long rows = first.get(0);
-    return rows < 1 || rows >= resident.mostRows()
+    return rows < 1 || rows >= resident.batching().mostRows()
         ? Optional.empty()
-        : Optional.of(new Batch(kind, (int) rows, resident.mostRows()));
+        : Optional.of(new Batch(kind, (int) rows, resident.batching().mostRows()));
   }
 
   @Override

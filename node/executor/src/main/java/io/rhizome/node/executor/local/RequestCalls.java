@@ -3,20 +3,16 @@ package io.rhizome.node.executor.local;
 
 import io.rhizome.node.executor.BatchRows;
 import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.JoinedOutputs;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
-import io.rhizome.node.executor.Tensors;
 import io.rhizome.node.executor.tasks.ModelCalls;
 import io.rhizome.node.executor.tasks.RowCost;
-import io.rhizome.store.TensorSpec;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
- * The model calls of one request. Runs a large batch in parts, and stops between them. Validates
- * the model's outputs.
+ * The model calls of one request. Runs a large batch in parts if its rows are independent, and
+ * stops between them.
  */
 final class RequestCalls implements ModelCalls {
   private final ResidentModel resident;
@@ -35,13 +31,22 @@ final class RequestCalls implements ModelCalls {
   }
 
   @Override
+  public boolean hasIndependentRows() {
+    return resident.batching().independentRows();
+  }
+
+  @Override
   public List<Tensor> run(List<Tensor> inputs) throws InferenceException {
+    return hasIndependentRows()
+        ? runInParts(inputs)
+        : callGuarded(inputs, resident.steps().rowCost(inputs));
+  }
+
+  /** Runs a model whose tensors take any batch size, as if its rows were independent. */
+  List<Tensor> runInParts(List<Tensor> inputs) throws InferenceException {
     RowCost cost = resident.steps().rowCost(inputs);
-    if (cost.equals(RowCost.UNKNOWN)) {
-      return call(inputs);
-    }
     long rows = BatchRows.count(inputs);
-    if (rows <= cost.rowsPerCall() || !takesAnyBatch()) {
+    if (rows <= cost.rowsPerCall()) {
       return callGuarded(inputs, cost);
     }
     JoinedOutputs joined = new JoinedOutputs(rows);
@@ -56,26 +61,13 @@ final class RequestCalls implements ModelCalls {
     return joined.join();
   }
 
-  private boolean takesAnyBatch() {
-    return Stream.of(resident.manifest().inputs(), resident.manifest().outputs())
-        .flatMap(List::stream)
-        .allMatch(TensorSpec::hasAnyBatch);
-  }
-
   /** A full GPU fails the call by itself, whereas the kernel would end the whole process. */
   private List<Tensor> callGuarded(List<Tensor> inputs, RowCost cost) throws InferenceException {
-    long bytes = (long) ((double) cost.workingBytes() * BatchRows.count(inputs));
-    return memory.run(resident.device().isGpu() ? 0 : bytes, stop, () -> call(inputs));
-  }
-
-  private List<Tensor> call(List<Tensor> inputs) throws InferenceException {
-    stop.check();
-    List<Tensor> outputs = resident.model().run(inputs, stop);
-    String mismatch = Tensors.outputMismatch(resident.manifest().outputs(), outputs);
-    if (mismatch != null) {
-      throw new InferenceException(
-          Code.MODEL_FAILED, "the model does not match its manifest: " + mismatch);
+    if (cost.equals(RowCost.UNKNOWN)) {
+      return resident.call(inputs, stop);
     }
-    return outputs;
+    long bytes = (long) ((double) cost.workingBytes() * BatchRows.count(inputs));
+    return memory.run(
+        resident.device().isGpu() ? 0 : bytes, stop, () -> resident.call(inputs, stop));
   }
 }

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
+import io.rhizome.node.executor.Batching;
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
+import io.rhizome.node.executor.Tensors;
 import io.rhizome.node.executor.backend.LoadedModel;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Manifest;
@@ -22,7 +25,7 @@ final class ResidentModel {
   private final boolean inline;
   private final Device device;
   private final WorkingMemory memory;
-  private volatile int mostRows = 1;
+  private volatile Batching batching = Batching.off("the node passes each request on as it is");
   private final AtomicInteger references = new AtomicInteger(1);
   private final CompletableFuture<Void> idle = new CompletableFuture<>();
 
@@ -61,13 +64,12 @@ final class ResidentModel {
     return device;
   }
 
-  /** Returns the largest worthwhile batch size. */
-  int mostRows() {
-    return mostRows;
+  Batching batching() {
+    return batching;
   }
 
-  void setMaxBatchRows(int rows) {
-    mostRows = rows;
+  void setBatching(Batching batching) {
+    this.batching = batching;
   }
 
   /** Acquires a reference. Returns false if the model is retired and idle. */
@@ -102,7 +104,24 @@ final class ResidentModel {
    */
   List<Tensor> run(List<Tensor> inputs, List<String> wanted, StopSignal stop)
       throws InferenceException {
-    return steps.run(inputs, wanted, new RequestCalls(this, memory, stop));
+    return steps.run(inputs, wanted, calls(stop));
+  }
+
+  /** Returns the model calls of one request. */
+  RequestCalls calls(StopSignal stop) {
+    return new RequestCalls(this, memory, stop);
+  }
+
+  /** Calls the model once with its own tensors, and validates its outputs. */
+  List<Tensor> call(List<Tensor> inputs, StopSignal stop) throws InferenceException {
+    stop.check();
+    List<Tensor> outputs = model.run(inputs, stop);
+    String mismatch = Tensors.outputMismatch(manifest.outputs(), outputs);
+    if (mismatch != null) {
+      throw new InferenceException(
+          Code.MODEL_FAILED, "the model does not match its manifest: " + mismatch);
+    }
+    return outputs;
   }
 
   /** Frees the model. No request may run during or after this call. */

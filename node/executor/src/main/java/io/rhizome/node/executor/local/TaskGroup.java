@@ -21,9 +21,14 @@ record TaskGroup(List<Task> tasks) implements Runnable {
   @Override
   public void run() {
     List<Task> begun = tasks.stream().filter(Task::begin).toList();
-    if (begun.size() < 2 || !runTogether(begun)) {
+    if (begun.size() < 2 || !mayJoin(begun.get(0)) || !runTogether(begun)) {
       begun.forEach(Task::runAlone);
     }
+  }
+
+  /** The model may have been loaded again, with other parameters, while the requests waited. */
+  private static boolean mayJoin(Task task) {
+    return task.resident().batching().independentRows();
   }
 
   private static boolean runTogether(List<Task> begun) {

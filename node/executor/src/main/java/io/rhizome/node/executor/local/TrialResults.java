@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
+import io.rhizome.node.executor.Batching;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Digest;
@@ -8,10 +9,10 @@ import io.rhizome.store.Manifest;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.Optional;
 
 /**
- * Caches each model's measured memory and batch size, also after it is unloaded. Thread-safe.
+ * Caches each model's measured memory and batching, also after it is unloaded. Thread-safe.
  *
  * <p>Concurrent requests distort the memory measurement. It is therefore clamped between the
  * model's file size and {@value #MAX_FILE_MULTIPLE} times that size plus a constant.
@@ -27,7 +28,7 @@ final class TrialResults {
 
   private record Key(Digest id, boolean onGpu) {}
 
-  private record Result(long bytes, int mostRows) {}
+  private record Result(long bytes, Map<String, String> parameters, Batching batching) {}
 
   private final Map<Key, Result> results =
       Collections.synchronizedMap(
@@ -44,13 +45,12 @@ final class TrialResults {
    * Records the measurements of a load.
    *
    * @param grownBytes the growth of the device's used memory during the load
-   * @param mostRows the largest worthwhile batch size
    */
-  void add(Digest id, Manifest model, Device device, long grownBytes, int mostRows) {
+  void add(Digest id, Manifest model, Device device, long grownBytes, Batching batching) {
     long files = FreeMemory.fileBytes(model);
     long most = MAX_FILE_MULTIPLE * files + MAX_OVERHEAD_BYTES;
     long bytes = Math.max(files, Math.min(most, grownBytes));
-    results.put(new Key(id, device.isGpu()), new Result(bytes, mostRows));
+    results.put(new Key(id, device.isGpu()), new Result(bytes, model.parameters(), batching));
   }
 
   /** Returns the peak memory needed to load a model, in bytes. */
@@ -62,9 +62,10 @@ final class TrialResults {
         : kept + FreeMemory.fileBytes(model) / LOAD_OVERHEAD_DIVISOR;
   }
 
-  /** Returns the largest worthwhile batch size, or empty if it was never measured. */
-  OptionalInt mostRows(Digest id, Device device) {
-    Result known = results.get(new Key(id, device.isGpu()));
-    return known == null ? OptionalInt.empty() : OptionalInt.of(known.mostRows());
+  /** Returns the decision of the last load, unless a Placement has changed the parameters since. */
+  Optional<Batching> batching(Digest id, Manifest model, Device device) {
+    return Optional.ofNullable(results.get(new Key(id, device.isGpu())))
+        .filter(known -> known.parameters().equals(model.parameters()))
+        .map(Result::batching);
   }
 }

@@ -9,13 +9,18 @@ import java.util.List;
 @FunctionalInterface
 public interface ModelCalls {
   /**
-   * Runs the model, in parts if there are more rows than {@link ModelTask#rowCost} allows. Blocks.
-   * Fails early if the request is cancelled or its deadline passes.
+   * Runs the model, in parts if its rows are independent and more than {@link ModelTask#rowCost}
+   * allows. Blocks. Fails early if the request is cancelled or its deadline passes.
    *
    * @param inputs the model's inputs, in the manifest's order
    * @return the model's outputs, checked against the manifest and in its order
    */
   List<Tensor> run(List<Tensor> inputs) throws InferenceException;
+
+  /** Returns whether rows get the same answers in one call as alone. */
+  default boolean hasIndependentRows() {
+    return true;
+  }
 
   /** Fails if the request is cancelled or its deadline has passed. Call it between slow steps. */
   default void requireWanted() throws InferenceException {}

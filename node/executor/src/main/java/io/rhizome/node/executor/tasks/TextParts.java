@@ -41,7 +41,8 @@ final class TextParts {
   void add(Row row) throws InferenceException {
     model.requireWanted();
     int tokens = row.tokens().count();
-    boolean mismatched = !rows.isEmpty() && tokens != longest && !tokenizer.mayPad();
+    boolean mayShare = model.hasIndependentRows() && (tokens == longest || tokenizer.mayPad());
+    boolean mismatched = !rows.isEmpty() && !mayShare;
     if (mismatched || rows.size() >= tokenizer.rowsPerCall(Math.max(longest, tokens))) {
       flush();
     }

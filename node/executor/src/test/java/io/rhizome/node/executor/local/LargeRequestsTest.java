@@ -32,11 +32,13 @@ import io.rhizome.node.executor.tasks.TaskFiles;
 import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -97,11 +99,6 @@ class LargeRequestsTest {
         }
 
         @Override
-        public boolean allowsBatching() {
-          return false;
-        }
-
-        @Override
         public void close() {
           model.close();
         }
@@ -139,6 +136,25 @@ class LargeRequestsTest {
     assertThat(calls)
         .hasSizeGreaterThan(4)
         .allSatisfy(shape -> assertThat(shape.get(0) * shape.get(1)).isLessThanOrEqualTo(2_048));
+  }
+
+  @Test
+  void runsEachTextAloneIfTheModelMixesRows() throws Exception {
+    copy("sentiment");
+    Files.delete(folder.resolve("model.onnx"));
+    mediaModel =
+        inputs -> {
+          Tensor logits = zeros("logits:FP32[-1,2]", BatchRows.count(inputs));
+          logits.data().putFloat(0, 1);
+          return List.of(logits);
+        };
+    load(TOKENS, "logits:FP32[-1,2]");
+    List<List<Tensor>> alone = new ArrayList<>();
+    for (String text : SAMPLES) {
+      alone.add(ask(null, List.of(text)));
+    }
+
+    assertThat(ask(null, SAMPLES)).isEqualTo(BatchRows.join(alone));
   }
 
   @Test
@@ -274,7 +290,7 @@ class LargeRequestsTest {
 
   @Test
   void runsImagesInParts() throws Exception {
-    mediaModel = inputs -> List.of(zeros("logits:FP32[-1,2]", BatchRows.count(inputs)));
+    mediaModel = inputs -> firstOfEachRow("logits:FP32[-1,2]", inputs);
 
     assertThat(classifyImages(13).shape()).containsExactly(13L, 2L);
     assertThat(calls).extracting(shape -> shape.get(0)).containsExactly(6L, 6L, 1L);
@@ -285,7 +301,30 @@ class LargeRequestsTest {
     mediaModel = inputs -> List.of(zeros("logits:FP32[-1,2]", 1));
 
     assertThat(classifyImages(13).shape()).containsExactly(1L, 2L);
-    assertThat(calls).extracting(shape -> shape.get(0)).containsExactly(6L, 13L);
+    assertThat(calls).extracting(shape -> shape.get(0)).containsExactly(13L);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 3", "1, 1"})
+  void splitsRandomRowsOnlyIfThatKeepsTheModelsOwnAnswer(float carried, int parts)
+      throws Exception {
+    mediaModel =
+        inputs -> {
+          Tensor own = firstOfEachRow("logits:FP32[-1,2]", inputs).get(0);
+          float[] sums = floats(own);
+          for (int i = 2; i < sums.length; i++) {
+            sums[i] += carried * sums[i - 2];
+          }
+          return List.of(floats(own.name(), own.shape(), sums));
+        };
+    classifyImages(1);
+    calls.clear();
+    TensorSpec spec = TensorSpec.parse("pixel_values:FP32[13,3,224,224]");
+    Tensor pixels = TrialValues.UNIT.draw(spec, spec.shape(), new SplittableRandom(7));
+
+    assertThat(infer(executor, request(id("m"), pixels)).outputs())
+        .isEqualTo(mediaModel.apply(List.of(pixels)));
+    assertThat(calls).hasSize(parts);
   }
 
   @Test
@@ -293,7 +332,7 @@ class LargeRequestsTest {
     write("config.json", "{\"architectures\":[\"Wav2Vec2ForCTC\"]}");
     write("preprocessor_config.json", "{}");
     write("vocab.json", "{\"<pad>\":0,\"A\":1}");
-    mediaModel = inputs -> List.of(zeros("logits:FP32[-1,1,2]", BatchRows.count(inputs)));
+    mediaModel = inputs -> firstOfEachRow("logits:FP32[-1,1,2]", inputs);
     load("input_values:FP32[-1,-1]", "logits:FP32[-1,-1,2]");
     Tensor samples = Tensors.zeros(TensorSpec.parse("input_values:FP32[-1,-1]"), 5, 160_000);
 
@@ -418,6 +457,15 @@ class LargeRequestsTest {
 
   private static Tensor texts(String name, List<String> texts) {
     return ByteStrings.ofTexts(name, List.of((long) texts.size()), texts);
+  }
+
+  /** Answers each row with its first number and a zero. */
+  private static List<Tensor> firstOfEachRow(String spec, List<Tensor> inputs) {
+    Tensor output = zeros(spec, BatchRows.count(inputs));
+    ByteBuffer data = output.data().duplicate();
+    BatchRows.parts(inputs, 1)
+        .forEach(row -> data.put(row.get(0).data().slice(0, Float.BYTES)).putFloat(0));
+    return List.of(output);
   }
 
   private static Tensor zeros(String spec, long rows) {

@@ -64,7 +64,7 @@ class SharedCallTest {
           }
           values[i] *= 2;
         }
-        return List.of(floats("y", List.of((long) values.length, 1L), values));
+        return List.of(floats("y", inputs.get(0).shape(), values));
       };
     }
   }
@@ -78,7 +78,7 @@ class SharedCallTest {
     executor = clocks.start(new ExecutorConfig(1, 100), engine);
     await(
         executor.load(
-            MODEL, manifest("doubler", "", inputs, "y:FP32[-1,1]"), Path.of("."), Device.CPU));
+            MODEL, manifest("doubler", "", inputs, "y:FP32[-1,-1]"), Path.of("."), Device.CPU));
     engine.calls.clear();
     return engine;
   }
