@@ -220,6 +220,7 @@ public final class FakeNode {
                 .setManifest(json)
                 .setSigner(ByteString.copyFrom(signer.nodeId().bytes())))
         .setState("READY")
+        .setBatching("off: the operator set batching=false")
         .addFiles(
             ModelFile.newBuilder()
                 .setName("model.pt")

@@ -67,15 +67,17 @@ final class ModelPublisher {
     List<TensorSpec> out = specs("output", outputs, local.outputs());
     List<ProcessingStep> before = steps.before();
     List<ProcessingStep> after = steps.after();
-    local.warnings().forEach(spec.commandLine().getErr()::println);
+    PrintWriter err = spec.commandLine().getErr();
+    local.warnings().forEach(err::println);
+    OptionWarnings.ofParameters(local.engine(), parameters).forEach(err::println);
+    OptionWarnings.ofInputs(local, in).forEach(err::println);
     Optional<RepositoryTask> task =
         before.isEmpty() && after.isEmpty()
-            ? RepositoryTask.find(local.repository(), in, out, spec.commandLine().getErr())
+            ? RepositoryTask.find(local.repository(), in, out, err)
             : Optional.empty();
     LocalModel model = task.map(found -> local.with(found.files())).orElse(local);
     Identity key = target.node.operator.load();
     List<Manifest.File> described = ModelUpload.describe(model.files());
-    PrintWriter err = spec.commandLine().getErr();
     AtomicLong newest = new AtomicLong(version - 1);
     int status =
         version > 0

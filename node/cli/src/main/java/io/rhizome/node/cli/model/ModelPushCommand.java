@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
     name = "push",
     description = "Sign a model with the operator key and upload it to a node, which tests it.")
 final class ModelPushCommand implements Callable<Integer> {
-  private static final String TIMER = "timer";
+  static final String TIMER = "timer";
   private static final Set<String> FILE_ENGINES =
       Set.of(ModelFile.ONNX, ModelFile.PYTORCH, GgufOptions.ENGINE);
 

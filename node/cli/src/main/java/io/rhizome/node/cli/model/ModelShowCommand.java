@@ -74,6 +74,9 @@ final class ModelShowCommand implements Callable<Integer> {
     if (!shown.getDevice().isEmpty()) {
       out.println("device    " + shown.getDevice());
     }
+    if (!shown.getBatching().isEmpty()) {
+      out.println("batching  " + shown.getBatching());
+    }
     out.println("inputs    " + tensors(manifest.inputs()));
     out.println("outputs   " + tensors(manifest.outputs()));
     manifest.parameters().forEach((key, value) -> out.println("param     " + key + "=" + value));

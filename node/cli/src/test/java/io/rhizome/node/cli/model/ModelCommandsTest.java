@@ -55,12 +55,39 @@ class ModelCommandsTest {
         .contains("model     digits version 4")
         .contains("signer    " + signer)
         .contains("state     ready")
+        .contains("batching  off: the operator set batching=false")
         .contains("inputs    pixels:FP32[-1,1,8,8]")
         .contains("model.pt  3      1");
     var json = Json.MAPPER.readTree(run("model", "show", "digits", "--json").out());
     assertThat(json.at("/manifest/outputs/0/name").asText()).isEqualTo("logits");
     assertThat(json.at("/signer").asText()).isEqualTo(signer);
     assertThat(json.at("/files/0/chunks").asInt()).isEqualTo(1);
+  }
+
+  @Test
+  void pushWarnsOfParametersThatDoNotDoWhatTheySay() {
+    String push = "model push ../../deploy/models/digits.onnx --name digits --param threads=2";
+
+    CliRun known = proven((push + " --param batching=false --param max_batch_size=0").split(" "));
+    assertThat(known.status()).isZero();
+    assertThat(known.err()).doesNotContain("parameter");
+
+    CliRun mistyped = proven((push + " --param batchng=false --param batching=yes").split(" "));
+    assertThat(mistyped.status()).isZero();
+    assertThat(mistyped.err())
+        .contains("warning: unknown parameter 'batchng' is ignored")
+        .contains("must be true or false, not 'yes'; batching is off");
+  }
+
+  @Test
+  void pushWarnsIfOnlyTheirOrderBindsTheInputsOfTorchScript() {
+    String push =
+        "model push ../executor/src/test/resources/models/pair.pt --name p --output y:FP32[1]";
+
+    assertThat(proven((push + " --input b:FP32[1] --input a:FP32[1]").split(" ")).err())
+        .doesNotContain("declared order");
+    assertThat(proven((push + " --input u:FP32[1] --input v:FP32[1]").split(" ")).err())
+        .contains("[u, v] are passed in the declared order, because the file's names are [a, b]");
   }
 
   @Test

@@ -30,6 +30,7 @@ import io.rhizome.node.core.models.support.ModelException.Code;
 import io.rhizome.node.core.models.support.ModelOperationQueue;
 import io.rhizome.node.core.models.support.ModelsConfig;
 import io.rhizome.node.core.models.versions.VersionManifests;
+import io.rhizome.node.executor.Batching;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.manifest.ManifestJson;
@@ -560,6 +561,14 @@ public final class Models implements ReadyModels, AutoCloseable {
     return inventory
         .ready(manifest.manifest().name(), manifest.manifest().version())
         .map(loaded -> ports.executor().device(loaded.id()));
+  }
+
+  @Override
+  public String describeBatching(Manifest manifest) {
+    return ready(manifest.name(), manifest.version())
+        .flatMap(loaded -> ports.executor().batching(loaded.id()))
+        .map(Batching::describe)
+        .orElseGet(() -> ReadyModels.super.describeBatching(manifest));
   }
 
   @Override

@@ -27,6 +27,7 @@ final class StoreReports {
         ShowModelResponse.newBuilder()
             .setManifestId(id)
             .setSigned(ManifestMessages.toMessage(manifest))
+            .setBatching(models.describeBatching(manifest.manifest()))
             .setState(
                 models.resident().stream()
                     .filter(held -> held.manifest().equals(id))

@@ -15,6 +15,7 @@ import io.rhizome.node.protocol.inference.ModelConfig;
 import io.rhizome.node.protocol.inference.ModelInput;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.protocol.inference.ModelOutput;
+import io.rhizome.node.protocol.inference.ModelParameter;
 import io.rhizome.node.protocol.inference.ModelStatistics;
 import io.rhizome.node.protocol.inference.ModelStatisticsResponse;
 import io.rhizome.node.protocol.inference.RepositoryIndexResponse;
@@ -250,16 +251,21 @@ public final class ServedModels {
     Target wanted = described(name, version);
     return manifests
         .find(wanted.model(), wanted.version())
-        .thenApply(ServedModels::configOf)
+        .thenApply(this::configOf)
         .thenApply(config -> isPipeline(name) ? config.toBuilder().setName(name).build() : config);
   }
 
-  private static ModelConfig configOf(Manifest manifest) {
+  private ModelConfig configOf(Manifest manifest) {
     ModelConfig.Builder config =
         ModelConfig.newBuilder()
             .setName(manifest.name())
             .setPlatform(platform(manifest))
-            .setBackend(manifest.engine());
+            .setBackend(manifest.engine())
+            .putParameters(
+                "batching",
+                ModelParameter.newBuilder()
+                    .setStringValue(models.describeBatching(manifest))
+                    .build());
     for (TensorSpec spec : manifest.clientInputs()) {
       config.addInput(
           ModelInput.newBuilder()

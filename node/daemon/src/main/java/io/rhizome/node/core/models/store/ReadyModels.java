@@ -2,7 +2,9 @@
 package io.rhizome.node.core.models.store;
 
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.executor.Batching;
 import io.rhizome.store.Digest;
+import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import java.util.List;
 import java.util.Optional;
@@ -33,6 +35,13 @@ public interface ReadyModels {
 
   /** The manifest of that id, if it is stored here and its signer is trusted now. */
   Optional<SignedManifest> manifest(Digest id);
+
+  /** Says whether this node batches a model, and why. Only parameters decide that before a load. */
+  default String describeBatching(Manifest manifest) {
+    return Batching.forbiddenBy(manifest.parameters())
+        .map(Batching::describe)
+        .orElse("undecided: each node tries the model when it loads it");
+  }
 
   /** Returns this node's models, sorted by name and then oldest version first. */
   List<Residency> resident();

@@ -65,6 +65,8 @@ class RestServerTest {
       assertThat(json(model).at("/inputs/0").toString())
           .isEqualTo("{\"name\":\"x\",\"datatype\":\"FP32\",\"shape\":[-1]}");
       assertThat(json(model + "/config").at("/input/0/data_type").asText()).isEqualTo("TYPE_FP32");
+      assertThat(json(model + "/config").at("/parameters/batching/string_value").asText())
+          .startsWith("undecided");
       assertThat(json(model + "/stats").at("/model_stats/0/name").asText()).isEqualTo("echo");
     }
     assertThat(json("/v2/models/stats").has("model_stats")).isTrue();
