@@ -14,7 +14,7 @@ public final class DiskReserve {
   private static final long MOST_BYTES = 256L << 20;
   private static final int SHARE = 8;
 
-  /** A voter writes only while 16 MiB are free. */
+  /** A lone voter takes additions only while 16 MiB are free. */
   private static final long LEAST_BYTES = 20L << 20;
 
   private final FileStore disk;

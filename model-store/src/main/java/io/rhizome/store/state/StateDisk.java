@@ -208,7 +208,7 @@ final class StateDisk {
   }
 
   void maintain(Runnable retryDue) {
-    reserve = new ReserveFile(root);
+    reserve = new ReserveFile(root, ReserveFile.BYTES);
     onRetryDue = retryDue;
     retry();
   }

@@ -26,6 +26,7 @@ import io.rhizome.node.features.quorum.PolicyFeature;
 import io.rhizome.node.features.quorum.QuorumConfig;
 import io.rhizome.node.features.quorum.QuorumDependencies;
 import io.rhizome.node.features.quorum.QuorumMember;
+import io.rhizome.node.features.quorum.VoterDirectory;
 import io.rhizome.node.features.quorum.VoterLinks;
 import io.rhizome.node.features.quorum.peers.FeedPace;
 import io.rhizome.node.features.quorum.peers.GrpcEpochExchange;
@@ -39,8 +40,11 @@ import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.raft.AtomixPolicyStore;
 import io.rhizome.node.policy.raft.FencedTransport;
 import io.rhizome.node.policy.raft.VoterConfig;
+import io.rhizome.node.policy.raft.disk.LogRoom;
 import io.rhizome.node.request.routing.PolicyRouting;
+import io.rhizome.store.state.ReserveFile;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -52,6 +56,8 @@ import javax.net.ssl.SSLException;
 /** Wires the policy store, and the enrollment of nodes and clients that policy decides. */
 final class PolicyWiring {
   private static final long RECONCILE_MILLIS = 2_000;
+
+  private static final Duration RESERVE_CHECK_PERIOD = Duration.ofSeconds(10);
 
   final Access access;
   final PolicyRouting routing;
@@ -145,6 +151,21 @@ final class PolicyWiring {
         PolicyCopyFile.epochIn(cluster.state.in("policy")));
   }
 
+  /** Returns the room that a voter holds for a full disk, and fills it again after use. */
+  private ReserveFile openVoterReserve() {
+    ReserveFile reserve = new ReserveFile(cluster.state.in("policy").path(), LogRoom.RESERVE_BYTES);
+    VoterDirectory voter = VoterDirectory.in(cluster.state.in("policy"));
+    cluster.shutdown.add(
+        cluster.runtime.every(
+            RESERVE_CHECK_PERIOD,
+            () -> {
+              if (voter.exists()) {
+                reserve.fillIfSpare();
+              }
+            }));
+    return reserve;
+  }
+
   private QuorumMember openQuorum() throws IOException {
     ResourceRules resources = new ResourceRules();
     MeshRules rules =
@@ -153,16 +174,22 @@ final class PolicyWiring {
             cluster.enrollments.founding(),
             resources::check,
             cluster.runtime::wallMillis);
+    ReserveFile reserve = openVoterReserve();
     QuorumDependencies.VoterOpening opening =
-        (directory, label, otherVoters, welcome, gone, thread) ->
-            AtomixPolicyStore.start(
-                VoterConfig.of(directory, cluster.id, otherVoters, welcome, gone)
-                    .sealedBy(NodeSealing.cipherIfSealed(cluster.seal, directory))
-                    .backedBy(this::keepCopy, () -> cluster.enrolled.current().nodes().size()),
-                new FencedTransport(voters, epochs, label),
-                rules,
-                thread,
-                new ElapsedTime(cluster.runtime::nanos, cluster.runtime::wallMillis));
+        (directory, label, otherVoters, welcome, gone, thread) -> {
+          reserve.fillIfSpare();
+          return AtomixPolicyStore.start(
+              VoterConfig.of(directory, cluster.id, otherVoters, welcome, gone)
+                  .sealedBy(NodeSealing.cipherIfSealed(cluster.seal, directory))
+                  .backedBy(
+                      this::keepCopy,
+                      () -> cluster.enrolled.current().nodes().size(),
+                      reserve::release),
+              new FencedTransport(voters, epochs, label),
+              rules,
+              thread,
+              new ElapsedTime(cluster.runtime::nanos, cluster.runtime::wallMillis));
+        };
     Executor answers = cluster.runtime.callbackPool(cluster.shutdown, "rhizome-policy-answers");
     return new QuorumMember(
         new QuorumConfig(

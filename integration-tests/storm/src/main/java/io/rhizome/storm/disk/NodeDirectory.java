@@ -19,7 +19,7 @@ public final class NodeDirectory {
         "identity/node\\.key(\\.next)?|secrets/.*|videos/.*|[^/]*\\.pem|roster\\.yaml|mesh\\.key|default-placement\\.yaml"),
     /** A leftover, or a file that the node makes again from others. */
     DERIVED(
-        "\\.lock|\\.reserve|\\.probe|rhizome\\.yaml|identity/(certificate\\.pem|node\\.id)|models/(indexes|incoming|partial|damaged)/.*|policy/raft\\.(old|deleted)/.*|.*\\.(tmp|next|unread)"),
+        "\\.lock|(policy/)?\\.reserve|\\.probe|rhizome\\.yaml|identity/(certificate\\.pem|node\\.id)|models/(indexes|incoming|partial|damaged)/.*|policy/raft\\.(old|deleted)/.*|.*\\.(tmp|next|unread)"),
     /** The checked copy of a state file, which the plain one replaces. */
     CHECKED("(.*/)?\\.[^/]+\\.checked"),
     /** A voter's log, which the other voters or the copy of policy replace. */

@@ -80,7 +80,7 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
     PolicyFeed feed = new PolicyFeed(PolicyImage.EMPTY);
     VoterSupervisor supervisor =
         new VoterSupervisor(
-            config.directory(),
+            config.room(),
             () -> new Voter(config, transport, guard, feed, scheduler, nanoTime),
             scheduler);
     return new AtomixPolicyStore(config, scheduler, nanoTime, feed, supervisor);
@@ -154,6 +154,11 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
 
   @Override
   public CompletionStage<Long> propose(Proposal proposal) {
+    try {
+      keepRoomForDeletions(proposal);
+    } catch (IOException e) {
+      return failed(Code.FAILED, "policy: " + e.getMessage());
+    }
     byte[] encoded = PolicyCodec.encode(proposal);
     if (!proposals.tryAcquire()) {
       return failed(Code.NO_QUORUM, MAX_PROPOSALS + " proposals wait already; try again later");
@@ -161,6 +166,20 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
     PendingProposal proposing = new PendingProposal(encoded);
     proposing.next();
     return proposing.result.whenComplete((version, error) -> proposals.release());
+  }
+
+  /**
+   * Applies only to a lone voter. Among several, one full disk must not block the others' writes.
+   */
+  private void keepRoomForDeletions(Proposal proposal) throws IOException {
+    // A revocation adds a record too, and then replaces the mesh key.
+    boolean deletes = proposal.changes().stream().anyMatch(change -> change.body() == null);
+    boolean adds =
+        proposal.changes().stream()
+            .anyMatch(change -> !snapshot().resources().containsKey(change.key()));
+    if (adds && !deletes && supervisor.voter().voters().size() == 1) {
+      config.room().requireForAddition();
+    }
   }
 
   /** Retries one proposal until it has a result or its deadline passes. */

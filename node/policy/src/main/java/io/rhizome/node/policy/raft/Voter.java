@@ -115,7 +115,7 @@ final class Voter implements AutoCloseable {
     this.self = MemberId.from(config.self().toString());
     LogForce.createDirectories(config.directory());
     TornTail.report(config.directory());
-    force = new LogForce(config.directory(), failure);
+    force = new LogForce(config.room(), failure);
     committed = new CommittedFile(config.directory().resolve("committed"));
     PolicyFeed applied = new PolicyFeed(PolicyImage.EMPTY);
     replica = new PolicyReplica(applied, force, failure, this::snapshotIndex, this::appliedIndex);

@@ -3,6 +3,7 @@ package io.rhizome.node.policy.raft;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.raft.disk.LogRoom;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param cipher encrypts the log and its snapshot; null to store them plain
  * @param copy saves the voters and a state outside the log, before that state is shown; may block
  * @param nodes counts the admitted nodes of the mesh
+ * @param reserve gives the log room on a full disk
  */
 public record VoterConfig(
     Path directory,
@@ -40,7 +42,8 @@ public record VoterConfig(
     Predicate<NodeId> dead,
     @Nullable LogCipher cipher,
     BiConsumer<List<NodeId>, PolicyImage> copy,
-    IntSupplier nodes) {
+    IntSupplier nodes,
+    LogRoom.Reserve reserve) {
   /** The time-outs for voters whose round trips are short. */
   public static VoterConfig of(
       Path directory,
@@ -60,20 +63,26 @@ public record VoterConfig(
         dead,
         null,
         (voters, image) -> {},
-        () -> Integer.MAX_VALUE);
+        () -> Integer.MAX_VALUE,
+        LogRoom.Reserve.NONE);
   }
 
   /** Returns a copy with a cipher. {@link SealedLog#seal} must have sealed an existing log. */
   public VoterConfig sealedBy(@Nullable LogCipher other) {
     return new VoterConfig(
         directory, self, seeds, election, heartbeat, call, propose, mayVote, dead, other, copy,
-        nodes);
+        nodes, reserve);
   }
 
-  /** Returns these settings with what a voter needs to get over a damaged log. */
-  public VoterConfig backedBy(BiConsumer<List<NodeId>, PolicyImage> copies, IntSupplier admitted) {
+  /** Returns these settings with what a voter needs to get over a damaged log or a full disk. */
+  public VoterConfig backedBy(
+      BiConsumer<List<NodeId>, PolicyImage> copies, IntSupplier admitted, LogRoom.Reserve held) {
     return new VoterConfig(
         directory, self, seeds, election, heartbeat, call, propose, mayVote, dead, cipher, copies,
-        admitted);
+        admitted, held);
+  }
+
+  LogRoom room() {
+    return new LogRoom(directory, reserve);
   }
 }

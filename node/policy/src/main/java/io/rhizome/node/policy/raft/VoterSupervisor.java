@@ -2,8 +2,8 @@
 package io.rhizome.node.policy.raft;
 
 import io.rhizome.node.policy.raft.disk.LogForce;
+import io.rhizome.node.policy.raft.disk.LogRoom;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -19,7 +19,7 @@ final class VoterSupervisor implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(VoterSupervisor.class);
   private static final long RETRY_MILLIS = 2_000;
 
-  private final Path directory;
+  private final LogRoom room;
   private final Opening opening;
   private final ScheduledExecutorService scheduler;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -35,12 +35,12 @@ final class VoterSupervisor implements AutoCloseable {
   /**
    * Opens the first voter.
    *
-   * @param directory the voter's directory
+   * @param room the voter's directory and its reserve
    * @param scheduler closes and reopens a stopped voter
    */
-  VoterSupervisor(Path directory, Opening opening, ScheduledExecutorService scheduler)
+  VoterSupervisor(LogRoom room, Opening opening, ScheduledExecutorService scheduler)
       throws IOException {
-    this.directory = directory;
+    this.room = room;
     this.opening = opening;
     this.scheduler = scheduler;
     this.voter = opening.open();
@@ -95,8 +95,8 @@ final class VoterSupervisor implements AutoCloseable {
       return;
     }
     try {
-      LogForce.checkRoom(directory);
-      LogForce.rewriteNewest(directory);
+      room.requireForEntry();
+      LogForce.rewriteNewest(room.directory());
       Voter opened = opening.open();
       if (replace(opened)) {
         log.warn("the disk of this node's policy works again: its vote counts again");

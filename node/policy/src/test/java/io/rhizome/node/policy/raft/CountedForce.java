@@ -2,6 +2,7 @@
 package io.rhizome.node.policy.raft;
 
 import io.rhizome.node.policy.raft.disk.LogForce;
+import io.rhizome.node.policy.raft.disk.LogRoom;
 import io.rhizome.node.policy.raft.disk.VoterFailure;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,7 +17,8 @@ final class CountedForce extends LogForce {
   }
 
   CountedForce(VoterFailure failure) {
-    super(Path.of(System.getProperty("java.io.tmpdir")), failure);
+    super(
+        new LogRoom(Path.of(System.getProperty("java.io.tmpdir")), LogRoom.Reserve.NONE), failure);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.rhizome.node.policy.raft;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.raft.disk.LogRoom;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -61,7 +62,8 @@ public final class RandomFaultWalk extends WalkedMesh {
         any -> false,
         null,
         (voters, image) -> {},
-        () -> Integer.MAX_VALUE);
+        () -> Integer.MAX_VALUE,
+        LogRoom.Reserve.NONE);
   }
 
   private void wander(int steps) throws IOException {

@@ -14,6 +14,7 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalGuard;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.policy.raft.disk.LogRoom;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -80,7 +81,8 @@ public final class Voters implements AutoCloseable {
             dead::contains,
             ciphers.get(node),
             (voters, image) -> {},
-            () -> Integer.MAX_VALUE);
+            () -> Integer.MAX_VALUE,
+            LogRoom.Reserve.NONE);
     AtomixPolicyStore store =
         AtomixPolicyStore.start(
             config,

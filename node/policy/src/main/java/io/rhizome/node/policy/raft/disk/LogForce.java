@@ -18,17 +18,18 @@ import java.util.stream.Stream;
  * it is full, so the newest is all there is to force. Thread-safe; blocks on disk.
  */
 public class LogForce {
-  private static final long MIN_FREE_BYTES = 16 << 20;
   private static final Pattern SEGMENT = Pattern.compile("policy-\\d+\\.log");
 
+  private final LogRoom room;
   private final Path directory;
   private final VoterFailure failure;
   private Optional<Path> known = Optional.empty();
   private long forcedIndex;
   private long replacements;
 
-  public LogForce(Path directory, VoterFailure failure) {
-    this.directory = directory;
+  public LogForce(LogRoom room, VoterFailure failure) {
+    this.room = room;
+    this.directory = room.directory();
     this.failure = failure;
   }
 
@@ -87,7 +88,7 @@ public class LogForce {
   public void checkRoom() {
     failure.check();
     try {
-      checkRoom(directory);
+      room.requireForEntry();
       checkWritable();
     } catch (IOException e) {
       failure.fail(e);
@@ -107,16 +108,6 @@ public class LogForce {
       }
     } catch (NoSuchFileException e) {
       // Atomix has just deleted the segment, so the disk takes writes.
-    }
-  }
-
-  /** Throws if the directory has no space for another entry. */
-  public static void checkRoom(Path directory) throws IOException {
-    long free = directory.toFile().getUsableSpace();
-    if (free < MIN_FREE_BYTES) {
-      throw new IOException(
-          "%d bytes are free for %s, %d are needed: make room, and the voter resumes automatically"
-              .formatted(free, directory, MIN_FREE_BYTES));
     }
   }
 
