@@ -61,7 +61,7 @@ public final class JmdnsMulticast implements Multicast {
         address instanceof Inet6Address ipv6 && ipv6.getScopeId() != 0
             ? Inet6Address.getByAddress(name, address.getAddress(), ipv6.getScopeId())
             : InetAddress.getByAddress(name, address.getAddress());
-    return new JmDNSImpl(named, name);
+    return new OwnNameResponder(named, name);
   }
 
   private record JmdnsSession(JmDNSImpl dns, Consumer<Announcement> listener)
