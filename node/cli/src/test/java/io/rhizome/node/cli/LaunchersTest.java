@@ -55,6 +55,15 @@ class LaunchersTest {
         .doesNotContain("Priority");
   }
 
+  @Test
+  void readsTheVersionOfAShimThatFirstPrintsItsOptions(@TempDir Path javaHome) throws IOException {
+    writeScript(
+        Files.createDirectories(javaHome.resolve("bin")).resolve("java"),
+        "echo 'Picked up JAVA_TOOL_OPTIONS: -Dx=1' >&2; echo 'openjdk version \"22.0.1\"' >&2; echo \"$@\"");
+
+    assertThat(launch(javaHome, "status")).contains("--enable-native-access", "Main status");
+  }
+
   /** Returns what the launcher passes to Java on the system that {@code uname} calls so. */
   private static String javaArguments(Path javaHome, String system, String command)
       throws IOException {
@@ -62,9 +71,13 @@ class LaunchersTest {
     writeScript(bin.resolve("java"), "echo \"$@\"");
     writeScript(bin.resolve("uname"), "echo " + system);
     Files.writeString(javaHome.resolve("release"), "JAVA_VERSION=\"17\"\n");
+    return launch(javaHome, command);
+  }
+
+  private static String launch(Path javaHome, String command) throws IOException {
     ProcessBuilder launcher = new ProcessBuilder("sh", "src/main/dist/bin/rhizome", command, "DIR");
     launcher.environment().put("JAVA_HOME", javaHome.toString());
-    launcher.environment().put("PATH", bin + ":" + System.getenv("PATH"));
+    launcher.environment().put("PATH", javaHome.resolve("bin") + ":" + System.getenv("PATH"));
     launcher.environment().remove("RHIZOME_JAVA_OPTS");
     try (InputStream output = launcher.redirectErrorStream(true).start().getInputStream()) {
       return new String(output.readAllBytes(), StandardCharsets.UTF_8);
