@@ -126,10 +126,14 @@ public final class Alerts implements Activity {
     }
   }
 
-  /** An alert is due only if some other node ran for long enough to raise it. */
+  /**
+   * An alert is due only if some other node ran for long enough to raise it. A paused node is
+   * present, and its problem has the severity info, which the default rules leave out.
+   */
   private void noteAbsences(Outage outage) {
     Duration since = world.now().minus(FIRING_LIMIT);
-    if (outage.start().compareTo(since) <= 0
+    if (!outage.kind().equals("pause")
+        && outage.start().compareTo(since) <= 0
         && stage.members().stream().anyMatch(node -> stage.wasReachable(node, node, since))) {
       stage.members().stream()
           .filter(outage::isDown)

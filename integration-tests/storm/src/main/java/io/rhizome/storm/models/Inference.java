@@ -59,8 +59,12 @@ public record Inference(MeshNode entry, String model, long x, Duration start, Ht
     return new Inference(entry, model, x, start, answer);
   }
 
+  /**
+   * Spreads the times evenly over 36 bits, one to one. Inputs that grew with the time would be
+   * drift.
+   */
   private static long input(Duration start) {
-    return start.toNanos() / 1_000;
+    return (start.toNanos() / 1_000 * 0x9E3779B97L) & ((1L << 36) - 1);
   }
 
   private static String body(long x) {
