@@ -70,6 +70,13 @@ public final class Storms implements Callable<Integer> {
   @Nullable String faults;
 
   @Option(
+      names = "--strikes",
+      paramLabel = "N",
+      split = ",",
+      description = "Inject only the faults that have these numbers in the journal; 0 for none.")
+  @Nullable List<Integer> strikes;
+
+  @Option(
       names = "--keep",
       description = "Keep the journal and the disks of storms that pass, too.")
   boolean keep;
@@ -219,6 +226,8 @@ public final class Storms implements Callable<Integer> {
     Map<String, String> options = new TreeMap<>(Map.of("minutes", Integer.toString(minutes)));
     Optional.ofNullable(activities).ifPresent(names -> options.put("activities", names));
     Optional.ofNullable(faults).ifPresent(names -> options.put("faults", names));
+    Optional.ofNullable(strikes)
+        .ifPresent(numbers -> options.put("strikes", Shrinking.option(numbers)));
     return options;
   }
 }

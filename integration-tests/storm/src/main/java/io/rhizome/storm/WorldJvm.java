@@ -122,8 +122,26 @@ public final class WorldJvm {
     /** The lines that say what went wrong. */
     public String failures() {
       return lines.stream()
-          .filter(line -> !line.startsWith("reached ") && !line.startsWith("end "))
+          .filter(line -> Stream.of("reached ", "strike ", "end ").noneMatch(line::startsWith))
           .collect(Collectors.joining("\n"));
+    }
+
+    /** The first promise that was broken, or empty if the run passed. */
+    public String brokenPromise() {
+      return lines.stream()
+          .filter(line -> line.startsWith("violation "))
+          .map(line -> line.substring("violation ".length()).split(": at ", 2)[0])
+          .findFirst()
+          .orElse(passed() ? "" : "the storm runs to its end");
+    }
+
+    /** The numbers of the faults that struck before the first violation. */
+    List<Integer> strikes() {
+      return lines.stream()
+          .takeWhile(line -> !line.startsWith("violation "))
+          .filter(line -> line.startsWith("strike "))
+          .map(line -> Integer.valueOf(line.split(" ", 3)[1]))
+          .toList();
     }
 
     /** The hash of the whole history, or empty if the world broke. */

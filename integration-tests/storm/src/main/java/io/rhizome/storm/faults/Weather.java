@@ -30,6 +30,9 @@ public final class Weather {
   private final Random random;
   private final SortedMap<String, Fault> faults;
 
+  /** The number of the last strike, counting those that were left out. */
+  private int strike;
+
   /** Chooses among the faults, unless the option {@code faults} names them. */
   public Weather(Stage stage, Map<String, Fault> all) {
     this.stage = stage;
@@ -52,28 +55,39 @@ public final class Weather {
   public void run() throws Exception {
     List<CompletableFuture<Void>> lasting = new ArrayList<>();
     stage.repeat(
-        seconds(MEAN_PAUSE_SECONDS),
+        seconds(MEAN_PAUSE_SECONDS, random),
         random,
         () -> {
           lasting.removeIf(CompletableFuture::isDone);
-          if (lasting.size() < MAX_AT_ONCE && !faults.isEmpty()) {
-            String name = Stage.pick(faults.keySet(), random).orElseThrow();
+          strike++;
+          if (lasting.size() < MAX_AT_ONCE && !faults.isEmpty() && isChosen()) {
+            // With randomness of its own, a strike stays the same if others are left out.
+            Random own = stage.world().random("strike " + strike);
+            String name = Stage.pick(faults.keySet(), own).orElseThrow();
             Objects.requireNonNull(faults.get(name))
-                .strike(stage, random)
-                .ifPresent(outage -> lasting.add(hold(name, outage)));
+                .strike(stage, own)
+                .ifPresent(outage -> lasting.add(hold(name, outage, own)));
           }
         });
     lasting.forEach(CompletableFuture::join);
   }
 
-  private CompletableFuture<Void> hold(String name, Outage outage) {
+  private boolean isChosen() {
+    return stage
+        .world()
+        .option("strikes")
+        .map(list -> List.of(list.split(",", -1)).contains(Integer.toString(strike)))
+        .orElse(true);
+  }
+
+  private CompletableFuture<Void> hold(String name, Outage outage, Random own) {
     World world = stage.world();
-    world.reached("fault " + name);
+    world.struck(strike, name);
     if (!stage.outages().isEmpty()) {
       world.reached("faults overlap");
     }
     stage.record(outage);
-    Duration time = Stage.around(seconds(MEAN_HOLD_SECONDS), random);
+    Duration time = Stage.around(seconds(MEAN_HOLD_SECONDS, own), own);
     return world.spawn(
         name,
         () -> {
@@ -82,7 +96,7 @@ public final class Weather {
         });
   }
 
-  private Duration seconds(List<Integer> choices) {
+  private static Duration seconds(List<Integer> choices, Random random) {
     return Duration.ofSeconds(Stage.pick(choices, random).orElseThrow());
   }
 }

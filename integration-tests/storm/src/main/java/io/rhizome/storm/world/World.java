@@ -188,6 +188,13 @@ public final class World {
     }
   }
 
+  /** Records a fault under the number by which {@code --strikes} chooses it. */
+  public void struck(int strike, String fault) {
+    reached("fault " + fault);
+    journal.note("STRIKE " + strike + " " + fault);
+    System.out.println("strike " + strike + " " + fault);
+  }
+
   /** Counts a state worth testing, so that runs that never come there show. */
   public void reached(String state) {
     reached.merge(state, 1, Integer::sum);
