@@ -2,6 +2,7 @@
 package io.rhizome.it;
 
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,7 +15,10 @@ import java.util.List;
  * @param commit names the release, and its folder
  */
 public record ReleasedDistribution(Checkout checkout, String commit) {
-  /** The commit of the last release, 0.3. */
+  /**
+   * The release beside which the published figures were measured, 0.3. Changing it outdates them
+   * all.
+   */
   public static final String LAST = "bc837b1";
 
   private static final Duration FETCH_LIMIT = Duration.ofMinutes(2);
@@ -27,8 +31,11 @@ public record ReleasedDistribution(Checkout checkout, String commit) {
   /** Puts the distribution into a new directory, and returns its launcher. */
   public Path unpackInto(Path directory) throws IOException, InterruptedException {
     Files.createDirectory(directory);
-    Path gzip = file("distribution.tar.gz");
-    Directories.unpack(Files.exists(gzip) ? gzip : file("distribution.tar.xz"), directory);
+    try (DirectoryStream<Path> parts = Files.newDirectoryStream(file(""), "distribution*.tar.*")) {
+      for (Path part : parts) {
+        Directories.unpack(part, directory);
+      }
+    }
     for (String library : Files.readAllLines(file("libraries.txt"))) {
       Path jar = jar(library);
       Files.createSymbolicLink(directory.resolve("lib").resolve(jar.getFileName()), jar);
@@ -47,7 +54,8 @@ public record ReleasedDistribution(Checkout checkout, String commit) {
             .resolve(Path.of(parts[1], parts[2], parts[1] + "-" + parts[2] + classifier + ".jar"));
     if (!Files.exists(jar)) {
       String artifact = "-Dartifact=" + coordinates;
-      List<String> fetch = List.of("mvn", "-B", "dependency:get", "-Dtransitive=false", artifact);
+      List<String> fetch =
+          List.of("mvn", "-B", "-N", "dependency:get", "-Dtransitive=false", artifact);
       Command.run(checkout.root(), FETCH_LIMIT, fetch).orThrow();
     }
     return jar;

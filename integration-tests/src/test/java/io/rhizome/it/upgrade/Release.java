@@ -27,6 +27,12 @@ record Release(Checkout checkout, String commit) {
   /** Release 0.3. Its stored mesh has the engine too, and 20 results that wait for a webhook. */
   static final String THIRD = "bc837b1";
 
+  /**
+   * Release 0.4. Its nodes run on the stored mesh of {@link #THIRD}, and write their own formats
+   * there.
+   */
+  static final String FOURTH = "1813775";
+
   private static final String STORED_ENGINE_URL = "http://127.0.0.1:25090";
 
   /** The size of the stored mesh, whose nodes are all at site a. */

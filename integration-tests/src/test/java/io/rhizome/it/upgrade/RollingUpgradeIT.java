@@ -65,9 +65,18 @@ final class RollingUpgradeIT {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "rhizome.nightly", matches = "true", disabledReason = NIGHTLY)
   void losesNothingFromTheThirdRelease() throws Throwable {
-    Release release = new Release(checkout, Release.THIRD);
-    try (LocalMesh mesh = release.storedMesh();
+    upgradeWithQueuedResults(new Release(checkout, Release.THIRD));
+  }
+
+  @Test
+  void losesNothingFromTheFourthRelease() throws Throwable {
+    upgradeWithQueuedResults(new Release(checkout, Release.FOURTH));
+  }
+
+  private void upgradeWithQueuedResults(Release release) throws Throwable {
+    try (LocalMesh mesh = new Release(checkout, Release.THIRD).storedMesh();
         MockEngine engine = Release.startEngine(mesh);
         WebhookReceiver hook = new WebhookReceiver()) {
       mesh.nodes()
