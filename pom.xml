@@ -41,8 +41,8 @@
     <!-- The newest code generator whose Linux binary is on Maven Central. -->
     <grpc.codegen.version>1.83.1</grpc.codegen.version>
     <protobuf.version>3.25.9</protobuf.version>
-    <netty.version>4.2.18.Final</netty.version>
-    <tcnative.version>2.0.84.Final</tcnative.version>
+    <netty.version>4.2.21.Final</netty.version>
+    <tcnative.version>2.0.85.Final</tcnative.version>
     <!-- Engine. -->
     <djl.version>0.36.0</djl.version>
     <pytorch.version>2.7.1</pytorch.version>
@@ -56,7 +56,7 @@
     <armeria.version>1.36.0</armeria.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
-    <jackson.version>2.21.8</jackson.version>
+    <jackson.version>2.21.9</jackson.version>
     <!-- 10.26.5 to 10.28.1 have CVE-2026-22028, and Maven Central has no later one. -->
     <preact.version>10.26.4</preact.version>
     <jeromq.version>0.6.0</jeromq.version>
@@ -64,7 +64,7 @@
     <jsdiff.version>4.0.4</jsdiff.version>
     <jmdns.version>3.6.5</jmdns.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.8</logback.version>
     <micrometer.version>1.17.2</micrometer.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>

@@ -71,11 +71,8 @@
                 <fileset>
                   <directory>${project.build.directory}/lib</directory>
                   <includes>
-                    <include>rhizome-*.jar</include>
+                    <include>*.jar</include>
                   </includes>
-                  <excludes>
-                    <exclude>*-${project.version}.jar</exclude>
-                  </excludes>
                 </fileset>
               </filesets>
             </configuration>

@@ -82,11 +82,8 @@
                 <fileset>
                   <directory>${distribution.parent}/rhizome/lib</directory>
                   <includes>
-                    <include>rhizome-*.jar</include>
+                    <include>*.jar</include>
                   </includes>
-                  <excludes>
-                    <exclude>*-${project.version}.jar</exclude>
-                  </excludes>
                 </fileset>
               </filesets>
             </configuration>
