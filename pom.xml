@@ -561,6 +561,9 @@
         <configuration>
           <excludedGroups>${test.excluded.tags}</excludedGroups>
           <forkCount>${test.forks}</forkCount>
+          <!-- The output of each class goes to target/surefire-reports. Failures are printed. -->
+          <redirectTestOutputToFile>true</redirectTestOutputToFile>
+          <printSummary>false</printSummary>
           <runOrder>alphabetical</runOrder>
           <argLine>${test.jvm.quick} ${test.jvm.flags}</argLine>
           <trimStackTrace>false</trimStackTrace>
@@ -649,7 +652,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- -Dit.test=NAME runs that class in whichever module has it. -->
+      <!-- -Dit.test=NAME runs that class alone, in whichever module has it. -->
       <id>named-integration-test</id>
       <activation>
         <property>
@@ -659,6 +662,17 @@
       <properties>
         <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <skipTests>true</skipTests>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- Compiles the product and nothing else, without the code checks: for a first run, which

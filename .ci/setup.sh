@@ -126,9 +126,8 @@ make_base_image() {
   fi
 }
 
-# Starts Docker, and makes the stock clients, the real engines and a base image.
+# Installs the stock clients, the real engines and the camera server.
 prepare_tests() {
-  start_docker
   export RHIZOME_TRITON_PYTHON="$work/venv/bin/python"
   export RHIZOME_ZMQ_PYTHON="$work/venv/bin/python"
   export RHIZOME_OPENAI_PYTHON="$work/venv/bin/python"
@@ -136,10 +135,9 @@ prepare_tests() {
   export RHIZOME_OPENAI_NODE_PATH="$work/npm/node_modules"
   export RHIZOME_PLAYWRIGHT_NODE_PATH="$work/npm/node_modules"
   set -m # a process group of its own, which can be stopped as a whole
-  make_base_image &
+  install_clients_and_engines &
   preparing=$!
   set +m
-  install_clients_and_engines
   install_mediamtx
   wait "$preparing"
   preparing=

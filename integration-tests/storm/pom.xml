@@ -79,9 +79,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <includes combine.children="append">
-            <include>**/StormIT.java</include>
-          </includes>
           <systemPropertyVariables>
             <storm.seeds>${storm.seeds}</storm.seeds>
             <storm.minutes>${storm.minutes}</storm.minutes>
