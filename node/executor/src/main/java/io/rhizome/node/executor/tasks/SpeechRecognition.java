@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.FloatBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,10 +42,10 @@ final class SpeechRecognition implements ModelTask {
   /** The memory that such models take grows with the square of the length. */
   private static final int MAX_SECONDS = 60;
 
-  /** The limit on a request's total audio, with each recording padded to the longest. */
+  /** The limit on a request's total audio. */
   private static final int MAX_REQUEST_SECONDS = 240;
 
-  /** The padded audio of one model call, unless a single recording is longer. */
+  /** The audio of one model call with raw tensors, unless a single recording is longer. */
   private static final int SECONDS_PER_CALL = 20;
 
   private static final int DEFAULT_RATE = 16_000;
@@ -111,14 +110,16 @@ final class SpeechRecognition implements ModelTask {
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
     List<ByteBuffer> files = ByteStrings.elements(inputs.get(0));
     List<float[]> recordings = new ArrayList<>();
+    long allSamples = 0;
     for (int i = 0; i < files.size(); i++) {
       model.requireWanted();
       try {
         float[] samples = Recording.read(files.get(i), rate, MAX_SECONDS);
-        if ((long) samples.length * files.size() > (long) MAX_REQUEST_SECONDS * rate) {
+        allSamples += samples.length;
+        if (allSamples > (long) MAX_REQUEST_SECONDS * rate) {
           throw new IllegalArgumentException(
-              "%d recordings of up to %.0f s, at most %d s per request are allowed: send fewer"
-                  .formatted(files.size(), samples.length / (double) rate, MAX_REQUEST_SECONDS));
+              "%d recordings of %.0f s in all, at most %d s per request are allowed: send fewer"
+                  .formatted(i + 1, allSamples / (double) rate, MAX_REQUEST_SECONDS));
         }
         recordings.add(normalise(samples));
       } catch (IllegalArgumentException e) {
@@ -126,7 +127,13 @@ final class SpeechRecognition implements ModelTask {
             Ffmpeg.codeOf(e), "input '%s': element %d: %s".formatted(AUDIO, i, e.getMessage()), e);
       }
     }
-    return List.of(transcribe(model.run(List.of(padded(recordings))).get(output)));
+    // Each runs alone. The model has no mask, so it would hear padding as a part of the recording.
+    List<String> texts = new ArrayList<>();
+    for (float[] samples : recordings) {
+      Tensor sound = FloatTensors.ofRows(input.name(), List.of(samples));
+      texts.add(transcribe(model.run(List.of(sound)).get(output)));
+    }
+    return List.of(ByteStrings.ofTexts(TaskOutputs.TEXT, List.of((long) texts.size()), texts));
   }
 
   @Override
@@ -155,37 +162,14 @@ final class SpeechRecognition implements ModelTask {
     return changed;
   }
 
-  /** Stacks the recordings into one tensor, padded with zeros. */
-  private Tensor padded(List<float[]> recordings) {
-    int longest = recordings.stream().mapToInt(samples -> samples.length).max().orElse(0);
-    ByteBuffer data =
-        ByteBuffer.allocate(Math.multiplyExact(recordings.size(), longest * Float.BYTES))
-            .order(ByteOrder.LITTLE_ENDIAN);
-    for (int i = 0; i < recordings.size(); i++) {
-      data.position(i * longest * Float.BYTES);
-      for (float sample : recordings.get(i)) {
-        data.putFloat(sample);
-      }
-    }
-    List<Long> shape = List.of((long) recordings.size(), (long) longest);
-    return new Tensor(input.name(), Datatype.FP32, shape, data.clear());
-  }
-
-  private Tensor transcribe(Tensor logits) {
-    int frames = Math.toIntExact(logits.shape().get(1));
+  private String transcribe(Tensor logits) {
     int classes = Math.toIntExact(logits.shape().get(2));
-    int recordings = Math.toIntExact(logits.shape().get(0));
     FloatBuffer scores = FloatTensors.elements(logits);
-    List<String> texts = new ArrayList<>();
-    for (int recording = 0; recording < recordings; recording++) {
-      int[] best = new int[frames];
-      for (int frame = 0; frame < frames; frame++) {
-        float[] row = FloatTensors.row(scores, recording * frames + frame, classes);
-        best[frame] = FloatTensors.highest(row, classes);
-      }
-      texts.add(vocabulary.spell(best));
+    int[] best = new int[Math.toIntExact(logits.shape().get(1))];
+    for (int frame = 0; frame < best.length; frame++) {
+      best[frame] = FloatTensors.highest(FloatTensors.row(scores, frame, classes), classes);
     }
-    return ByteStrings.ofTexts(TaskOutputs.TEXT, List.of((long) recordings), texts);
+    return vocabulary.spell(best);
   }
 
   /** A second of silence: speech models take no shorter recordings. */

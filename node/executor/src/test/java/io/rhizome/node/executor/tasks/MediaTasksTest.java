@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -107,6 +108,34 @@ class MediaTasksTest {
   }
 
   @Test
+  void recordingsOfUnequalLengthGetTheTranscriptsThatTheyGetAlone() throws Exception {
+    write("config.json", "{\"architectures\":[\"Wav2Vec2ForCTC\"]}");
+    write("preprocessor_config.json", "{}");
+    write("vocab.json", "{\"<pad>\":0,\"A\":1}");
+    ModelTask task =
+        load(List.of(TensorSpec.parse("input_values:FP32[-1,-1]")), "logits:FP32[-1,-1,2]");
+    List<Integer> letters = new Random(1).ints(12, 1, 40).boxed().toList();
+    List<byte[]> files = letters.stream().map(count -> wav(16_000, 2 * count)).toList();
+
+    List<Tensor> answer =
+        task.run(
+            List.of(ByteStrings.tensor("audio", List.of(12L), files)),
+            MediaTasksTest::hearALetterInEverySecondSample);
+
+    assertThat(ByteStrings.texts(answer.get(0)))
+        .isEqualTo(letters.stream().map("A"::repeat).toList());
+  }
+
+  private static List<Tensor> hearALetterInEverySecondSample(List<Tensor> inputs) {
+    List<Long> shape = inputs.get(0).shape();
+    float[] scores = new float[Math.toIntExact(2 * shape.get(0) * shape.get(1))];
+    for (int i = 1; i < scores.length; i += 4) {
+      scores[i] = 1;
+    }
+    return List.of(floats("logits", List.of(shape.get(0), shape.get(1), 2L), scores));
+  }
+
+  @Test
   void rejectsOverlongRecordingsAndNonAudioInput() throws Exception {
     write("config.json", "{\"architectures\":[\"Wav2Vec2ForCTC\"]}");
     write("preprocessor_config.json", "{}");
@@ -124,7 +153,8 @@ class MediaTasksTest {
     Tensor five = ByteStrings.tensor("audio", List.of(5L), Collections.nCopies(5, minute));
     assertThatThrownBy(() -> task.run(List.of(five), tensors -> List.of()))
         .isInstanceOf(InferenceException.class)
-        .hasMessageContaining("5 recordings of up to 60 s, at most 240 s per request are allowed");
+        .hasMessageContaining(
+            "5 recordings of 300 s in all, at most 240 s per request are allowed");
     assertThatThrownBy(() -> task.run(List.of(element("audio", photo())), tensors -> List.of()))
         .isInstanceOf(InferenceException.class)
         .hasMessageContaining("neither WAV, AIFF nor AU");
