@@ -115,7 +115,7 @@ def main():
         lines.append(f"{name} {mode} {wanted.height} {wanted.width} {values}")
 
     for file in sorted(HERE.glob("*.png")) + sorted(HERE.glob("*.jpg")):
-        if file.name not in ("cmyk.jpg", "large.png"):
+        if file.name != "large.png":
             golden(file.name, "rgb")
             golden(file.name, "gray")
     golden("large.png", "rgb", (5, 7))
@@ -124,12 +124,6 @@ def main():
     golden("rgb.png", "rgb", (17, 25))
     golden("rgb.png", "gray", (3, 30))
     (HERE / "golden.txt").write_text("\n".join(lines) + "\n")
-
-    # Models of the Hugging Face hub see the middle of an image that was scaled by its shortest side.
-    scaled = Image.open(HERE / "large.png").convert("RGB").resize((16, 12), Image.Resampling.BICUBIC)
-    middle = scaled.crop((3, 1, 13, 11))
-    values = " ".join(map(str, np.asarray(middle).flatten()))
-    (HERE / "bicubic.txt").write_text(values + "\n")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import java.awt.Rectangle;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +25,7 @@ record EncodedImage(
   /** The maximum size of all pixels of an image: 89 million of 8-bit RGB. */
   static final long MAX_DECODED_BYTES = 256L << 20;
 
-  /** The maximum size of an image that is decoded in full: 13.9 million pixels of 8-bit RGB. */
+  /** The maximum size of an image that is decoded at once: 13.9 million pixels of 8-bit RGB. */
   static final long MAX_WHOLE_BYTES = 40L << 20;
 
   /** The maximum size of a reduced image, which is still larger than the inputs of models. */
@@ -85,6 +86,21 @@ record EncodedImage(
   /** ImageIO's name of the format. */
   String format() {
     return coding.format;
+  }
+
+  /** True for a JPEG of four inks, coded as CMYK or as YCCK. */
+  boolean isCmyk() {
+    return (coding == Coding.JPEG || coding == Coding.PROGRESSIVE_JPEG)
+        && pixelBytes == CmykColours.INKS;
+  }
+
+  EncodedImage withoutOrientation() {
+    return new EncodedImage(file, coding, width, height, pixelBytes, Orientation.UPRIGHT);
+  }
+
+  /** Returns the region of all stored pixels. */
+  Rectangle bounds() {
+    return new Rectangle(width, height);
   }
 
   boolean isWebp() {

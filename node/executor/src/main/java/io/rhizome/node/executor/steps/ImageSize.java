@@ -9,6 +9,11 @@ public record ImageSize(int height, int width) {
         : new ImageSize(image.height(), image.width());
   }
 
+  /** Returns a size with those sides, which is wide if this one is. */
+  ImageSize withSides(int shorter, int longer) {
+    return height < width ? new ImageSize(shorter, longer) : new ImageSize(longer, shorter);
+  }
+
   long pixels() {
     return (long) height * width;
   }

@@ -29,7 +29,7 @@ public final class ImageTraits {
     int step = image.stepWithin(DECODED_BYTES);
     if (image.workingBytes(step) <= MAX_WORKING_BYTES
         && (!image.isWebp() || WebpPixels.isSmall(image))) {
-      addPixels(RasterPixels.decode(image, step, true), traits);
+      addPixels(RasterPixels.decode(image.withoutOrientation(), step, true), traits);
     }
     return traits;
   }
@@ -41,11 +41,15 @@ public final class ImageTraits {
         new ImageSize(
             EncodedImage.reduce(frame.height(), step), EncodedImage.reduce(frame.width(), step));
     Map<String, Double> traits = new LinkedHashMap<>();
-    addPixels(new YuvPixels(frame, reduced, true), traits);
+    try {
+      addPixels(new YuvPixels(frame, reduced, true), traits);
+    } catch (ImageException e) {
+      throw new IllegalStateException("a frame needs no decoding", e);
+    }
     return traits;
   }
 
-  private static void addPixels(Pixels pixels, Map<String, Double> traits) {
+  private static void addPixels(Pixels pixels, Map<String, Double> traits) throws ImageException {
     float[][] row = new float[3][pixels.width()];
     double[] colours = new double[3];
     double squares = 0;

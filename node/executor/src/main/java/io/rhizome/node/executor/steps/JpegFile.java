@@ -6,13 +6,14 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single-use parser of JPEG markers (ITU-T T.81, annex B). Accepts Huffman-coded 8-bit gray and
- * colour images, baseline or progressive. Keeps only the segments needed for decoding; among
- * application segments, those are JFIF and Adobe, which define the colour encoding. Ignores data
- * after the end marker, as in multi-picture files.
+ * A single-use parser of JPEG markers (ITU-T T.81, annex B). Accepts Huffman-coded 8-bit gray,
+ * colour and CMYK images, baseline or progressive. Keeps only the segments needed for decoding;
+ * among application segments, those are JFIF and Adobe, which define the colour encoding. Ignores
+ * data after the end marker, as in multi-picture files.
  */
 final class JpegFile {
   private static final byte[] EXIF = {'E', 'x', 'i', 'f', 0, 0};
+  private static final byte[] ADOBE = {'A', 'd', 'o', 'b', 'e'};
   private static final byte[] SIGNATURE = {(byte) 0xff, (byte) 0xd8, (byte) 0xff};
 
   // Every scan of a progressive file costs a pass over all of the image: encoders write about ten.
@@ -31,15 +32,19 @@ final class JpegFile {
   static final int SOS = 0xda;
   private static final int APP0 = 0xe0;
   private static final int APP1 = 0xe1;
-  static final int APP14 = 0xee;
+  private static final int APP14 = 0xee;
   private static final int APP15 = 0xef;
   private static final int COM = 0xfe;
   private static final int FRAME_BYTES = 8;
+
+  /** The position of the colour transform in Adobe's segment. */
+  private static final int ADOBE_TRANSFORM = 11;
 
   private final ByteBuffer file;
   private final ByteBuffer bytes;
   private final @Nullable ByteBuffer stripped;
   private int at = 2;
+  private int adobeTransform = -1;
 
   /**
    * Wraps a file with a JPEG signature.
@@ -54,6 +59,13 @@ final class JpegFile {
 
   static boolean is(ByteBuffer file) {
     return EncodedImage.startsWith(file, SIGNATURE);
+  }
+
+  /** Returns 0 for RGB or CMYK, 1 for YCbCr, 2 for YCCK, and -1 if the file does not say. */
+  static int colourTransform(EncodedImage image) throws ImageException {
+    JpegFile parser = new JpegFile(image.file(), null);
+    parser.walk();
+    return parser.adobeTransform;
   }
 
   private record Frame(int width, int height, int components, Coding coding) {}
@@ -77,6 +89,8 @@ final class JpegFile {
         if (EncodedImage.startsWith(segment, EXIF)) {
           orientation = Orientation.ofExif(segment.position(EXIF.length));
         }
+      } else if (marker == APP14) {
+        readAdobe(bytes.slice(from + 2, at - from - 2));
       } else if (isFrame(marker)) {
         frame = frame(frame, marker, from);
       } else if (marker == SOS) {
@@ -104,6 +118,12 @@ final class JpegFile {
       throw new ImageException("a large JPEG with a scan for each colour: save it again");
     }
     return image;
+  }
+
+  private void readAdobe(ByteBuffer segment) {
+    if (EncodedImage.startsWith(segment, ADOBE) && segment.limit() > ADOBE_TRANSFORM) {
+      adobeTransform = segment.get(ADOBE_TRANSFORM) & 0xff;
+    }
   }
 
   private void keep(int from, int to) {
@@ -137,9 +157,8 @@ final class JpegFile {
     if (depth != Byte.SIZE) {
       throw new ImageException("a JPEG of %d bits a sample: convert it to 8".formatted(depth));
     }
-    if (components != 1 && components != 3) {
-      throw new ImageException(
-          "a JPEG of %d components, such as CMYK: convert it to RGB".formatted(components));
+    if (components != 1 && components != 3 && components != CmykColours.INKS) {
+      throw new ImageException("a JPEG of %d components: convert it to RGB".formatted(components));
     }
     Frame frame =
         new Frame(

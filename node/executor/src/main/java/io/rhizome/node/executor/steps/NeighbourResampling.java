@@ -37,7 +37,7 @@ final class NeighbourResampling {
   }
 
   /** The image at that size: {@code [channel][y * width + x]}, 0 to 255. */
-  static float[][] resize(Pixels image, int height, int width) {
+  static float[][] resize(Pixels image, int height, int width) throws ImageException {
     Between[] columns =
         IntStream.range(0, width)
             .mapToObj(x -> Between.of(x, image.width(), width))

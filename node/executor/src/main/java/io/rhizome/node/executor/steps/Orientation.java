@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import java.awt.Rectangle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
@@ -44,20 +45,21 @@ record Orientation(int value) {
     return value >= 5;
   }
 
-  /**
-   * Maps a row-major pixel index of the upright image to its index in the stored image.
-   *
-   * @param height the upright image's height
-   * @param width the upright image's width
-   */
-  int savedPixel(int pixel, int height, int width) {
-    int row = swapsSides() ? pixel % width : pixel / width;
-    int column = swapsSides() ? pixel / width : pixel % width;
-    int savedHeight = swapsSides() ? width : height;
-    int savedWidth = swapsSides() ? height : width;
-    boolean fromBottom = value == 3 || value == 4 || value == 6 || value == 7;
-    boolean fromRight = value == 2 || value == 3 || value == 7 || value == 8;
-    return (fromBottom ? savedHeight - 1 - row : row) * savedWidth
-        + (fromRight ? savedWidth - 1 - column : column);
+  /** True if the top row of the upright image is the last saved row or column. */
+  boolean reversesRows() {
+    return value == 3 || value == 4 || value == 7 || value == 8;
+  }
+
+  /** True if each row of the upright image is saved from its right end. */
+  boolean reversesColumns() {
+    return value == 2 || value == 3 || value == 6 || value == 7;
+  }
+
+  /** Returns the part of the stored image that has {@code count} upright rows from {@code top}. */
+  Rectangle savedRows(int top, int count, ImageSize upright) {
+    int first = reversesRows() ? upright.height() - top - count : top;
+    return swapsSides()
+        ? new Rectangle(first, 0, count, upright.width())
+        : new Rectangle(0, first, upright.width(), count);
   }
 }

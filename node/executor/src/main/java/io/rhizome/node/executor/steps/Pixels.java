@@ -11,6 +11,8 @@ interface Pixels {
 
   /**
    * Reads one row into {@code into[channel][x]}. If RGB is wanted, gray has three equal channels.
+   *
+   * @throws ImageException if the row is only decoded now, and is damaged
    */
-  void readRow(int y, float[][] into);
+  void readRow(int y, float[][] into) throws ImageException;
 }

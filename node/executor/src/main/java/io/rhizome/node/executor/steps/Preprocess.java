@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
  * <p>One resize or fit is needed. It is antialiased if the image shrinks, and bilinear, or bicubic
  * if that is its last argument. After fit, images of one request must have equal sizes.
  *
- * <p>Accepts PNG of every colour type and depth and JPEG of 8-bit gray or colour, baseline or
+ * <p>Accepts PNG of every colour type and depth and JPEG of 8-bit gray, colour or CMYK, baseline or
  * progressive. A photograph is turned upright by its EXIF orientation. Samples are the file's own,
  * as training pipelines see them: gamma and colour profiles are not applied, alpha is dropped, not
- * blended, and of 16 bits the upper 8 count. An image that is too large for the memory is reduced
- * while it is decoded.
+ * blended, and of 16 bits the upper 8 count. An image that is too large for the memory is decoded
+ * in strips; see {@link StripPixels}.
  */
 public final class Preprocess {
   private static final String LIST = "preprocess";
@@ -45,10 +45,10 @@ public final class Preprocess {
   /** The maximum total size of a request's decoded images, which are decoded one at a time. */
   private static final long MAX_DECODED_BYTES = EncodedImage.MAX_DECODED_BYTES;
 
-  /** The limits for one decoded image. A request takes the first for which the node has memory. */
-  private static final long[] IMAGE_BYTES = {
-    EncodedImage.MAX_WHOLE_BYTES, EncodedImage.MAX_REDUCED_BYTES, 4L << 20
-  };
+  /**
+   * The limits for a strip of an image. A request takes the first for which the node has memory.
+   */
+  private static final long[] STRIP_BYTES = {EncodedImage.MAX_WHOLE_BYTES, 16L << 20, 4L << 20};
 
   /** The maximum tensor size of a letterbox: 1,920 by 1,088 pixels in colour. */
   private static final long MAX_LETTERBOX_BYTES = 24L << 20;
@@ -58,13 +58,15 @@ public final class Preprocess {
 
   private final boolean rgb;
   private final Scaling scaling;
+  private final ImageLibrary library;
   private final double[] factors;
   private final double[] offsets;
   private final boolean channelsFirst;
 
-  private Preprocess(Compiler compiled, Scaling scaling) {
+  private Preprocess(Compiler compiled, Scaling scaling, ImageLibrary library) {
     this.rgb = compiled.factors.length == 3;
     this.scaling = scaling;
+    this.library = library;
     this.factors = compiled.factors;
     this.offsets = compiled.offsets;
     this.channelsFirst = compiled.channelsFirst;
@@ -75,6 +77,12 @@ public final class Preprocess {
    * wrong, or how the result differs from the input.
    */
   public static Preprocess compile(List<ProcessingStep> steps, TensorSpec input) {
+    return compile(steps, input, ImageLibrary.TORCHVISION);
+  }
+
+  /** Does the same for steps that come from the settings of that library. */
+  public static Preprocess compile(
+      List<ProcessingStep> steps, TensorSpec input, ImageLibrary library) {
     Compiler compiler = new Compiler();
     for (int i = 0; i < steps.size(); i++) {
       compiler.add(i, steps.get(i), i == steps.size() - 1);
@@ -87,7 +95,7 @@ public final class Preprocess {
       throw new IllegalArgumentException(
           "preprocess: resize(SHORTEST) needs crop(HEIGHT,WIDTH) after it");
     }
-    Preprocess compiled = new Preprocess(compiler, scaling);
+    Preprocess compiled = new Preprocess(compiler, scaling, library);
     long batch = Math.max(1, input.shape().get(0));
     List<Long> shape = compiled.shape(batch, scaling.maxSize());
     if (compiled.elementBytes(scaling.maxSize()) > MAX_REQUEST_BYTES) {
@@ -117,7 +125,7 @@ public final class Preprocess {
     for (int i = 0; i < steps.size(); i++) {
       compiler.add(i, steps.get(i), false);
     }
-    Preprocess compiled = new Preprocess(compiler, Scaling.of(box));
+    Preprocess compiled = new Preprocess(compiler, Scaling.of(box), ImageLibrary.TORCHVISION);
     ImageSize frame = compiled.scaling.maxSize();
     if (compiled.elementBytes(frame) > MAX_LETTERBOX_BYTES) {
       throw new IllegalArgumentException(
@@ -178,19 +186,19 @@ public final class Preprocess {
     }
     List<ImageSize> sizes = parsed.stream().map(ImageSize::of).toList();
     ImageSize seen = seen(sizes);
-    long imageBytes = imageBytes(parsed, seen, memory);
-    ImageMemory.Lease lease = memory.reserve(peakBytes(parsed, seen, imageBytes));
+    long stripBytes = stripBytes(parsed, seen, memory);
+    ImageMemory.Lease lease = memory.reserve(peakBytes(parsed, seen, stripBytes));
     boolean good = false;
     try {
       ByteBuffer elements = lease.buffer((int) (images.size() * elementBytes(seen)));
       FloatBuffer samples = elements.order(ByteOrder.LITTLE_ENDIAN).asFloatBuffer();
       for (int i = 0; i < parsed.size(); i++) {
-        ImageSize scaled = scaling.scaled(sizes.get(i));
+        ImageSize scaled = scaling.scaled(sizes.get(i), library);
         EncodedImage image = parsed.get(i);
         if (image.coding() == EncodedImage.Coding.RAW && scaling.letterbox() != null) {
           putFramed(new YuvPixels(YuvImage.parse(image.file()), scaled, rgb), seen, samples);
         } else {
-          put(scaled(first + i, image, imageBytes, scaled), scaled, image.orientation(), samples);
+          put(scaled(first + i, image, stripBytes, scaled), scaled, samples);
         }
       }
       lease.keep(elements.capacity());
@@ -207,7 +215,7 @@ public final class Preprocess {
   private ImageSize seen(List<ImageSize> images) throws ImageException {
     ImageSize first = scaling.maxSize();
     for (int i = 0; i < images.size(); i++) {
-      ImageSize scaled = scaling.scaled(images.get(i));
+      ImageSize scaled = scaling.scaled(images.get(i), library);
       if (scaling.letterbox() == null && elementBytes(scaled) > MAX_REQUEST_BYTES) {
         throw new ImageException(
                 images.get(i) + ", which is too long and narrow for this model: crop it")
@@ -225,25 +233,25 @@ public final class Preprocess {
     return first;
   }
 
-  private long imageBytes(List<EncodedImage> images, ImageSize seen, ImageMemory memory)
+  private long stripBytes(List<EncodedImage> images, ImageSize seen, ImageMemory memory)
       throws ImageException {
-    for (long bytes : IMAGE_BYTES) {
+    for (long bytes : STRIP_BYTES) {
       if (memory.allows(peakBytes(images, seen, bytes))) {
         return bytes;
       }
     }
-    return IMAGE_BYTES[IMAGE_BYTES.length - 1];
+    return STRIP_BYTES[STRIP_BYTES.length - 1];
   }
 
   /** Returns the peak memory: the tensor plus the working memory of the largest image. */
-  private long peakBytes(List<EncodedImage> images, ImageSize seen, long imageBytes)
+  private long peakBytes(List<EncodedImage> images, ImageSize seen, long stripBytes)
       throws ImageException {
     long all = 0;
     long most = 0;
     for (EncodedImage image : images) {
       all += image.decodedBytes();
-      long scaled = elementBytes(scaling.scaled(ImageSize.of(image)));
-      most = Math.max(most, image.workingBytes(image.stepWithin(imageBytes)) + scaled);
+      long scaled = elementBytes(scaling.scaled(ImageSize.of(image), library));
+      most = Math.max(most, StripPixels.workingBytes(image, stripBytes) + scaled);
     }
     if (all > MAX_DECODED_BYTES) {
       throw new ImageException(
@@ -261,17 +269,14 @@ public final class Preprocess {
     }
   }
 
-  /** Decodes and scales an image in its stored orientation. {@code size} is the upright size. */
-  private float[][] scaled(int index, EncodedImage image, long imageBytes, ImageSize size)
+  /** Decodes an image, turns it upright and scales it. */
+  private float[][] scaled(int index, EncodedImage image, long stripBytes, ImageSize size)
       throws ImageException {
     try {
       if (image.coding() == EncodedImage.Coding.RAW) {
         return YuvPixels.resize(YuvImage.parse(image.file()), size, scaling.filter(), rgb);
       }
-      Pixels pixels = RasterPixels.decode(image, image.stepWithin(imageBytes), rgb);
-      return image.orientation().swapsSides()
-          ? scaling.apply(pixels, size.width(), size.height())
-          : scaling.apply(pixels, size.height(), size.width());
+      return scaling.apply(StripPixels.of(image, stripBytes, rgb), size.height(), size.width());
     } catch (ImageException e) {
       throw e.ofImage(index);
     }
@@ -280,7 +285,7 @@ public final class Preprocess {
   /**
    * Writes an image that is scaled as it is read into a letterbox, which has its channels first.
    */
-  private void putFramed(Pixels image, ImageSize seen, FloatBuffer into) {
+  private void putFramed(YuvPixels image, ImageSize seen, FloatBuffer into) {
     int top = (seen.height() - image.height()) / 2;
     int left = (seen.width() - image.width()) / 2;
     float factor = (float) factors[0];
@@ -312,33 +317,37 @@ public final class Preprocess {
   }
 
   /** Writes the upright image, cropped or framed, row by row. */
-  private void put(float[][] channels, ImageSize scaled, Orientation saved, FloatBuffer into) {
+  private void put(float[][] channels, ImageSize scaled, FloatBuffer into) {
     ImageSize seen = scaling.croppedSize(scaled);
     int height = scaled.height();
     int width = scaled.width();
-    int top = (height - seen.height()) / 2;
-    int left = (width - seen.width()) / 2;
+    int top = origin(height - seen.height());
+    int left = origin(width - seen.width());
     int outer = channelsFirst ? channels.length : 1;
     int inner = channelsFirst ? 1 : channels.length;
-    int stride = saved.savedPixel(1, height, width) - saved.savedPixel(0, height, width);
     float[] line = new float[seen.width() * inner];
     for (int o = 0; o < outer; o++) {
       for (int row = top; row < top + seen.height(); row++) {
         int columns = row >= 0 && row < height ? width : 0;
-        int start = saved.savedPixel(row * width, height, width);
+        int start = row * width;
         for (int c = o; c < o + inner; c++) {
           float[] samples = channels[c];
           double factor = factors[c];
           double offset = offsets[c];
           for (int at = c - o, column = left; at < line.length; at += inner, column++) {
             float sample =
-                column >= 0 && column < columns ? samples[start + column * stride] : Letterbox.GRAY;
+                column >= 0 && column < columns ? samples[start + column] : Letterbox.GRAY;
             line[at] = (float) (sample * factor + offset);
           }
         }
         into.put(line);
       }
     }
+  }
+
+  /** Returns the position in the image where a crop begins. That of a letterbox is negative. */
+  private int origin(int excess) {
+    return scaling.letterbox() == null ? library.cropOffset(excess) : excess / 2;
   }
 
   /** Accumulates the steps. Folds scale and normalize into one factor and offset per channel. */

@@ -29,7 +29,6 @@ final class ProgressiveJpeg {
   private static final int BLOCK_SIDE = 8;
   private static final int MAX_SAMPLING = 4;
   private static final int AC_TABLES = 0x10;
-  private static final int ADOBE_TRANSFORM = 11;
 
   /** The zigzag positions that are kept: the mean, and a half wave across, down and both ways. */
   private static final int[] KEPT = {0, 1, 2, 4};
@@ -45,7 +44,6 @@ final class ProgressiveJpeg {
   private int maxAcross;
   private int maxDown;
   private int restartInterval;
-  private int adobeTransform = -1;
 
   /** One colour channel. It has {@code across} by {@code down} blocks in each coded unit. */
   private static final class Component {
@@ -81,7 +79,10 @@ final class ProgressiveJpeg {
     return columns * rows * image.pixelBytes() * KEPT.length * Short.BYTES;
   }
 
-  /** Returns gray or RGB samples. A damaged file may also cause a runtime exception. */
+  /**
+   * Returns gray or RGB samples, or the four of CMYK as coded. A damaged file may also cause a
+   * runtime exception.
+   */
   static Raster decode(EncodedImage image) throws IOException, ImageException {
     ProgressiveJpeg decoder = new ProgressiveJpeg(image);
     decoder.readSegments();
@@ -100,8 +101,6 @@ final class ProgressiveJpeg {
             tables.put(segment.get() & 0xff, new JpegBits.Table(segment));
           }
         }
-        case JpegFile.APP14 ->
-            adobeTransform = segment.limit() > ADOBE_TRANSFORM ? segment.get(ADOBE_TRANSFORM) : -1;
         case DQT -> readQuantisation(segment);
         case DRI -> restartInterval = segment.getShort() & 0xffff;
         default -> {}
@@ -257,11 +256,12 @@ final class ProgressiveJpeg {
     }
   }
 
-  private Raster toRaster() {
+  private Raster toRaster() throws ImageException {
     int width = reduce(image.width(), STEP);
     int height = reduce(image.height(), STEP);
     int bands = components.size();
-    boolean chroma = bands == 3 && adobeTransform != 0 && components.get(0).id != 'R';
+    boolean chroma =
+        bands == 3 && JpegFile.colourTransform(image) != 0 && components.get(0).id != 'R';
     WritableRaster raster =
         Raster.createInterleavedRaster(DataBuffer.TYPE_BYTE, width, height, bands, null);
     int[] row = new int[width * bands];

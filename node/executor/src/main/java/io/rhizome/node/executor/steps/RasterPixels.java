@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import java.awt.Rectangle;
 import java.awt.image.BufferedImage;
 import java.awt.image.ComponentSampleModel;
 import java.awt.image.DataBuffer;
@@ -15,8 +16,8 @@ import javax.imageio.ImageReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pixels of a decoded file. Gamma and colour profiles are ignored, alpha is dropped, and 16-bit
- * samples are truncated to 8. Not thread-safe.
+ * The upright pixels of a decoded file. Gamma and colour profiles are ignored, alpha is dropped,
+ * and 16-bit samples are truncated to 8. Not thread-safe.
  */
 final class RasterPixels implements Pixels {
   private static final String HEADLESS = "java.awt.headless";
@@ -31,13 +32,26 @@ final class RasterPixels implements Pixels {
   // Samples are read from the raster: BufferedImage.getRGB would convert gray by its gamma.
   private final Raster raster;
   private final int @Nullable [] palette;
+  private final @Nullable CmykColours inks;
+  private final Orientation orientation;
   private final boolean rgb;
   private final int shift;
   private int @Nullable [] samples;
 
-  private RasterPixels(Raster raster, int @Nullable [] palette, boolean rgb) {
-    this.raster = raster;
-    this.palette = palette;
+  /** A decoder's result. If there is a palette, the samples are indexes into it. */
+  record Decoded(Raster raster, @Nullable IndexColorModel palette) {
+    static Decoded of(BufferedImage image) {
+      return new Decoded(
+          image.getRaster(),
+          image.getColorModel() instanceof IndexColorModel colours ? colours : null);
+    }
+  }
+
+  private RasterPixels(EncodedImage image, Decoded decoded, boolean rgb) throws ImageException {
+    this.raster = decoded.raster();
+    this.palette = decoded.palette() == null ? null : colours(decoded.palette());
+    this.inks = image.isCmyk() ? CmykColours.of(image) : null;
+    this.orientation = image.orientation();
     this.rgb = rgb;
     this.shift = raster.getDataBuffer().getDataType() == DataBuffer.TYPE_USHORT ? Byte.SIZE : 0;
   }
@@ -49,25 +63,36 @@ final class RasterPixels implements Pixels {
    * @param rgb whether three channels are wanted, or one
    */
   static Pixels decode(EncodedImage image, int step, boolean rgb) throws ImageException {
+    return decodeRegion(image, image.bounds(), step, rgb);
+  }
+
+  /** Decodes {@code count} rows of the upright image, from {@code top} on. */
+  static Pixels decodeRows(EncodedImage image, int top, int count, boolean rgb)
+      throws ImageException {
+    return decodeRegion(
+        image, image.orientation().savedRows(top, count, ImageSize.of(image)), 1, rgb);
+  }
+
+  private static Pixels decodeRegion(EncodedImage image, Rectangle region, int step, boolean rgb)
+      throws ImageException {
     try {
+      Decoded decoded;
       if (image.isWebp()) {
-        return new RasterPixels(WebpPixels.decode(image, step), null, rgb);
+        decoded = new Decoded(WebpPixels.decode(image, region, step), null);
+      } else if (step > 1 && image.coding() == EncodedImage.Coding.PROGRESSIVE_JPEG) {
+        decoded = new Decoded(ProgressiveJpeg.decode(image), null);
+      } else {
+        decoded = read(image, region, step, () -> {});
       }
-      if (step > 1 && image.coding() == EncodedImage.Coding.PROGRESSIVE_JPEG) {
-        return new RasterPixels(ProgressiveJpeg.decode(image), null, rgb);
-      }
-      BufferedImage decoded = read(image, step, () -> {});
-      int[] palette =
-          decoded.getColorModel() instanceof IndexColorModel colours ? colours(colours) : null;
-      return new RasterPixels(decoded.getRaster(), palette, rgb);
+      return new RasterPixels(image, decoded, rgb);
     } catch (IOException | RuntimeException e) {
       // The decoders throw various runtime exceptions for malformed files.
       throw new ImageException("a damaged %s: %s".formatted(image.format(), e.getMessage()), e);
     }
   }
 
-  /** Reads every {@code step}th row and column with ImageIO. */
-  static BufferedImage read(EncodedImage image, int step, Runnable beforeRead)
+  /** Reads every {@code step}th row and column of a region with ImageIO. */
+  static Decoded read(EncodedImage image, Rectangle region, int step, Runnable beforeRead)
       throws IOException, ImageException {
     Iterator<ImageReader> readers = ImageIO.getImageReadersByFormatName(image.format());
     if (!readers.hasNext()) {
@@ -80,14 +105,19 @@ final class RasterPixels implements Pixels {
       reader.setInput(in, true, true);
       ImageReadParam sampling = reader.getDefaultReadParam();
       sampling.setSourceSubsampling(step, step, 0, 0);
-      BufferedImage decoded = reader.read(0, sampling);
+      sampling.setSourceRegion(region.equals(image.bounds()) ? null : region);
+      // Java 17 has no colour model for CMYK, so those samples are read as they are coded.
+      Decoded decoded =
+          image.isCmyk()
+              ? new Decoded(reader.readRaster(0, sampling), null)
+              : Decoded.of(reader.read(0, sampling));
       if (warning.text != null) {
         // After a warning such as a premature end, the reader invents the missing pixels.
         throw new IOException(warning.text);
       }
-      int type = decoded.getRaster().getDataBuffer().getDataType();
-      if (decoded.getWidth() != EncodedImage.reduce(image.width(), step)
-          || decoded.getHeight() != EncodedImage.reduce(image.height(), step)
+      int type = decoded.raster().getDataBuffer().getDataType();
+      if (decoded.raster().getWidth() != EncodedImage.reduce(region.width, step)
+          || decoded.raster().getHeight() != EncodedImage.reduce(region.height, step)
           || (type != DataBuffer.TYPE_BYTE && type != DataBuffer.TYPE_USHORT)) {
         throw new ImageException("a %s that does not match its header".formatted(image.format()));
       }
@@ -109,12 +139,12 @@ final class RasterPixels implements Pixels {
 
   @Override
   public int width() {
-    return raster.getWidth();
+    return orientation.swapsSides() ? raster.getHeight() : raster.getWidth();
   }
 
   @Override
   public int height() {
-    return raster.getHeight();
+    return orientation.swapsSides() ? raster.getWidth() : raster.getHeight();
   }
 
   @Override
@@ -125,17 +155,25 @@ final class RasterPixels implements Pixels {
   @Override
   public void readRow(int y, float[][] into) {
     int bands = raster.getNumBands();
+    Rectangle line = orientation.savedRows(y, 1, new ImageSize(height(), width()));
     if (rgb
+        && inks == null
         && bands >= 3
         && raster.getSampleModel() instanceof ComponentSampleModel layout
         && raster.getDataBuffer() instanceof DataBufferByte bytes) {
-      readColours(layout, bytes, y, into);
+      readColours(layout, bytes, line, into);
       return;
     }
-    int[] row = raster.getPixels(0, y, raster.getWidth(), 1, samples);
+    int[] row = raster.getPixels(line.x, line.y, line.width, line.height, samples);
     samples = row;
-    for (int x = 0; x < raster.getWidth(); x++) {
-      int first = row[x * bands];
+    if (inks != null) {
+      inks.convert(row);
+    }
+    int width = width();
+    boolean backwards = orientation.reversesColumns();
+    for (int x = 0; x < width; x++) {
+      int at = (backwards ? width - 1 - x : x) * bands;
+      int first = row[at];
       if (palette != null) {
         int colour = palette[first];
         put(into, x, colour >> 16 & 0xff, colour >> 8 & 0xff, colour & 0xff);
@@ -143,24 +181,29 @@ final class RasterPixels implements Pixels {
         int gray = first >> shift;
         put(into, x, gray, gray, gray);
       } else {
-        put(into, x, first >> shift, row[x * bands + 1] >> shift, row[x * bands + 2] >> shift);
+        put(into, x, first >> shift, row[at + 1] >> shift, row[at + 2] >> shift);
       }
     }
   }
 
   /** Reads 8-bit colours without the raster's copy. */
   private void readColours(
-      ComponentSampleModel layout, DataBufferByte bytes, int y, float[][] into) {
-    int width = raster.getWidth();
-    int stride = layout.getPixelStride();
+      ComponentSampleModel layout, DataBufferByte bytes, Rectangle line, float[][] into) {
+    int width = width();
+    int distance = orientation.swapsSides() ? layout.getScanlineStride() : layout.getPixelStride();
+    int start = orientation.reversesColumns() ? (width - 1) * distance : 0;
+    int stride = orientation.reversesColumns() ? -distance : distance;
     int[] banks = layout.getBankIndices();
     for (int c = 0; c < 3; c++) {
       byte[] data = bytes.getData(banks[c]);
       float[] row = into[c];
       int at =
-          bytes.getOffsets()[banks[c]]
+          start
+              + bytes.getOffsets()[banks[c]]
               + layout.getOffset(
-                  -raster.getSampleModelTranslateX(), y - raster.getSampleModelTranslateY(), c);
+                  line.x - raster.getSampleModelTranslateX(),
+                  line.y - raster.getSampleModelTranslateY(),
+                  c);
       for (int x = 0; x < width; x++, at += stride) {
         row[x] = data[at] & 0xff;
       }

@@ -81,26 +81,23 @@ record Scaling(
   }
 
   /** The size that an image is scaled to. */
-  ImageSize scaled(ImageSize image) {
+  ImageSize scaled(ImageSize image, ImageLibrary library) {
     if (letterbox != null) {
       return letterbox.scaled(image);
     }
     if (height > 0) {
       return new ImageSize(height, width);
     }
+    if (longest > 0) {
+      return library.fit(image, shortest, longest);
+    }
     int shorter = Math.min(image.height(), image.width());
     int longer = Math.max(image.height(), image.width());
-    int side = shortest;
-    int other = (int) Math.min(Integer.MAX_VALUE, (long) side * longer / shorter);
-    if (longest > 0 && other > longest) {
-      side = Math.max(1, (int) Math.round((double) longest * shorter / longer));
-      other = longest;
-    }
-    return image.height() < image.width() ? new ImageSize(side, other) : new ImageSize(other, side);
+    return image.withSides(shortest, shortest * longer / shorter);
   }
 
   /** Returns the image at that size: {@code [channel][y * width + x]}, 0 to 255. */
-  float[][] apply(Pixels image, int rows, int columns) {
+  float[][] apply(Pixels image, int rows, int columns) throws ImageException {
     return letterbox == null
         ? Resampling.resize(image, rows, columns, filter)
         : NeighbourResampling.resize(image, rows, columns);

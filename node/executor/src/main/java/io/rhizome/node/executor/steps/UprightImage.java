@@ -10,25 +10,23 @@ public final class UprightImage {
   /** A larger image is reduced while it is decoded. A frame of 2,560 by 1,440 pixels fits. */
   private static final long MAX_DECODED_BYTES = 12 << 20;
 
-  /** The colours of the reduced image as 0xRRGGBB, in the order in which they were stored. */
-  private final int[] stored;
+  /** The colours of the reduced image as 0xRRGGBB, row by row. */
+  private final int[] colours;
 
-  private final Orientation orientation;
   private final int step;
   private final int width;
   private final int height;
 
-  private UprightImage(Pixels pixels, Orientation orientation, int step) {
-    this.orientation = orientation;
+  private UprightImage(Pixels pixels, int step) throws ImageException {
     this.step = step;
-    width = orientation.swapsSides() ? pixels.height() : pixels.width();
-    height = orientation.swapsSides() ? pixels.width() : pixels.height();
-    stored = new int[width * height];
+    width = pixels.width();
+    height = pixels.height();
+    colours = new int[width * height];
     float[][] row = new float[3][pixels.width()];
     for (int y = 0; y < pixels.height(); y++) {
       pixels.readRow(y, row);
       for (int x = 0; x < pixels.width(); x++) {
-        stored[y * pixels.width() + x] =
+        colours[y * pixels.width() + x] =
             (int) row[0][x] << 16 | (int) row[1][x] << 8 | (int) row[2][x];
       }
     }
@@ -39,7 +37,7 @@ public final class UprightImage {
     EncodedImage image = EncodedImage.parse(file);
     // Gray pixels take as much memory here as coloured ones.
     int step = image.stepWithin(MAX_DECODED_BYTES * Math.min(3, image.pixelBytes()) / 3);
-    return new UprightImage(RasterPixels.decode(image, step, true), image.orientation(), step);
+    return new UprightImage(RasterPixels.decode(image, step, true), step);
   }
 
   /**
@@ -54,17 +52,10 @@ public final class UprightImage {
     BufferedImage box = new BufferedImage(right - left, bottom - top, BufferedImage.TYPE_INT_RGB);
     int[] row = new int[box.getWidth()];
     for (int y = top; y < bottom; y++) {
-      for (int x = left; x < right; x++) {
-        row[x - left] = colour(x, y);
-      }
+      System.arraycopy(colours, y * width + left, row, 0, row.length);
       box.getRaster().setDataElements(0, y - top, row.length, 1, row);
     }
     return JpegEncoder.encode(box);
-  }
-
-  private int colour(int x, int y) {
-    int pixel = y * width + x;
-    return stored[orientation.value() == 1 ? pixel : orientation.savedPixel(pixel, height, width)];
   }
 
   private static int clamp(int value, int least, int most) {

@@ -2,6 +2,7 @@
 package io.rhizome.node.executor.steps;
 
 import com.sun.management.ThreadMXBean;
+import java.awt.Rectangle;
 import java.awt.image.DataBuffer;
 import java.awt.image.DataBufferByte;
 import java.awt.image.Raster;
@@ -36,14 +37,15 @@ final class WebpPixels {
     return 256L * EncodedImage.reduce(image.width(), 16) * EncodedImage.reduce(image.height(), 16);
   }
 
-  /** Decodes an image; a large one shrinks by {@code step}. */
-  static Raster decode(EncodedImage image, int step) throws IOException, ImageException {
+  /** Decodes all of a small image, or a region of a large one, which shrinks by {@code step}. */
+  static Raster decode(EncodedImage image, Rectangle region, int step)
+      throws IOException, ImageException {
     if (!isSmall(image)) {
-      return decodeLarge(image, step);
+      return decodeLarge(image, region, step);
     }
     boolean lossless = image.coding() == EncodedImage.Coding.LOSSLESS_WEBP;
     Runnable check = lossless ? allocationLimit(workingBytes(image)) : () -> {};
-    return RasterPixels.read(image, 1, check).getRaster();
+    return RasterPixels.read(image, image.bounds(), 1, check).raster();
   }
 
   /**
@@ -62,15 +64,23 @@ final class WebpPixels {
     };
   }
 
-  private static Raster decodeLarge(EncodedImage image, int step) throws ImageException {
-    int width = EncodedImage.reduce(image.width(), step);
-    int height = EncodedImage.reduce(image.height(), step);
+  private static Raster decodeLarge(EncodedImage image, Rectangle region, int step)
+      throws ImageException {
+    int width = EncodedImage.reduce(region.width, step);
+    int height = EncodedImage.reduce(region.height, step);
     WritableRaster raster =
         Raster.createInterleavedRaster(DataBuffer.TYPE_BYTE, width, height, 3, null);
     byte[] samples = ((DataBufferByte) raster.getDataBuffer()).getData();
+    // The crop comes last, so that its edges do not change how colours are interpolated.
     String options =
-        "-frames:v 1 -s %sx%s -sws_flags area+accurate_rnd+full_chroma_int -pix_fmt rgb24 -f rawvideo"
-            .formatted(width, height);
+        "-frames:v 1 -vf scale=%s:%s:flags=area+accurate_rnd+full_chroma_int,format=rgb24,crop=%s:%s:%s:%s -f rawvideo"
+            .formatted(
+                EncodedImage.reduce(image.width(), step),
+                EncodedImage.reduce(image.height(), step),
+                width,
+                height,
+                region.x / step,
+                region.y / step);
     try {
       if (Ffmpeg.INSTALLED.convert(image.stripped(), "-f webp_pipe", options, samples)
           < samples.length) {

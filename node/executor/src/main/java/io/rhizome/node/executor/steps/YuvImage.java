@@ -206,7 +206,7 @@ public final class YuvImage {
   public BufferedImage toRgb() {
     BufferedImage image = new BufferedImage(width, height, BufferedImage.TYPE_3BYTE_BGR);
     byte[] bytes = ((DataBufferByte) image.getRaster().getDataBuffer()).getData();
-    Pixels pixels = new YuvPixels(this, new ImageSize(height, width), true);
+    YuvPixels pixels = new YuvPixels(this, new ImageSize(height, width), true);
     float[][] row = new float[PLANES][width];
     for (int y = 0, at = 0; y < height; y++) {
       pixels.readRow(y, row);

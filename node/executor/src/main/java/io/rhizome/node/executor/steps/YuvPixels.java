@@ -53,7 +53,8 @@ final class YuvPixels implements Pixels {
    * Resizes a frame with antialiasing: {@code [channel][y * width + x]}, 0 to 255. The planes are
    * resized first, so only the pixels of the result are converted.
    */
-  static float[][] resize(YuvImage image, ImageSize size, Filter filter, boolean rgb) {
+  static float[][] resize(YuvImage image, ImageSize size, Filter filter, boolean rgb)
+      throws ImageException {
     float[][] channels = new float[rgb ? 3 : 1][];
     for (int plane = 0; plane < channels.length; plane++) {
       Pixels samples = new Plane(image, plane);

@@ -5,7 +5,10 @@ import static io.rhizome.node.executor.tasks.ImageProcessorKind.BICUBIC;
 import static io.rhizome.node.executor.tasks.ImageProcessorKind.BILINEAR;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.executor.steps.ImageLibrary;
+import io.rhizome.node.executor.steps.Preprocess;
 import io.rhizome.store.ProcessingStep;
+import io.rhizome.store.TensorSpec;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -56,14 +59,11 @@ final class ImageProcessor {
     return ProcessingStep.parseAll("decode(rgb) " + processor.sizes() + processor.colours());
   }
 
-  /** Names what differs from transformers, for whoever pushes the model. */
-  static List<String> notes(TaskFiles files) throws IOException {
-    ImageProcessor processor = new ImageProcessor(files);
-    return processor.kind == ImageProcessorKind.YOLOS && processor.sizes().startsWith("fit")
-        ? List.of(
-            "warning: transformers rounds the sides of this model's images down to multiples of 16,"
-                + " and a node does not, so scores and boxes differ slightly")
-        : List.of();
+  /** Compiles the steps for a model's input, with the rounding of the processor. */
+  static Preprocess compile(TaskFiles files, TensorSpec input) throws IOException {
+    boolean yolos = new ImageProcessor(files).kind == ImageProcessorKind.YOLOS;
+    return Preprocess.compile(
+        steps(files), input, yolos ? ImageLibrary.TRANSFORMERS_YOLOS : ImageLibrary.TRANSFORMERS);
   }
 
   private void requireSupported() {

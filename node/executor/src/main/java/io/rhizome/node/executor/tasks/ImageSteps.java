@@ -12,7 +12,6 @@ import io.rhizome.node.executor.steps.ImageSize;
 import io.rhizome.node.executor.steps.Preprocess;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
-import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TaskSpec;
 import io.rhizome.store.TensorSpec;
 import java.io.IOException;
@@ -54,7 +53,8 @@ public final class ImageSteps implements ModelTask {
    * @param memory the process-wide budget for decoding images
    */
   public static ImageSteps of(Manifest manifest, ImageMemory memory) {
-    return of(manifest, manifest.preprocess(), memory);
+    return of(
+        manifest, Preprocess.compile(manifest.preprocess(), manifest.inputs().get(0)), memory);
   }
 
   /** Tests whether the node decodes a model's images, so that it can take a raw frame too. */
@@ -68,11 +68,7 @@ public final class ImageSteps implements ModelTask {
   /** Loads the steps from a repository's image processor configuration. */
   static ImageSteps load(TaskFiles files, Manifest manifest, ImageMemory memory)
       throws IOException {
-    return of(manifest, ImageProcessor.steps(files), memory);
-  }
-
-  private static ImageSteps of(Manifest manifest, List<ProcessingStep> steps, ImageMemory memory) {
-    return of(manifest, Preprocess.compile(steps, manifest.inputs().get(0)), memory);
+    return of(manifest, ImageProcessor.compile(files, manifest.inputs().get(0)), memory);
   }
 
   static ImageSteps of(Manifest manifest, Preprocess steps, ImageMemory memory) {
@@ -84,7 +80,7 @@ public final class ImageSteps implements ModelTask {
     if (inputs.size() != 1 || inputs.get(0).shape().size() != 4) {
       throw new IllegalArgumentException("its inputs " + inputs + " are not one batch of images");
     }
-    Preprocess unused = Preprocess.compile(ImageProcessor.steps(files), inputs.get(0));
+    Preprocess unused = ImageProcessor.compile(files, inputs.get(0));
     return new TensorSpec(IMAGE, Datatype.BYTES, inputs.get(0).shape().subList(0, 1));
   }
 

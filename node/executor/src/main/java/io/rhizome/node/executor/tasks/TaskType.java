@@ -209,7 +209,6 @@ public enum TaskType {
     return switch (this) {
       case FEATURE_EXTRACTION -> SentenceEmbedding.notes(files);
       case TEXT_RANKING -> SentenceSettings.of(files).promptNotes();
-      case OBJECT_DETECTION -> ImageProcessor.notes(files);
       case SPEECH_RECOGNITION -> SpeechRecognition.notes(files);
       default -> List.of();
     };

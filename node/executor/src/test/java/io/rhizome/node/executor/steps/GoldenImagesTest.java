@@ -2,10 +2,7 @@
 package io.rhizome.node.executor.steps;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.offset;
 
-import io.rhizome.store.ProcessingStep;
-import io.rhizome.store.TensorSpec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -19,17 +16,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Compares decoding of every image type with Pillow's; see {@code make_images.py}. */
 class GoldenImagesTest {
-  /**
-   * PNG samples must be exact. JPEG decoders may round a coefficient differently by one level,
-   * which chroma conversion amplifies. Pillow rounds to whole levels in each resize pass.
-   */
-  private static double tolerance(Golden golden, boolean resized) {
-    if (golden.file.endsWith(".jpg")) {
-      return 3;
-    }
-    return resized ? 1 : 0;
-  }
-
   private record Golden(String file, String colours, int height, int width, List<Float> samples) {
     static Golden of(String line) {
       List<String> words = List.of(line.split(" "));
@@ -55,8 +41,6 @@ class GoldenImagesTest {
   @MethodSource("goldens")
   void decodesAsPillowDoes(Golden golden) throws Exception {
     byte[] file = Images.file(golden.file);
-    EncodedImage header = EncodedImage.parse(ByteBuffer.wrap(file));
-    boolean resized = header.height() * header.width() != golden.height * golden.width;
 
     float[] got = Images.decode(file, golden.colours, golden.height, golden.width);
 
@@ -66,25 +50,27 @@ class GoldenImagesTest {
             .mapToDouble(i -> Math.abs(got[i] - golden.samples.get(i)))
             .max()
             .orElseThrow();
-    assertThat(worst).isLessThanOrEqualTo(tolerance(golden, resized));
+    assertThat(worst).isZero();
   }
 
-  @Test
-  void centerCropsAnImageScaledByItsShortestSide() throws Exception {
-    Preprocess steps =
-        Preprocess.compile(
-            ProcessingStep.parseAll("decode(rgb) resize(12,bicubic) crop(10,10) layout(HWC)"),
-            TensorSpec.parse("x:FP32[-1,10,10,3]"));
-    List<String> wanted =
-        List.of(Files.readString(Images.RESOURCES.resolve("bicubic.txt")).strip().split(" "));
-    ByteBuffer file = ByteBuffer.wrap(Images.file("large.png"));
+  static Stream<String> files() throws IOException {
+    return goldens().map(Golden::file).distinct();
+  }
 
-    try (DecodedImages got = steps.decode(List.of(file), new ImageMemory(1 << 20))) {
-      assertThat(got.sizes()).containsExactly(new ImageSize(36, 48));
-      for (String sample : wanted) {
-        assertThat(got.elements().getFloat()).isCloseTo(Float.parseFloat(sample), offset(1.5f));
-      }
-      assertThat(got.elements().hasRemaining()).isFalse();
+  @ParameterizedTest
+  @MethodSource("files")
+  void stripsChangeNoSampleInAnyOrientation(String name) throws Exception {
+    EncodedImage stored = EncodedImage.parse(ByteBuffer.wrap(Images.file(name)));
+    for (int value = 1; value <= 8; value++) {
+      Images.assertSameInStrips(
+          new EncodedImage(
+              stored.file(),
+              stored.coding(),
+              stored.width(),
+              stored.height(),
+              stored.pixelBytes(),
+              new Orientation(value)),
+          stored.decodedBytes() / 3);
     }
   }
 
@@ -96,7 +82,6 @@ class GoldenImagesTest {
               files
                   .map(file -> file.getFileName().toString())
                   .filter(name -> name.endsWith(".png") || name.endsWith(".jpg"))
-                  .filter(name -> !name.equals("cmyk.jpg"))
                   .sorted())
           .isEqualTo(covered);
     }

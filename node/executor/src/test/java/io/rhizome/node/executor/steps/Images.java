@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import java.io.ByteArrayOutputStream;
@@ -45,6 +47,20 @@ final class Images {
       float[] samples = new float[images.size() * height * width * channels];
       decoded.elements().asFloatBuffer().get(samples);
       return samples;
+    }
+  }
+
+  /** Checks that an image has the same samples in strips as if it is decoded at once. */
+  static void assertSameInStrips(EncodedImage image, long stripBytes) throws ImageException {
+    Pixels whole = RasterPixels.decode(image, 1, true);
+    Pixels strips = StripPixels.of(image, stripBytes, true);
+    assertThat(strips).isInstanceOf(StripPixels.class);
+    float[][] expected = new float[3][whole.width()];
+    float[][] actual = new float[3][strips.width()];
+    for (int y = 0; y < whole.height(); y++) {
+      whole.readRow(y, expected);
+      strips.readRow(y, actual);
+      assertThat(Arrays.deepEquals(actual, expected)).as("row %d of %s", y, image).isTrue();
     }
   }
 

@@ -24,12 +24,6 @@ class OrientationTest {
     "8, DAEBFC"
   })
   void appliesTheOrientationTag(int value, String saved) throws Exception {
-    StringBuilder upright = new StringBuilder();
-    for (int pixel = 0; pixel < saved.length(); pixel++) {
-      upright.append(saved.charAt(new Orientation(value).savedPixel(pixel, 2, 3)));
-    }
-
-    assertThat(upright).hasToString("ABCDEF");
     assertThat(Images.decode(grayPng(value, saved), "gray", 2, 3))
         .containsExactly('A', 'B', 'C', 'D', 'E', 'F');
   }

@@ -33,6 +33,7 @@ class PhotosTest {
   void decodesALargeWebpWithFfmpeg() throws Exception {
     assumeTrue(FfmpegTest.isInstalled(), "ffmpeg is not installed");
     assertShowsThePhoto("photo-2mp.webp");
+    Images.assertSameInStrips(parse(photo("photo-2mp.webp")), 4 << 20);
   }
 
   @Tag("slow")
@@ -43,7 +44,7 @@ class PhotosTest {
   }
 
   @Test
-  void reducesALargePng() throws Exception {
+  void decodesALargePng() throws Exception {
     byte[] png =
         Images.png(Images.ihdr(8_000, 6_001, 1, 0), Images.idat(1_001 * 6_001), Images.iend());
 
@@ -51,14 +52,16 @@ class PhotosTest {
   }
 
   @Test
-  void reducesAPhotoIfItsFileAndTensorLeaveTooLittleMemory() throws Exception {
+  void aPhotoGivesTheSameTensorIfMemoryIsShort() throws Exception {
     Preprocess steps =
         Preprocess.compile(
             ProcessingStep.parseAll("decode(rgb) fit(800,1333)"),
             TensorSpec.parse("x:FP32[1,3,-1,-1]"));
     byte[] file = Arrays.copyOf(photo("photo-12mp.jpg"), 9_000_000);
 
-    try (var images = steps.decode(List.of(ByteBuffer.wrap(file)), new ImageMemory(60 << 20))) {
+    try (var images = steps.decode(List.of(ByteBuffer.wrap(file)), new ImageMemory(60 << 20));
+        var atOnce = steps.decode(List.of(ByteBuffer.wrap(file)), new ImageMemory(128 << 20))) {
+      assertThat(images.elements().mismatch(atOnce.elements())).isEqualTo(-1);
       assertThat(images.sizes()).containsExactly(new ImageSize(3_024, 4_032));
     }
   }
@@ -67,7 +70,7 @@ class PhotosTest {
   @ValueSource(strings = {"444", "420", "rgb", "gray"})
   void aReducedProgressiveJpegHasTheMeansOfThePixels(String variant) throws Exception {
     EncodedImage image = parse(photo("detail-" + variant + ".jpg"));
-    var whole = RasterPixels.read(image, 1, () -> {}).getRaster();
+    var whole = RasterPixels.read(image, image.bounds(), 1, () -> {}).raster();
 
     var reduced = ProgressiveJpeg.decode(image);
 

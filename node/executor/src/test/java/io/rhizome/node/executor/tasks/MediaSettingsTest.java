@@ -84,6 +84,23 @@ class MediaSettingsTest {
   }
 
   @Test
+  void fitsImagesToWholePatchesForYolos() throws Exception {
+    ModelTask task =
+        images()
+            .with(
+                "preprocessor_config.json",
+                "{'image_processor_type':'YolosImageProcessor','size':40}")
+            .push();
+
+    task.run(
+        task.example(),
+        inputs -> {
+          assertThat(inputs.get(0).shape()).containsExactly(1L, 3L, 32L, 32L);
+          return List.of(ModelFixtures.floats("logits", List.of(1L, 2L), 0, 1));
+        });
+  }
+
+  @Test
   void neverNormalizesForMobileVit() throws IOException {
     images()
         .with(
