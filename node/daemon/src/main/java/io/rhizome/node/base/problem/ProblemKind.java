@@ -84,7 +84,9 @@ public enum ProblemKind {
   PIPELINE_ESCALATION(
       Severity.WARNING,
       "a pipeline's latest escalation to its second model, within a minute, failed"),
-  PIPELINE_SINK(
+  PIPELINE_SESSION(Severity.WARNING,
+"a broker lost a pipeline's [session](pipeline-sources.md#a-lost-session) in the last 10 minutes, grants only QoS 0, or keeps the session for less than a minute; only a notice for a longer limit"),
+PIPELINE_SINK(
       Severity.WARNING,
       "a sink does not take its results, or some are set aside; its queue is full or cannot"
           + " be written; or results were dropped or found damaged in the last 10 minutes"),

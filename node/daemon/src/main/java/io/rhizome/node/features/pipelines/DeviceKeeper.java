@@ -2,18 +2,11 @@
 package io.rhizome.node.features.pipelines;
 
 import io.rhizome.mesh.v1.PipelineDevices;
-import io.rhizome.node.base.storage.NodeFiles;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.store.state.StateDirectory;
-import io.rhizome.store.state.StateFile;
-import io.rhizome.store.state.StateFormat;
-import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a pipeline's {@link DeviceHealth} across restarts and moves, so that a silent device stays
@@ -21,7 +14,6 @@ import org.slf4j.LoggerFactory;
  * them. The driver's thread calls all methods.
  */
 final class DeviceKeeper {
-  private static final Logger log = LoggerFactory.getLogger(DeviceKeeper.class);
 
   /** Changed notes are sent at this many bytes a round at most. */
   private static final int BYTES_PER_ROUND = 16 << 10;
@@ -31,10 +23,7 @@ final class DeviceKeeper {
 
   final DeviceHealth health;
 
-  private final StateFile<PipelineDevices> file;
-  private final Executor blocking;
-  private final AtomicBoolean saving = new AtomicBoolean();
-  private volatile @Nullable PipelineDevices saved;
+  private final NotesFile<PipelineDevices> file;
   private PipelineDevices latest;
   private long latestChanges = -1;
   private long roundsSinceSent;
@@ -46,19 +35,16 @@ final class DeviceKeeper {
       PipelineSpec.Origin source,
       @Nullable DeviceKeeper previous,
       Executor blocking) {
-    this.blocking = blocking;
     health = new DeviceHealth(source);
     if (previous == null) {
-      file =
-          directory.file(
-              pipeline, StateFormat.derived(NodeFiles.codecOf(PipelineDevices.parser())));
+      file = new NotesFile<>(directory, pipeline, PipelineDevices.parser(), blocking);
       file.read().ifPresent(health::adopt);
+      file.setSaved(health.notes());
     } else {
       file = previous.file;
       health.adopt(previous.health.notes());
     }
     latest = health.notes();
-    saved = previous == null ? latest : previous.saved;
   }
 
   /**
@@ -77,30 +63,12 @@ final class DeviceKeeper {
     latestChanges = changes;
     PipelineDevices notes = health.notes();
     latest = notes;
-    if (!notes.equals(saved) && !saving.getAndSet(true)) {
-      blocking.execute(() -> save(notes));
-    }
+    file.save(notes);
     return Optional.of(notes);
-  }
-
-  private void save(PipelineDevices notes) {
-    try {
-      file.write(notes);
-      saved = notes;
-    } catch (IOException e) {
-      // A later round tries again. A full disk has its own problem.
-      log.debug("cannot save the devices of a pipeline", e);
-    } finally {
-      saving.set(false);
-    }
   }
 
   /** Removes the notes of a deleted pipeline from the disk. */
   void deleteFile() {
-    try {
-      file.delete();
-    } catch (IOException e) {
-      log.debug("cannot delete the devices of a pipeline", e);
-    }
+    file.delete();
   }
 }

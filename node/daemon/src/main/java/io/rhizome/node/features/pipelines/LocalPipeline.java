@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines;
 
+import io.rhizome.mesh.v1.SessionNotes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.PipelineClaims.Claim;
 import io.rhizome.mesh.v1.PipelineDevices;
@@ -56,6 +57,9 @@ final class LocalPipeline implements AutoCloseable {
   /** Null if the pipeline has no source. */
   final @Nullable DeviceKeeper devices;
 
+/** Null unless the pipeline reads a broker. */
+final @Nullable SessionKeeper session;
+
   private final Ownership ownership;
   private final RunFactory factory;
   private final SinkQueues sinks;
@@ -95,6 +99,7 @@ final class LocalPipeline implements AutoCloseable {
     stats = previous == null ? new PipelineStats(nowNanos) : previous.stats;
     messageIds = previous == null ? factory.messageIds(spec, nowNanos) : previous.messageIds;
     devices = factory.devices(spec, previous == null ? null : previous.devices);
+session = factory.session(spec, previous == null ? null : previous.session);
     roundNanos = nowNanos;
     scene = previous == null ? factory.scene(spec, nowNanos) : previous.scene;
     sinks = factory.sinks(spec);
@@ -165,7 +170,11 @@ final class LocalPipeline implements AutoCloseable {
     }
   }
 
-  /** Takes the scene of another node, unless this one is the owner. */
+  void onSession(SessionNotes notes) {
+if (session != null) { session.watch.adopt(notes); }
+}
+
+/** Takes the scene of another node, unless this one is the owner. */
   void onScene(SceneNotes notes) {
     if (running == null) {
       scene.setNotes(notes);
@@ -213,7 +222,7 @@ final class LocalPipeline implements AutoCloseable {
       running =
           new Running(
               new SourceReader(
-                  spec.name(), factory.source(spec, messageIds.ids), run, stats, factory.runtime()),
+                  spec.name(), factory.source(spec, messageIds.ids, session), run, stats, factory.runtime()),
               run,
               recent,
               observers);
@@ -401,7 +410,8 @@ final class LocalPipeline implements AutoCloseable {
           DeviceProblems.of(
               spec, topics, devices.health, stats.countOf(PipelineStats.Outcome.IGNORED)));
     }
-    String escalation = stats.escalationFault();
+    if (running != null && session != null) { session.watch.problem().ifPresent(problems::add); }
+String escalation = stats.escalationFault();
     if (!escalation.isEmpty()) {
       problems.add(
           problem(

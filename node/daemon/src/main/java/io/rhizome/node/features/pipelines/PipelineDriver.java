@@ -10,6 +10,7 @@ import io.rhizome.mesh.v1.PipelineClaims.Claim;
 import io.rhizome.mesh.v1.PipelineDevices;
 import io.rhizome.mesh.v1.PipelinePeerServiceGrpc;
 import io.rhizome.mesh.v1.SceneNotes;
+import io.rhizome.mesh.v1.SessionNotes;
 import io.rhizome.node.base.events.Sighting;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.mesh.PeerCalls;
@@ -116,6 +117,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
         if (!specs.containsKey(old.spec.name())) {
           old.messageIds.deleteFile();
           Optional.ofNullable(old.devices).ifPresent(DeviceKeeper::deleteFile);
+          Optional.ofNullable(old.session).ifPresent(SessionKeeper::deleteFile);
           old.scene.deleteFile();
         }
       }
@@ -217,6 +219,8 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
           Optional.ofNullable(pipeline.devices)
               .flatMap(keeper -> keeper.onRound(claim == Claim.RELEASED));
       Optional<SceneNotes> scene = pipeline.scene.onRound(now, claim != null);
+      Optional<SessionNotes> session =
+          Optional.ofNullable(pipeline.session).map(SessionKeeper::onRound);
       for (NodeId peer : candidates) {
         if (claim != null && !peer.equals(node.id())) {
           PipelineClaims.Builder toPeer =
@@ -225,6 +229,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
           serials.ifPresent(notes -> toPeer.putSerials(pipeline.spec.name(), notes));
           devices.ifPresent(notes -> toPeer.putDevices(pipeline.spec.name(), notes));
           scene.ifPresent(notes -> toPeer.putScenes(pipeline.spec.name(), notes));
+          session.ifPresent(notes -> toPeer.putSessions(pipeline.spec.name(), notes));
         }
       }
     }
@@ -268,6 +273,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
       pipeline.onClaim(now, from, claim);
       Optional.ofNullable(all.getDevicesMap().get(name)).ifPresent(pipeline::onDevices);
       Optional.ofNullable(all.getScenesMap().get(name)).ifPresent(pipeline::onScene);
+      Optional.ofNullable(all.getSessionsMap().get(name)).ifPresent(pipeline::onSession);
     }
   }
 

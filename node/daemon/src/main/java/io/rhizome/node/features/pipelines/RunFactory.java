@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines;
 
+import io.rhizome.node.features.pipelines.mqtt.SessionWatch;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.SceneNotes;
 import io.rhizome.node.base.events.Sighting;
@@ -103,7 +104,15 @@ final class RunFactory {
             node.state().in("devices"), spec.name(), source, previous, node.blocking());
   }
 
-  SceneKeeper scene(PipelineSpec spec, long nowNanos) {
+  /** Returns null unless the pipeline reads a broker. */
+@Nullable SessionKeeper session(PipelineSpec spec, @Nullable SessionKeeper previous) {
+if (!(spec.source() instanceof PipelineSpec.Subscription topic)) { return null; }
+String session = topic.broker().url() + " " + MqttSource.clientIdOf(identityOf(spec), topic);
+SessionWatch watch = new SessionWatch(spec.name(), spec.site(), session, node.events(), runtime()::nanos, runtime()::wallMillis);
+return new SessionKeeper(node.state().in("broker-sessions"), spec.name(), watch, previous, node.blocking());
+}
+
+SceneKeeper scene(PipelineSpec spec, long nowNanos) {
     return new SceneKeeper(node.state().in("scenes"), spec.name(), node.blocking(), nowNanos);
   }
 
@@ -132,10 +141,10 @@ final class RunFactory {
     return node.enrolled().current().mesh().orElse("") + "/" + spec.name();
   }
 
-  InputSource source(PipelineSpec spec, MessageIds ids) {
+  InputSource source(PipelineSpec spec, MessageIds ids, @Nullable SessionKeeper session) {
     String identity = identityOf(spec);
     return spec.source() instanceof PipelineSpec.Subscription topic
-        ? new MqttSource(identity, topic, outlets.brokers(), ids, memory, node.runtime())
+        ? new MqttSource(identity, topic, outlets.brokers(), ids, Objects.requireNonNull(session).watch, memory, node.runtime())
         : new VideoSource(
             identity,
             (PipelineSpec.Video) Objects.requireNonNull(spec.source()),

@@ -52,9 +52,9 @@ public final class BrokerConnection implements AutoCloseable {
   }
 
   /** Resumes or begins the client's persistent session, and subscribes at QoS 1. */
-  public void subscribe(String filter, Subscriber subscriber, MessageIds ids)
+  public void subscribe(String filter, Subscriber subscriber, MessageIds ids, SessionWatch watch)
       throws IOException, InterruptedException {
-    open(new BrokerSession.Reading(filter, subscriber, ids), null);
+    open(new BrokerSession.Reading(filter, subscriber, ids, watch), null);
   }
 
   private void open(BrokerSession.@Nullable Reading reading, @Nullable Publication will)

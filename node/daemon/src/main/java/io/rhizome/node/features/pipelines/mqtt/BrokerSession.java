@@ -26,7 +26,7 @@ final class BrokerSession implements PacketReader.Listener {
   static final int ANSWER_SECONDS = 60;
 
   /** The topic filter of a session that reads, with the takers of its messages. */
-  record Reading(String filter, Subscriber subscriber, MessageIds ids) {}
+  record Reading(String filter, Subscriber subscriber, MessageIds ids, SessionWatch watch) {}
 
   /** Completes when the session can publish; if it reads, when its subscription works. */
   final CompletableFuture<Object> ready = new CompletableFuture<>();
@@ -40,6 +40,10 @@ final class BrokerSession implements PacketReader.Listener {
   private final Executor own;
   private final PacketReader reader;
   private final PublishWindow window;
+
+/** The filter that was confirmed before this connection began; empty if none is known. */
+private final String earlierFilter;
+
   private MessageIds.@Nullable Series series;
   private long pingSeconds = PING_SECONDS;
   private long secondsSincePing;
@@ -58,6 +62,7 @@ final class BrokerSession implements PacketReader.Listener {
     this.reading = reading;
     this.out = out;
     this.own = own;
+earlierFilter = reading == null ? "" : reading.watch().confirmedFilter();
     reader = new PacketReader(packets.version5(), this);
     window = new PublishWindow(packets, out);
   }
@@ -155,6 +160,8 @@ final class BrokerSession implements PacketReader.Listener {
       ready.complete(code);
     } else {
       series = reading.ids().open(resumed);
+reading.watch().onConnected(properties.getOrDefault(Packets.SESSION_EXPIRY, Packets.NEVER_EXPIRES));
+if (!resumed && !earlierFilter.isEmpty()) { reading.watch().onLost(); }
       out.accept(packets.subscribe(reading.filter()));
     }
   }
@@ -165,6 +172,7 @@ final class BrokerSession implements PacketReader.Listener {
     if (code >= Packets.FIRST_FAILURE) {
       throw new IOException("it refused the subscription: " + Packets.explain(code));
     }
+if (reading != null) { reading.watch().onSubscribed(reading.filter(), code); }
     ready.complete(code);
   }
 

@@ -25,14 +25,17 @@ record Packets(boolean version5) {
   /** Reason codes from this one on are failures. */
   static final int FIRST_FAILURE = 0x80;
 
-  static final int SERVER_KEEP_ALIVE = 0x13;
+  /** The Session Expiry Interval that stands for no limit. */
+static final long NEVER_EXPIRES = 0xFFFF_FFFFL;
+
+static final int SESSION_EXPIRY = 0x11;
+static final int SERVER_KEEP_ALIVE = 0x13;
   static final int RECEIVE_MAXIMUM = 0x21;
   static final int MAXIMUM_PACKET_SIZE = 0x27;
 
   private static final int CONNECT = 1;
   private static final int SUBSCRIBE = 8;
   private static final int PINGREQ = 12;
-  private static final int SESSION_EXPIRY = 0x11;
   private static final int WILL_AT_QOS_1 = 0x0C;
   private static final int WILL_RETAINED = 0x20;
 
@@ -64,7 +67,7 @@ record Packets(boolean version5) {
         .writeByte(login | willFlags | cleanStart)
         .writeShort(KEEP_ALIVE_SECONDS);
     if (version5 && persistent) {
-      body.writeByte(1 + Integer.BYTES).writeByte(SESSION_EXPIRY).writeInt(-1);
+      body.writeByte(1 + Integer.BYTES).writeByte(SESSION_EXPIRY).writeInt((int) NEVER_EXPIRES);
     } else {
       writeNoProperties(body);
     }

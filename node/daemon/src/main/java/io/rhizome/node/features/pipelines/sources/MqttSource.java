@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.sources;
 
+import io.rhizome.node.features.pipelines.mqtt.SessionWatch;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
@@ -29,6 +30,7 @@ public final class MqttSource implements InputSource {
   private final Subscription spec;
   private final Brokers brokers;
   private final MessageIds ids;
+private final SessionWatch watch;
   private final InputMemory.Share memory;
   private final String clientId;
   private final NodeRuntime runtime;
@@ -40,16 +42,22 @@ public final class MqttSource implements InputSource {
       String identity,
       Subscription spec,
       Brokers brokers,
-      MessageIds ids,
+      MessageIds ids, SessionWatch watch,
       InputMemory memory,
       NodeRuntime runtime) {
     this.spec = spec;
     this.brokers = brokers;
     this.ids = ids;
+this.watch = watch;
     this.runtime = runtime;
     this.memory = memory.newShare();
-    // A new topic needs a new session. Every broker accepts 23 letters and digits.
-    clientId =
+    clientId = clientIdOf(identity, spec);
+}
+
+/** Returns the client id, which names the session at the broker. */
+public static String clientIdOf(String identity, Subscription spec) {
+// A new topic needs a new session. Every broker accepts 23 letters and digits.
+return
         "rhizome"
             + SourceInput.idOf(identity, ByteString.copyFromUtf8(spec.topic())).substring(0, 16);
   }
@@ -58,7 +66,7 @@ public final class MqttSource implements InputSource {
   public void read(Receiver receiver) throws IOException, InterruptedException {
     try (Inbox inbox = new Inbox(receiver);
         BrokerConnection connection = brokers.prepare(spec.broker(), clientId)) {
-      connection.subscribe(spec.topic(), inbox, ids);
+      connection.subscribe(spec.topic(), inbox, ids, watch);
       receiver.onFlowing();
       while (true) {
         connection.requireOpen();

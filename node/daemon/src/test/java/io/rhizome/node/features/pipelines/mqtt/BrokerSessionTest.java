@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.mqtt;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import io.rhizome.node.base.problem.Severity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
@@ -20,10 +22,16 @@ class BrokerSessionTest implements Subscriber {
   private static final int MAX_BYTES = 1_000;
   private static final String PING = "c000";
   private static final String PONG = "d000";
+private static final String NO_SESSION = "2003000000";
+private static final String RESUMED = "2003010000";
+private static final String GRANTED = "900400010001";
 
   private final List<String> sent = new ArrayList<>();
   private final List<BrokerMessage> messages = new ArrayList<>();
-  private Packets packets = new Packets(true);
+  private final List<String> events = new ArrayList<>();
+private long nowNanos;
+private SessionWatch watch = watchOf("session");
+private Packets packets = new Packets(true);
   private BrokerSession session = create(false);
   private boolean full;
 
@@ -40,7 +48,7 @@ class BrokerSessionTest implements Subscriber {
   private BrokerSession create(boolean reads) {
     return new BrokerSession(
         packets,
-        reads ? new BrokerSession.Reading("t", this, new MessageIds(() -> 1)) : null,
+        reads ? new BrokerSession.Reading("t", this, new MessageIds(() -> 1), watch) : null,
         packet -> sent.add(ByteBufUtil.hexDump(packet, 0, Math.min(16, packet.readableBytes()))),
         Runnable::run);
   }
@@ -52,7 +60,21 @@ class BrokerSessionTest implements Subscriber {
     sent.clear();
   }
 
-  private void receive(String hex) {
+  private SessionWatch watchOf(String name) {
+return new SessionWatch("p", "", name, (kind, subject, site, text, occurrence) -> events.add(kind), () -> nowNanos, () -> 0);
+}
+
+private void connect(String answers) {
+session = create(true);
+receive(answers);
+}
+
+private void moveTo(SessionWatch next) {
+next.adopt(watch.notes());
+watch = next;
+}
+
+private void receive(String hex) {
     session.onBytes(Unpooled.wrappedBuffer(HexFormat.of().parseHex(hex)));
   }
 
@@ -208,4 +230,53 @@ class BrokerSessionTest implements Subscriber {
       assertThat(failure()).as("seed %d", seed).matches("none|java.io.IOException: .*");
     }
   }
+
+@Test void aLostSessionIsAnEventAndAProblemForTenMinutesAtAnyOwner() {
+connect(NO_SESSION + GRANTED);
+moveTo(watchOf("session"));
+connect(NO_SESSION + GRANTED);
+connect(NO_SESSION + GRANTED);
+assertThat(events).containsExactly("pipeline-session-lost");
+
+for (int second = 0; second < 600; second++) {
+assertThat(watch.problem()).get().asString().contains("lost its session");
+moveTo(watchOf("session"));
+connect(RESUMED + GRANTED);
+nowNanos += 1_000_000_000;
+}
+assertThat(watch.problem()).isEmpty();
+}
+
+@Test void aFirstSubscriptionAResumedSessionAndAnotherBrokerAreNoLoss() {
+connect(NO_SESSION);
+connect(NO_SESSION + GRANTED);
+connect(RESUMED + GRANTED);
+moveTo(watchOf("another session"));
+connect(NO_SESSION + GRANTED);
+
+assertThat(events).isEmpty();
+assertThat(watch.problem()).isEmpty();
+}
+
+@Test void aSessionThatAnotherOwnerBeginsMeanwhileIsNoLoss() {
+session = create(true);
+watch.adopt(watch.notes().toBuilder().setFilter("t").build());
+receive(NO_SESSION);
+
+assertThat(watch.problem()).isEmpty();
+}
+
+@ParameterizedTest
+@CsvSource({
+NO_SESSION + "900400010000, only QoS 0, WARNING",
+"20080000051100000000" + GRANTED + ", only 0 s, WARNING",
+"20080000051100000e10" + GRANTED + ", only 3600 s, INFO"})
+void aWeakerPromiseIsAProblemUntilTheBrokerGrantsAll(String answers, String fault, Severity severity) {
+connect(answers);
+assertThat(watch.problem().orElseThrow().summary()).contains(fault);
+assertThat(watch.problem().orElseThrow().severity()).isEqualTo(severity);
+
+connect(RESUMED + GRANTED);
+assertThat(watch.problem()).isEmpty();
+}
 }

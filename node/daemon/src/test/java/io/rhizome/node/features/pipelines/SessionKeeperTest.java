@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.pipelines;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.node.features.pipelines.mqtt.SessionWatch;
+import io.rhizome.store.state.StateDirectory;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SessionKeeperTest {
+  @TempDir Path dir;
+
+  private SessionKeeper start() throws IOException {
+    SessionWatch watch =
+        new SessionWatch(
+            "door", "", "session", (kind, subject, site, text, once) -> {}, () -> 0, () -> 0);
+    return new SessionKeeper(StateDirectory.open(dir), "door", watch, null, Runnable::run);
+  }
+
+  @Test
+  void aSessionAndItsLossOutlastARestartButNotTheirPipeline() throws IOException {
+    SessionKeeper first = start();
+    first.watch.adopt(first.onRound().toBuilder().setFilter("t").setLossLeftMillis(90_000).build());
+    first.onRound();
+
+    SessionKeeper restarted = start();
+    assertThat(restarted.onRound().getFilter()).isEqualTo("t");
+    assertThat(restarted.watch.problem()).isPresent();
+
+    restarted.deleteFile();
+    assertThat(start().onRound().getFilter()).isEmpty();
+  }
+}
