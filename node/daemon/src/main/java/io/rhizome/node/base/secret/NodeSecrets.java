@@ -49,6 +49,16 @@ public final class NodeSecrets {
    * @throws IOException if the secret is unusable; the message has the remedy and never the value
    */
   public String read(String name) throws IOException {
+    String value = readLines(name);
+    // HTTP clients quote a header value that they refuse, which would put the secret into the log.
+    if (!value.chars().allMatch(c -> c >= ' ' && c <= '~')) {
+      throw new IOException("the secret '" + name + "' must be one line of printable ASCII");
+    }
+    return value;
+  }
+
+  /** Like {@link #read}, for a secret that may have several lines, such as a key in PEM form. */
+  public String readLines(String name) throws IOException {
     if (!NAME.matcher(name).matches()) {
       throw new IOException(
           "a secret's name has at most 63 lower-case letters, digits and hyphens, such as pager-token");
@@ -67,10 +77,6 @@ public final class NodeSecrets {
       throw new IOException(
           "this node lacks the secret '%s'; write it to %s with mode 600, or set %s"
               .formatted(name, file, variable));
-    }
-    // HTTP clients quote a header value that they refuse, which would put the secret into the log.
-    if (!value.chars().allMatch(c -> c >= ' ' && c <= '~')) {
-      throw new IOException("the secret '" + name + "' must be one line of printable ASCII");
     }
     return value;
   }

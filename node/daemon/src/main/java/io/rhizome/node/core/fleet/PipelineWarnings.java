@@ -2,12 +2,15 @@
 package io.rhizome.node.core.fleet;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.core.resources.BrokerClient;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.core.resources.SinkTopics;
 import io.rhizome.scheduler.RouteRules;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -71,7 +74,35 @@ final class PipelineWarnings {
     } else if (nodes.stream().map(fleet::labels).noneMatch(spec::selects)) {
       warnings.add("spec.nodes selects no node of the site, so none will run it");
     }
+    if (nodes.stream().map(fleet::labels).filter(spec::selects).count() > 1
+        && spec.sinks().stream().anyMatch(PipelineWarnings::hasFixedClientId)) {
+      warnings.add(
+          "spec.sinks: after a move, two nodes may deliver with one clientId, and end each other's connections; put {node} into it");
+    }
+    sharedClientIds(spec.name(), fleet).forEach(warnings::add);
     return warnings;
+  }
+
+  private static boolean hasFixedClientId(PipelineSpec.Sink sink) {
+    return sink.destination() instanceof PipelineSpec.Topic topic
+        && topic.broker().client().hasFixedId();
+  }
+
+  /** Warns of other pipelines that have one of this pipeline's client ids. */
+  private static Stream<String> sharedClientIds(String pipeline, Fleet fleet) {
+    Map<String, JsonNode> others = new TreeMap<>(fleet.specs(Kind.PIPELINE));
+    JsonNode spec = others.remove(pipeline);
+    List<BrokerClient.Use> own = spec == null ? List.of() : BrokerClient.usesIn(spec);
+    return others.entrySet().stream()
+        .flatMap(
+            other ->
+                BrokerClient.usesIn(other.getValue()).stream()
+                    .filter(use -> own.stream().anyMatch(use::collidesWith))
+                    .limit(1)
+                    .map(
+                        use ->
+                            "pipeline '%s' also has the clientId '%s', so they would end each other's connections and lose messages; give each its own"
+                                .formatted(other.getKey(), use.id())));
   }
 
   /** Warns of other pipelines that would overwrite a sink's availability. */

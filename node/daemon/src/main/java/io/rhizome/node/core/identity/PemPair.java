@@ -27,9 +27,19 @@ import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
 
 /** Reads a certificate chain and its private key as any tool writes them: PKCS#8, PKCS#1, SEC 1. */
-final class PemPair {
+public final class PemPair {
   private static final long MAX_BYTES = 1 << 20;
   private static final String EC = "EC";
+
+  /**
+   * A text in PEM form. It prints as its origin, such as a file's name, and never as its content.
+   */
+  public record Text(String origin, String content) {
+    @Override
+    public String toString() {
+      return origin;
+    }
+  }
 
   private PemPair() {}
 
@@ -40,8 +50,13 @@ final class PemPair {
    */
   static PrivateKeyEntry read(Path certificateFile, Path keyFile, DiskSeal seal)
       throws IOException {
+    return parse(readText(certificateFile, seal), readText(keyFile, seal));
+  }
+
+  /** Like {@link #read}, for the contents of the files. */
+  public static PrivateKeyEntry parse(Text certificateFile, Text keyFile) throws IOException {
     List<X509Certificate> chain = new ArrayList<>();
-    for (Object block : blocks(certificateFile, seal)) {
+    for (Object block : blocks(certificateFile)) {
       if (block instanceof X509CertificateHolder holder) {
         chain.add(certificate(certificateFile, holder));
       }
@@ -49,17 +64,17 @@ final class PemPair {
     if (chain.isEmpty()) {
       throw new ConfigException(certificateFile + ": no certificate in PEM form in it");
     }
-    PrivateKey key = key(keyFile, seal);
+    PrivateKey key = key(keyFile);
     X509Certificate own = chain.get(0);
     if (!isPair(own, key)) {
       throw new ConfigException(
-          "%s: the first certificate in it is not for the key in %s; the server's own certificate comes first, then those of its issuers"
+          "%s: the first certificate in it is not for the key in %s; the key's own certificate comes first, then those of its issuers"
               .formatted(certificateFile, keyFile));
     }
     return new PrivateKeyEntry(key, chain.toArray(X509Certificate[]::new));
   }
 
-  private static X509Certificate certificate(Path file, X509CertificateHolder holder)
+  private static X509Certificate certificate(Text file, X509CertificateHolder holder)
       throws IOException {
     try {
       return SelfSigned.read(holder.getEncoded());
@@ -68,8 +83,8 @@ final class PemPair {
     }
   }
 
-  private static PrivateKey key(Path file, DiskSeal seal) throws IOException {
-    for (Object block : blocks(file, seal)) {
+  private static PrivateKey key(Text file) {
+    for (Object block : blocks(file)) {
       if (block instanceof PEMEncryptedKeyPair || block instanceof PKCS8EncryptedPrivateKeyInfo) {
         throw new ConfigException(
             "%s: the key in it is encrypted, and a node cannot prompt for the password; write it without one: openssl pkey -in %s -out NEW_FILE"
@@ -91,7 +106,7 @@ final class PemPair {
     throw new ConfigException(file + ": no private key in PEM form in it");
   }
 
-  private static PrivateKey convert(Path file, PrivateKeyInfo key) {
+  private static PrivateKey convert(Text file, PrivateKeyInfo key) {
     try {
       return new JcaPEMKeyConverter().getPrivateKey(key);
     } catch (PEMException e) {
@@ -99,25 +114,28 @@ final class PemPair {
     }
   }
 
-  private static List<Object> blocks(Path file, DiskSeal seal) throws IOException {
+  private static Text readText(Path file, DiskSeal seal) throws IOException {
     try {
       if (Files.size(file) > MAX_BYTES) {
         throw new ConfigException(file + ": too large for a PEM file");
       }
       // Latin-1 decodes any byte, so text between the blocks cannot cause an error.
-      String text = new String(seal.read(file), StandardCharsets.ISO_8859_1);
-      List<Object> blocks = new ArrayList<>();
-      try (PEMParser parser = new PEMParser(new StringReader(text))) {
-        for (Object block = parser.readObject(); block != null; block = parser.readObject()) {
-          blocks.add(block);
-        }
-      } catch (IOException | RuntimeException e) {
-        throw new ConfigException(file + ": damaged PEM file: " + e.getMessage(), e);
-      }
-      return blocks;
+      return new Text(file.toString(), new String(seal.read(file), StandardCharsets.ISO_8859_1));
     } catch (NoSuchFileException e) {
       throw new ConfigException(file + ": no such file", e);
     }
+  }
+
+  private static List<Object> blocks(Text file) {
+    List<Object> blocks = new ArrayList<>();
+    try (PEMParser parser = new PEMParser(new StringReader(file.content()))) {
+      for (Object block = parser.readObject(); block != null; block = parser.readObject()) {
+        blocks.add(block);
+      }
+    } catch (IOException | RuntimeException e) {
+      throw new ConfigException(file + ": damaged PEM file: " + e.getMessage(), e);
+    }
+    return blocks;
   }
 
   private static boolean isPair(X509Certificate certificate, PrivateKey key) {

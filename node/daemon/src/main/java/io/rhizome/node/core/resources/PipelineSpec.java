@@ -89,7 +89,7 @@ public record PipelineSpec(
   }
 
   /** An MQTT broker. */
-  public record Broker(URI url, Login login, boolean version5, String ca) {}
+public record Broker(URI url, Login login, boolean version5, String ca, BrokerClient client) {}
 
   /**
    * The messages of an MQTT topic filter.
@@ -107,6 +107,14 @@ public record PipelineSpec(
     public boolean hasWildcard() {
       return topic.contains("+") || topic.contains("#");
     }
+
+/**
+ * True for a message of another subscription, which a session with a fixed client id may still
+ * have. Brokers give filters that begin with $ meanings of their own, so those are not compared.
+ */
+public boolean isStray(String messageTopic) {
+return broker.client().hasFixedId() && !topic.startsWith("$") && !MqttTopics.matches(topic, messageTopic);
+}
 
     @Override
     public String address() {
@@ -235,7 +243,7 @@ public record PipelineSpec(
         URI.create(fields.path("mqtt").asText()),
         login(fields),
         !fields.path("protocol").asText().equals("3.1.1"),
-        fields.path("ca").asText());
+        fields.path("ca").asText(), BrokerClient.read(fields));
   }
 
   private static Login login(JsonNode fields) {

@@ -53,14 +53,19 @@ final class HealthEvents {
     included = source instanceof PipelineSpec.Subscription topics ? topics.include() : List.of();
   }
 
-  /** True for a result of this pipeline that has come back, and for the removal of a device. */
+  /**
+   * True for a result of this pipeline that has come back, for a stray message, and for the removal
+   * of a device.
+   */
   boolean needsNoSteps(SourceInput input) {
-    if (!(source instanceof PipelineSpec.Subscription)) {
+    if (!(source instanceof PipelineSpec.Subscription topics)) {
       return false;
     }
     String head =
         input.content().substring(0, Math.min(HEAD_BYTES, input.content().size())).toStringUtf8();
-    return isRemoval(input) || (head.startsWith("{\"id\":\"") && head.contains(signature));
+    return isRemoval(input)
+        || topics.isStray(input.topic())
+        || (head.startsWith("{\"id\":\"") && head.contains(signature));
   }
 
   /** MQTT clears a topic with an empty message. */

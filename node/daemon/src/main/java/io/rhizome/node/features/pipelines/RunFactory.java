@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines;
 
-import io.rhizome.node.features.pipelines.mqtt.SessionWatch;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.SceneNotes;
 import io.rhizome.node.base.events.Sighting;
@@ -11,6 +10,7 @@ import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.pipelines.mqtt.Brokers;
 import io.rhizome.node.features.pipelines.mqtt.MessageIds;
+import io.rhizome.node.features.pipelines.mqtt.SessionWatch;
 import io.rhizome.node.features.pipelines.objects.ObjectWatch;
 import io.rhizome.node.features.pipelines.sinks.Outlets;
 import io.rhizome.node.features.pipelines.sinks.SinkQueues;
@@ -55,7 +55,7 @@ final class RunFactory {
     this.alerts = alerts;
     this.node = node;
     Brokers brokers = node.shutdown().add(new Brokers(node.secrets(), node.runtime()));
-    outlets = new Outlets(brokers, node.outbound(), node.secrets(), node.runtime());
+    outlets = new Outlets(nodeName(), brokers, node.outbound(), node.secrets(), node.runtime());
     memory =
         new InputMemory(
             Runtime.getRuntime().maxMemory() / HEAP_PARTS, node.config().request().maxBytes());
@@ -105,14 +105,24 @@ final class RunFactory {
   }
 
   /** Returns null unless the pipeline reads a broker. */
-@Nullable SessionKeeper session(PipelineSpec spec, @Nullable SessionKeeper previous) {
-if (!(spec.source() instanceof PipelineSpec.Subscription topic)) { return null; }
-String session = topic.broker().url() + " " + MqttSource.clientIdOf(identityOf(spec), topic);
-SessionWatch watch = new SessionWatch(spec.name(), spec.site(), session, node.events(), runtime()::nanos, runtime()::wallMillis);
-return new SessionKeeper(node.state().in("broker-sessions"), spec.name(), watch, previous, node.blocking());
-}
+  @Nullable SessionKeeper session(PipelineSpec spec, @Nullable SessionKeeper previous) {
+    if (!(spec.source() instanceof PipelineSpec.Subscription topic)) {
+      return null;
+    }
+    String session = topic.broker().url() + " " + MqttSource.clientIdOf(identityOf(spec), topic);
+    SessionWatch watch =
+        new SessionWatch(
+            spec.name(),
+            spec.site(),
+            session,
+            node.events(),
+            runtime()::nanos,
+            runtime()::wallMillis);
+    return new SessionKeeper(
+        node.state().in("broker-sessions"), spec.name(), watch, previous, node.blocking());
+  }
 
-SceneKeeper scene(PipelineSpec spec, long nowNanos) {
+  SceneKeeper scene(PipelineSpec spec, long nowNanos) {
     return new SceneKeeper(node.state().in("scenes"), spec.name(), node.blocking(), nowNanos);
   }
 
@@ -144,7 +154,14 @@ SceneKeeper scene(PipelineSpec spec, long nowNanos) {
   InputSource source(PipelineSpec spec, MessageIds ids, @Nullable SessionKeeper session) {
     String identity = identityOf(spec);
     return spec.source() instanceof PipelineSpec.Subscription topic
-        ? new MqttSource(identity, topic, outlets.brokers(), ids, Objects.requireNonNull(session).watch, memory, node.runtime())
+        ? new MqttSource(
+            identity,
+            topic,
+            outlets.brokers(),
+            ids,
+            Objects.requireNonNull(session).watch,
+            memory,
+            node.runtime())
         : new VideoSource(
             identity,
             (PipelineSpec.Video) Objects.requireNonNull(spec.source()),

@@ -48,6 +48,7 @@ final class ApplyWarningsTest {
       Pipeline p steps: [{model: q}], source: {file: a} & Pipeline q steps: [{model: m}] & Route r models: p, residencyZones: [eu] | add the same Route for 'q'
       Pipeline p steps: [{model: m}] & Site rome tier: hub, region: eu, residencyZone: it & Route r models: p, residencyZones: [it] | steps, it forbids every loaded copy of 'm'
       Pipeline m steps: [{model: m}]               | hides the model
+      Pipeline p steps: [{model: m}], source: {mqtt: "mqtt://b", topic: t, clientId: a} & Pipeline q steps: [{model: m}], source: {mqtt: "mqtt://b", topic: u, clientId: a} | also has the clientId 'a'
       Pipeline p steps: [{model: m}], source: {file: a} | set spec.site
       Pipeline p steps: [{model: m}], source: {file: a}, site: pariss | did you mean 'paris'?
       Pipeline p steps: [{model: m}], source: {file: a}, site: paris, nodes: rack = a | selects no node

@@ -30,6 +30,12 @@ class PipelineChecksTest {
           source: {mqtt: 'mqtt://b'}                                             | needs a topic
           source: {mqtt: 'mqtt://b', topic: 'a/#/b'}                             | spec.source.topic
           source: {mqtt: 'mqtt://b', topic: $share/g/t}                          | shared subscription
+          source: {mqtt: 'mqtt://b', topic: t, certificateSecret: c}             | needs an mqtts://
+          source: {mqtt: 'mqtts://b', topic: t, keySecret: k}                    | needs a certificateSecret
+          source: {mqtt: 'mqtts://b', topic: t, keySecret: '-----BEGIN hunter2'} | keySecret
+          source: {mqtt: 'mqtt://b', topic: t, clientId: 'a-{node}'}             | remove {node}
+          source: {mqtt: 'mqtt://b', topic: t, clientId: a}, sinks: [{mqtt: 'mqtt://b', topic: u, clientId: a}] | end each other
+          source: {mqtt: 'mqtt://b', topic: t, clientId: a-state}, sinks: [{mqtt: 'mqtt://b', topic: u, clientId: 'a-{node}'}] | end each other
           source: {mqtt: 'mqtts://b', topic: t, ca: ca.pem}                      | PEM
           source: {file: a}, nodes: '=='                                         | spec.nodes
           source: {file: a}, sinks: [{mqtt: 'mqtt://b', topic: '#'}]             | topic

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.mqtt;
 
+import java.security.KeyStore.PrivateKeyEntry;
+import java.security.cert.X509Certificate;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
@@ -32,13 +34,15 @@ public final class BrokerConnection implements AutoCloseable {
   private final Broker broker;
   private final String clientId;
   private final String password;
+private final @Nullable PrivateKeyEntry certificate;
   private @Nullable SessionDriver driver;
   private boolean closed;
 
-  BrokerConnection(Broker broker, String clientId, String password, EventLoopGroup loop) {
+  BrokerConnection(Broker broker, String clientId, String password, @Nullable PrivateKeyEntry certificate, EventLoopGroup loop) {
     this.broker = broker;
     this.clientId = clientId;
     this.password = password;
+this.certificate = certificate;
     this.loop = loop;
   }
 
@@ -86,7 +90,11 @@ public final class BrokerConnection implements AutoCloseable {
   }
 
   private SslContext createTls() throws IOException {
-    return SslContextBuilder.forClient()
+    SslContextBuilder tls = SslContextBuilder.forClient();
+if (certificate != null) {
+tls.keyManager(certificate.getPrivateKey(), (X509Certificate[]) certificate.getCertificateChain());
+}
+return tls
         .trustManager(Authorities.shared().trustManagers(broker.ca()))
         .endpointIdentificationAlgorithm("HTTPS")
         .build();

@@ -124,6 +124,9 @@ earlierFilter = reading == null ? "" : reading.watch().confirmedFilter();
     switch (type) {
       case Packets.CONNACK -> onConnected(body);
       case Packets.SUBACK -> onSubscribed(body);
+case Packets.UNSUBACK -> {
+// If the broker has refused, the pipeline ignores the messages of the earlier filter.
+}
       case Packets.PUBACK -> {
         unansweredSeconds = 0;
         window.onAcknowledged(body.readUnsignedShort(), readReason(body));
@@ -162,7 +165,8 @@ earlierFilter = reading == null ? "" : reading.watch().confirmedFilter();
       series = reading.ids().open(resumed);
 reading.watch().onConnected(properties.getOrDefault(Packets.SESSION_EXPIRY, Packets.NEVER_EXPIRES));
 if (!resumed && !earlierFilter.isEmpty()) { reading.watch().onLost(); }
-      out.accept(packets.subscribe(reading.filter()));
+      if (resumed && !earlierFilter.isEmpty() && !earlierFilter.equals(reading.filter())) { out.accept(packets.unsubscribe(earlierFilter)); }
+out.accept(packets.subscribe(reading.filter()));
     }
   }
 

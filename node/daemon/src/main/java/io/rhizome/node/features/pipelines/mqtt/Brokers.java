@@ -6,8 +6,12 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.secret.NodeSecrets;
+import io.rhizome.node.core.identity.PemPair;
+import io.rhizome.node.core.resources.BrokerClient;
 import io.rhizome.node.core.resources.PipelineSpec.Broker;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
+import java.security.KeyStore.PrivateKeyEntry;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -28,11 +32,27 @@ public final class Brokers implements AutoCloseable {
     this.runtime = runtime;
   }
 
-  /** Prepares a connection, and reads its password. */
+  /** Prepares a connection, and reads its secrets. */
   public BrokerConnection prepare(Broker broker, String clientId) throws IOException {
     String secret = broker.login().passwordSecret();
     String password = secret.isEmpty() ? "" : secrets.read(secret);
-    return new BrokerConnection(broker, clientId, password, loop());
+    return new BrokerConnection(
+        broker, clientId, password, readCertificate(broker.client()), loop());
+  }
+
+  private @Nullable PrivateKeyEntry readCertificate(BrokerClient client) throws IOException {
+    if (client.certificateSecret().isEmpty()) {
+      return null;
+    }
+    try {
+      return PemPair.parse(readPem(client.certificateSecret()), readPem(client.keySecret()));
+    } catch (ConfigException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  private PemPair.Text readPem(String secret) throws IOException {
+    return new PemPair.Text("secrets/" + secret, secrets.readLines(secret));
   }
 
   private synchronized EventLoopGroup loop() throws IOException {

@@ -16,6 +16,7 @@ record Packets(boolean version5) {
   static final int PUBLISH = 3;
   static final int PUBACK = 4;
   static final int SUBACK = 9;
+static final int UNSUBACK = 11;
   static final int PINGRESP = 13;
   static final int DISCONNECT = 14;
 
@@ -35,6 +36,7 @@ static final int SERVER_KEEP_ALIVE = 0x13;
 
   private static final int CONNECT = 1;
   private static final int SUBSCRIBE = 8;
+private static final int UNSUBSCRIBE = 10;
   private static final int PINGREQ = 12;
   private static final int WILL_AT_QOS_1 = 0x0C;
   private static final int WILL_RETAINED = 0x20;
@@ -88,7 +90,11 @@ static final int SERVER_KEEP_ALIVE = 0x13;
     return packet(SUBSCRIBE, 0x02, writeText(body, filter).writeByte(version5 ? 0x11 : 0x01));
   }
 
-  /** Publishes at QoS 1, without copying the payload. */
+  ByteBuf unsubscribe(String filter) {
+return packet(UNSUBSCRIBE, 0x02, writeText(writeNoProperties(Unpooled.buffer().writeShort(2)), filter));
+}
+
+/** Publishes at QoS 1, without copying the payload. */
   ByteBuf publish(Publication message, int number) {
     ByteBuf head =
         writeNoProperties(writeText(Unpooled.buffer(), message.topic()).writeShort(number));
@@ -169,7 +175,7 @@ static final int SERVER_KEEP_ALIVE = 0x13;
     String text =
         switch (code) {
           case 0x01, 0x84 -> "unsupported version of MQTT; change `protocol`";
-          case 0x02, 0x85 -> "client id not accepted";
+          case 0x02, 0x85 -> "client id not accepted; change `clientId`";
           case 0x03, 0x88, 0x89 -> "unavailable or busy";
           case 0x04, 0x86 -> "bad user name or password";
           case 0x05, 0x87 -> "not authorized";

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.sinks;
 
+import java.util.function.Supplier;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.node.base.queue.Outlet;
 import io.rhizome.node.base.queue.Receipt;
@@ -23,14 +24,14 @@ final class MqttOutlet implements Outlet {
   private final PipelineSpec.Broker broker;
   private final SinkTopics topics;
   private final Brokers brokers;
-  private final NodeRuntime runtime;
+  private final Supplier<String> clientIds;
   private @Nullable BrokerConnection connection;
 
-  MqttOutlet(PipelineSpec.Broker broker, SinkTopics topics, Brokers brokers, NodeRuntime runtime) {
+  MqttOutlet(PipelineSpec.Broker broker, SinkTopics topics, Brokers brokers, Supplier<String> clientIds) {
     this.broker = broker;
     this.topics = topics;
     this.brokers = brokers;
-    this.runtime = runtime;
+    this.clientIds = clientIds;
   }
 
   /** Brokers commonly allow 20 messages in flight. */
@@ -53,8 +54,7 @@ final class MqttOutlet implements Outlet {
     boolean isNew = false;
     if (open == null || open.isLost()) {
       close();
-      String clientId = "rhizome" + HexFormat.of().toHexDigits(runtime.random().nextLong());
-      open = brokers.prepare(broker, clientId);
+      open = brokers.prepare(broker, clientIds.get());
       connection = open;
       open.connect(null);
       isNew = true;

@@ -68,7 +68,7 @@ final class RetainedTopics {
    * will, before it accepts anything from the next.
    */
   String clientId() {
-    return "rhizome" + hash("state " + topics.availability());
+    return brokerOf(sink).client().stateId().orElse("rhizome" + hash("state " + topics.availability()));
   }
 
   private String hash(String text) {

@@ -79,8 +79,18 @@ public final class SinkQueues implements AutoCloseable {
     }
   }
 
+  /** The digest is stored, so its text must stay the same in all releases. */
   private static byte[] digest(PipelineSpec.Sink sink) {
-    String text = sink.destination().toString();
+    String text =
+        sink.destination() instanceof PipelineSpec.Topic to
+            ? "Topic[broker=Broker[url=%s, login=%s, version5=%s, ca=%s], topic=%s]"
+                .formatted(
+                    to.broker().url(),
+                    to.broker().login(),
+                    to.broker().version5(),
+                    to.broker().ca(),
+                    to.topic())
+            : sink.destination().toString();
     return Digest.sha256(text.getBytes(StandardCharsets.UTF_8))
         .toString()
         .getBytes(StandardCharsets.US_ASCII);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.sources;
 
-import io.rhizome.node.features.pipelines.mqtt.SessionWatch;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
@@ -12,6 +11,7 @@ import io.rhizome.node.features.pipelines.mqtt.BrokerMessage;
 import io.rhizome.node.features.pipelines.mqtt.BrokerMessage.Head;
 import io.rhizome.node.features.pipelines.mqtt.Brokers;
 import io.rhizome.node.features.pipelines.mqtt.MessageIds;
+import io.rhizome.node.features.pipelines.mqtt.SessionWatch;
 import io.rhizome.node.features.pipelines.mqtt.Subscriber;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -30,7 +30,7 @@ public final class MqttSource implements InputSource {
   private final Subscription spec;
   private final Brokers brokers;
   private final MessageIds ids;
-private final SessionWatch watch;
+  private final SessionWatch watch;
   private final InputMemory.Share memory;
   private final String clientId;
   private final NodeRuntime runtime;
@@ -42,24 +42,27 @@ private final SessionWatch watch;
       String identity,
       Subscription spec,
       Brokers brokers,
-      MessageIds ids, SessionWatch watch,
+      MessageIds ids,
+      SessionWatch watch,
       InputMemory memory,
       NodeRuntime runtime) {
     this.spec = spec;
     this.brokers = brokers;
     this.ids = ids;
-this.watch = watch;
+    this.watch = watch;
     this.runtime = runtime;
     this.memory = memory.newShare();
     clientId = clientIdOf(identity, spec);
-}
+  }
 
-/** Returns the client id, which names the session at the broker. */
-public static String clientIdOf(String identity, Subscription spec) {
-// A new topic needs a new session. Every broker accepts 23 letters and digits.
-return
-        "rhizome"
-            + SourceInput.idOf(identity, ByteString.copyFromUtf8(spec.topic())).substring(0, 16);
+  /** Returns the client id, which names the session at the broker. */
+  public static String clientIdOf(String identity, Subscription spec) {
+    if (spec.broker().client().hasFixedId()) {
+      return spec.broker().client().id();
+    }
+    // A new topic needs a new session. Every broker accepts 23 letters and digits.
+    return "rhizome"
+        + SourceInput.idOf(identity, ByteString.copyFromUtf8(spec.topic())).substring(0, 16);
   }
 
   @Override

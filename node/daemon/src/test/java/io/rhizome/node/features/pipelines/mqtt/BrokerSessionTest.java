@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.mqtt;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import io.rhizome.node.base.problem.Severity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.features.pipelines.mqtt.PublishWindow.Outgoing;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -16,22 +15,23 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class BrokerSessionTest implements Subscriber {
   private static final int MAX_BYTES = 1_000;
   private static final String PING = "c000";
   private static final String PONG = "d000";
-private static final String NO_SESSION = "2003000000";
-private static final String RESUMED = "2003010000";
-private static final String GRANTED = "900400010001";
+  private static final String NO_SESSION = "2003000000";
+  private static final String RESUMED = "2003010000";
+  private static final String GRANTED = "900400010001";
 
   private final List<String> sent = new ArrayList<>();
   private final List<BrokerMessage> messages = new ArrayList<>();
   private final List<String> events = new ArrayList<>();
-private long nowNanos;
-private SessionWatch watch = watchOf("session");
-private Packets packets = new Packets(true);
+  private long nowNanos;
+  private SessionWatch watch = watchOf("session");
+  private Packets packets = new Packets(true);
   private BrokerSession session = create(false);
   private boolean full;
 
@@ -61,20 +61,26 @@ private Packets packets = new Packets(true);
   }
 
   private SessionWatch watchOf(String name) {
-return new SessionWatch("p", "", name, (kind, subject, site, text, occurrence) -> events.add(kind), () -> nowNanos, () -> 0);
-}
+    return new SessionWatch(
+        "p",
+        "",
+        name,
+        (kind, subject, site, text, occurrence) -> events.add(kind),
+        () -> nowNanos,
+        () -> 0);
+  }
 
-private void connect(String answers) {
-session = create(true);
-receive(answers);
-}
+  private void connect(String answers) {
+    session = create(true);
+    receive(answers);
+  }
 
-private void moveTo(SessionWatch next) {
-next.adopt(watch.notes());
-watch = next;
-}
+  private void moveTo(SessionWatch next) {
+    next.adopt(watch.notes());
+    watch = next;
+  }
 
-private void receive(String hex) {
+  private void receive(String hex) {
     session.onBytes(Unpooled.wrappedBuffer(HexFormat.of().parseHex(hex)));
   }
 
@@ -231,52 +237,66 @@ private void receive(String hex) {
     }
   }
 
-@Test void aLostSessionIsAnEventAndAProblemForTenMinutesAtAnyOwner() {
-connect(NO_SESSION + GRANTED);
-moveTo(watchOf("session"));
-connect(NO_SESSION + GRANTED);
-connect(NO_SESSION + GRANTED);
-assertThat(events).containsExactly("pipeline-session-lost");
+  @Test
+  void aLostSessionIsAnEventAndAProblemForTenMinutesAtAnyOwner() {
+    connect(NO_SESSION + GRANTED);
+    moveTo(watchOf("session"));
+    connect(NO_SESSION + GRANTED);
+    connect(NO_SESSION + GRANTED);
+    assertThat(events).containsExactly("pipeline-session-lost");
 
-for (int second = 0; second < 600; second++) {
-assertThat(watch.problem()).get().asString().contains("lost its session");
-moveTo(watchOf("session"));
-connect(RESUMED + GRANTED);
-nowNanos += 1_000_000_000;
-}
-assertThat(watch.problem()).isEmpty();
-}
+    for (int second = 0; second < 600; second++) {
+      assertThat(watch.problem()).get().asString().contains("lost its session");
+      moveTo(watchOf("session"));
+      connect(RESUMED + GRANTED);
+      nowNanos += 1_000_000_000;
+    }
+    assertThat(watch.problem()).isEmpty();
+  }
 
-@Test void aFirstSubscriptionAResumedSessionAndAnotherBrokerAreNoLoss() {
-connect(NO_SESSION);
-connect(NO_SESSION + GRANTED);
-connect(RESUMED + GRANTED);
-moveTo(watchOf("another session"));
-connect(NO_SESSION + GRANTED);
+  @Test
+  void aFirstSubscriptionAResumedSessionAndAnotherBrokerAreNoLoss() {
+    connect(NO_SESSION);
+    connect(NO_SESSION + GRANTED);
+    connect(RESUMED + GRANTED);
+    moveTo(watchOf("another session"));
+    connect(NO_SESSION + GRANTED);
 
-assertThat(events).isEmpty();
-assertThat(watch.problem()).isEmpty();
-}
+    assertThat(events).isEmpty();
+    assertThat(watch.problem()).isEmpty();
+  }
 
-@Test void aSessionThatAnotherOwnerBeginsMeanwhileIsNoLoss() {
-session = create(true);
-watch.adopt(watch.notes().toBuilder().setFilter("t").build());
-receive(NO_SESSION);
+  @Test
+  void aSessionThatAnotherOwnerBeginsMeanwhileIsNoLoss() {
+    session = create(true);
+    watch.adopt(watch.notes().toBuilder().setFilter("t").build());
+    receive(NO_SESSION);
 
-assertThat(watch.problem()).isEmpty();
-}
+    assertThat(watch.problem()).isEmpty();
+  }
 
-@ParameterizedTest
-@CsvSource({
-NO_SESSION + "900400010000, only QoS 0, WARNING",
-"20080000051100000000" + GRANTED + ", only 0 s, WARNING",
-"20080000051100000e10" + GRANTED + ", only 3600 s, INFO"})
-void aWeakerPromiseIsAProblemUntilTheBrokerGrantsAll(String answers, String fault, Severity severity) {
-connect(answers);
-assertThat(watch.problem().orElseThrow().summary()).contains(fault);
-assertThat(watch.problem().orElseThrow().severity()).isEqualTo(severity);
+  @ParameterizedTest
+  @CsvSource({
+    NO_SESSION + "900400010000, only QoS 0, WARNING",
+    "20080000051100000000" + GRANTED + ", only 0 s, WARNING",
+    "20080000051100000e10" + GRANTED + ", only 3600 s, INFO"
+  })
+  void aWeakerPromiseIsAProblemUntilTheBrokerGrantsAll(
+      String answers, String fault, Severity severity) {
+    connect(answers);
+    assertThat(watch.problem().orElseThrow().summary()).contains(fault);
+    assertThat(watch.problem().orElseThrow().severity()).isEqualTo(severity);
 
-connect(RESUMED + GRANTED);
-assertThat(watch.problem()).isEmpty();
-}
+    connect(RESUMED + GRANTED);
+    assertThat(watch.problem()).isEmpty();
+  }
+
+  @Test
+  void aResumedSessionGivesUpItsEarlierFilter() {
+    watch.onSubscribed("u", 1);
+    connect(RESUMED + "b00400020000" + GRANTED);
+
+    assertThat(sent).containsExactly("a206000200000175", "820700010000017411");
+    assertThat(watch.confirmedFilter()).isEqualTo("t");
+  }
 }

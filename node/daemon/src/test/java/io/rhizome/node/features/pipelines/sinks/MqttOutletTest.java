@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.sinks;
 
+import io.rhizome.node.core.resources.BrokerClient;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.base.queue.Receipt;
@@ -64,14 +65,14 @@ class MqttOutletTest {
               URI.create("mqtt://127.0.0.1:" + server.getLocalPort()),
               new PipelineSpec.Login("", ""),
               true,
-              "");
+              "", new BrokerClient("", "", ""));
       byte[] large = new byte[200];
       byte[] small = new byte[10];
 
       try (Brokers brokers =
               new Brokers(new NodeSecrets(dir, Map.of(), DiskSeal.NONE), NodeRuntime.system());
           MqttOutlet outlet =
-              new MqttOutlet(broker, new SinkTopics("p", "t", ""), brokers, NodeRuntime.system())) {
+              new MqttOutlet(broker, new SinkTopics("p", "t", ""), brokers, () -> "id")) {
         assertThat(outlet.deliver(List.of(small))).isEqualTo(Receipt.ACCEPTED);
         Receipt tooLarge = outlet.deliver(List.of(large));
         assertThat(tooLarge.outcome()).isEqualTo(Receipt.Outcome.REFUSED);

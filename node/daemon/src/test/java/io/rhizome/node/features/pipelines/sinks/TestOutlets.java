@@ -14,6 +14,10 @@ public final class TestOutlets {
   public static Outlets with(NodeSecrets secrets) {
     NodeRuntime runtime = NodeRuntime.system();
     return new Outlets(
-        new Brokers(secrets, runtime), new OutboundHttp(Map.of(), runtime), secrets, runtime);
+        "node-1",
+        new Brokers(secrets, runtime),
+        new OutboundHttp(Map.of(), runtime),
+        secrets,
+        runtime);
   }
 }
