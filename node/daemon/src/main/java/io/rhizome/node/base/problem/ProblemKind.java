@@ -89,7 +89,7 @@ public enum ProblemKind {
 PIPELINE_SINK(
       Severity.WARNING,
       "a sink does not take its results, or some are set aside; its queue is full or cannot"
-          + " be written; or results were dropped or found damaged in the last 10 minutes"),
+          + " be written; or results were dropped or found damaged, or snapshots were too large, in the last 10 minutes"),
   FRIGATE_FAILING(Severity.WARNING, "a frame from Frigate failed within the last minute"),
   DRIFT(Severity.WARNING, "the inputs or outputs of a model have drifted at a site");
 

@@ -9,8 +9,9 @@ import java.time.Duration;
  *
  * @param reason the answer of a receiver that did not take the message; holds no secret
  * @param pause the least time until the next message
+ * @param tooLarge true for a refusal that a smaller message may avoid
  */
-public record Receipt(Outcome outcome, String reason, Duration pause) {
+public record Receipt(Outcome outcome, String reason, Duration pause, boolean tooLarge) {
   public static final Receipt ACCEPTED = new Receipt(Outcome.ACCEPTED, "", Duration.ZERO);
   public static final Receipt SKIPPED = new Receipt(Outcome.SKIPPED, "", Duration.ZERO);
 
@@ -23,6 +24,14 @@ public record Receipt(Outcome outcome, String reason, Duration pause) {
     REFUSED,
     /** The receiver is away or busy. */
     FAILED
+  }
+
+  public Receipt(Outcome outcome, String reason, Duration pause) {
+    this(outcome, reason, pause, false);
+  }
+
+  public static Receipt refusedAsTooLarge(String reason) {
+    return new Receipt(Outcome.REFUSED, reason, Duration.ZERO, true);
   }
 
   public static Receipt refused(String reason) {
@@ -38,7 +47,10 @@ public record Receipt(Outcome outcome, String reason, Duration pause) {
     boolean refused =
         status / 100 == 4 && status != 408 && status != 429 && answer.retryAfter().isZero();
     return new Receipt(
-        refused ? Outcome.REFUSED : Outcome.FAILED, "HTTP status " + status, answer.retryAfter());
+        refused ? Outcome.REFUSED : Outcome.FAILED,
+        "HTTP status " + status,
+        answer.retryAfter(),
+        refused && status == 413);
   }
 
   public boolean isAccepted() {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.mqtt;
 
-import java.security.KeyStore.PrivateKeyEntry;
-import java.security.cert.X509Certificate;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
@@ -14,6 +12,8 @@ import io.rhizome.node.core.resources.ServerAddress;
 import io.rhizome.node.features.pipelines.mqtt.PublishWindow.Outgoing;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.security.KeyStore.PrivateKeyEntry;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -34,15 +34,20 @@ public final class BrokerConnection implements AutoCloseable {
   private final Broker broker;
   private final String clientId;
   private final String password;
-private final @Nullable PrivateKeyEntry certificate;
+  private final @Nullable PrivateKeyEntry certificate;
   private @Nullable SessionDriver driver;
   private boolean closed;
 
-  BrokerConnection(Broker broker, String clientId, String password, @Nullable PrivateKeyEntry certificate, EventLoopGroup loop) {
+  BrokerConnection(
+      Broker broker,
+      String clientId,
+      String password,
+      @Nullable PrivateKeyEntry certificate,
+      EventLoopGroup loop) {
     this.broker = broker;
     this.clientId = clientId;
     this.password = password;
-this.certificate = certificate;
+    this.certificate = certificate;
     this.loop = loop;
   }
 
@@ -91,11 +96,11 @@ this.certificate = certificate;
 
   private SslContext createTls() throws IOException {
     SslContextBuilder tls = SslContextBuilder.forClient();
-if (certificate != null) {
-tls.keyManager(certificate.getPrivateKey(), (X509Certificate[]) certificate.getCertificateChain());
-}
-return tls
-        .trustManager(Authorities.shared().trustManagers(broker.ca()))
+    if (certificate != null) {
+      tls.keyManager(
+          certificate.getPrivateKey(), (X509Certificate[]) certificate.getCertificateChain());
+    }
+    return tls.trustManager(Authorities.shared().trustManagers(broker.ca()))
         .endpointIdentificationAlgorithm("HTTPS")
         .build();
   }
@@ -116,6 +121,11 @@ return tls
     return driver == null || !driver.session.ready.isDone() || driver.session.lost.isDone();
   }
 
+  /** True if the connection has ended for another reason than a time-out. */
+  boolean wasCutOff() {
+    return driver != null && isLost() && !driver.session.hasTimedOut();
+  }
+
   /** Throws if the connection has ended. */
   public void requireOpen() throws IOException, InterruptedException {
     if (driver != null && driver.session.lost.isDone()) {
@@ -129,7 +139,7 @@ return tls
     } catch (ExecutionException e) {
       Throwable root = rootCause(e);
       String cause = Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
-      throw new IOException("broker " + broker.url() + ": " + cause, e);
+      throw new IOException("broker " + broker.url() + ": " + cause, e.getCause());
     }
   }
 

@@ -41,14 +41,15 @@ final class BrokerSession implements PacketReader.Listener {
   private final PacketReader reader;
   private final PublishWindow window;
 
-/** The filter that was confirmed before this connection began; empty if none is known. */
-private final String earlierFilter;
+  /** The filter that was confirmed before this connection began; empty if none is known. */
+  private final String earlierFilter;
 
   private MessageIds.@Nullable Series series;
   private long pingSeconds = PING_SECONDS;
   private long secondsSincePing;
   private long silentSeconds;
   private long unansweredSeconds;
+  private volatile boolean timedOut;
 
   /**
    * Creates a session.
@@ -62,7 +63,7 @@ private final String earlierFilter;
     this.reading = reading;
     this.out = out;
     this.own = own;
-earlierFilter = reading == null ? "" : reading.watch().confirmedFilter();
+    earlierFilter = reading == null ? "" : reading.watch().confirmedFilter();
     reader = new PacketReader(packets.version5(), this);
     window = new PublishWindow(packets, out);
   }
@@ -94,13 +95,20 @@ earlierFilter = reading == null ? "" : reading.watch().confirmedFilter();
     return reader.isWaiting();
   }
 
+  /** True if the session ended because the broker did not answer. Thread-safe. */
+  boolean hasTimedOut() {
+    return timedOut;
+  }
+
   /** Lets a second pass. Pings also go out during a long message, so that the broker hears us. */
   void onSecond() {
     silentSeconds = isWaiting() ? 0 : silentSeconds + 1;
     unansweredSeconds = ready.isDone() && window.isEmpty() ? 0 : unansweredSeconds + 1;
     if (silentSeconds > SILENCE_SECONDS + window.transferSeconds()) {
+      timedOut = true;
       end(new IOException("nothing came from it for %d s".formatted(silentSeconds - 1)), false);
     } else if (unansweredSeconds > ANSWER_SECONDS + window.transferSeconds()) {
+      timedOut = true;
       end(new IOException("it did not answer within %d s".formatted(unansweredSeconds - 1)), false);
     } else if (++secondsSincePing >= pingSeconds) {
       secondsSincePing = 0;
@@ -124,9 +132,9 @@ earlierFilter = reading == null ? "" : reading.watch().confirmedFilter();
     switch (type) {
       case Packets.CONNACK -> onConnected(body);
       case Packets.SUBACK -> onSubscribed(body);
-case Packets.UNSUBACK -> {
-// If the broker has refused, the pipeline ignores the messages of the earlier filter.
-}
+      case Packets.UNSUBACK -> {
+        // If the broker has refused, the pipeline ignores the messages of the earlier filter.
+      }
       case Packets.PUBACK -> {
         unansweredSeconds = 0;
         window.onAcknowledged(body.readUnsignedShort(), readReason(body));
@@ -163,10 +171,16 @@ case Packets.UNSUBACK -> {
       ready.complete(code);
     } else {
       series = reading.ids().open(resumed);
-reading.watch().onConnected(properties.getOrDefault(Packets.SESSION_EXPIRY, Packets.NEVER_EXPIRES));
-if (!resumed && !earlierFilter.isEmpty()) { reading.watch().onLost(); }
-      if (resumed && !earlierFilter.isEmpty() && !earlierFilter.equals(reading.filter())) { out.accept(packets.unsubscribe(earlierFilter)); }
-out.accept(packets.subscribe(reading.filter()));
+      reading
+          .watch()
+          .onConnected(properties.getOrDefault(Packets.SESSION_EXPIRY, Packets.NEVER_EXPIRES));
+      if (!resumed && !earlierFilter.isEmpty()) {
+        reading.watch().onLost();
+      }
+      if (resumed && !earlierFilter.isEmpty() && !earlierFilter.equals(reading.filter())) {
+        out.accept(packets.unsubscribe(earlierFilter));
+      }
+      out.accept(packets.subscribe(reading.filter()));
     }
   }
 
@@ -176,7 +190,9 @@ out.accept(packets.subscribe(reading.filter()));
     if (code >= Packets.FIRST_FAILURE) {
       throw new IOException("it refused the subscription: " + Packets.explain(code));
     }
-if (reading != null) { reading.watch().onSubscribed(reading.filter(), code); }
+    if (reading != null) {
+      reading.watch().onSubscribed(reading.filter(), code);
+    }
     ready.complete(code);
   }
 

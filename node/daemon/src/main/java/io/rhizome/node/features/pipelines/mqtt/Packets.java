@@ -16,7 +16,7 @@ record Packets(boolean version5) {
   static final int PUBLISH = 3;
   static final int PUBACK = 4;
   static final int SUBACK = 9;
-static final int UNSUBACK = 11;
+  static final int UNSUBACK = 11;
   static final int PINGRESP = 13;
   static final int DISCONNECT = 14;
 
@@ -27,16 +27,16 @@ static final int UNSUBACK = 11;
   static final int FIRST_FAILURE = 0x80;
 
   /** The Session Expiry Interval that stands for no limit. */
-static final long NEVER_EXPIRES = 0xFFFF_FFFFL;
+  static final long NEVER_EXPIRES = 0xFFFF_FFFFL;
 
-static final int SESSION_EXPIRY = 0x11;
-static final int SERVER_KEEP_ALIVE = 0x13;
+  static final int SESSION_EXPIRY = 0x11;
+  static final int SERVER_KEEP_ALIVE = 0x13;
   static final int RECEIVE_MAXIMUM = 0x21;
   static final int MAXIMUM_PACKET_SIZE = 0x27;
 
   private static final int CONNECT = 1;
   private static final int SUBSCRIBE = 8;
-private static final int UNSUBSCRIBE = 10;
+  private static final int UNSUBSCRIBE = 10;
   private static final int PINGREQ = 12;
   private static final int WILL_AT_QOS_1 = 0x0C;
   private static final int WILL_RETAINED = 0x20;
@@ -91,10 +91,11 @@ private static final int UNSUBSCRIBE = 10;
   }
 
   ByteBuf unsubscribe(String filter) {
-return packet(UNSUBSCRIBE, 0x02, writeText(writeNoProperties(Unpooled.buffer().writeShort(2)), filter));
-}
+    return packet(
+        UNSUBSCRIBE, 0x02, writeText(writeNoProperties(Unpooled.buffer().writeShort(2)), filter));
+  }
 
-/** Publishes at QoS 1, without copying the payload. */
+  /** Publishes at QoS 1, without copying the payload. */
   ByteBuf publish(Publication message, int number) {
     ByteBuf head =
         writeNoProperties(writeText(Unpooled.buffer(), message.topic()).writeShort(number));
@@ -190,6 +191,11 @@ return packet(UNSUBSCRIBE, 0x02, writeText(writeNoProperties(Unpooled.buffer().w
           default -> "see the broker's log";
         };
     return "%s (reason code 0x%02X)".formatted(text, code);
+  }
+
+  /** A PUBACK has no code for a size. Brokers use that of a DISCONNECT, or an unspecific one. */
+  static boolean mayMeanTooLarge(int code) {
+    return code == 0x95 || code == 0x80 || code == 0x83;
   }
 
   static IOException malformed() {

@@ -61,10 +61,13 @@ final class PublishWindow {
     if (reasonCode < Packets.FIRST_FAILURE) {
       message.done().complete(number);
     } else {
+      String text = "it refused a message: " + Packets.explain(reasonCode);
       message
           .done()
           .completeExceptionally(
-              new IOException("it refused a message: " + Packets.explain(reasonCode)));
+              Packets.mayMeanTooLarge(reasonCode)
+                  ? new MessageTooLargeException(text)
+                  : new IOException(text));
     }
     sendWaiting();
   }
@@ -79,7 +82,7 @@ final class PublishWindow {
       if (packet.readableBytes() > maxPacketBytes) {
         next.done()
             .completeExceptionally(
-                new IOException(
+                new MessageTooLargeException(
                     "the message has %d bytes, and its maximum packet size is %d"
                         .formatted(packet.readableBytes(), maxPacketBytes)));
         packet.release();

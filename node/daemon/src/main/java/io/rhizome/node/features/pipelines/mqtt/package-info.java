@@ -2,8 +2,9 @@
 /**
  * A client for the part of MQTT 3.1.1 and 5 that pipelines use. Client libraries hold each message
  * in memory before they pass it on, and count only whole packets as a sign of life; this client
- * does neither. Depends on {@code events}, {@code identity}, {@code outbound}, {@code problem}, {@code resources} and {@code secret}. Start reading at
- * {@link io.rhizome.node.features.pipelines.mqtt.BrokerConnection}.
+ * does neither. Depends on {@code events}, {@code identity}, {@code outbound}, {@code problem},
+ * {@code queue}, {@code resources} and {@code secret}. Start reading at {@link
+ * io.rhizome.node.features.pipelines.mqtt.BrokerConnection}.
  *
  * <p>A message from a broker: {@code MqttSource} -> {@code BrokerConnection} -> {@code
  * SessionDriver} -> {@code BrokerSession} -> {@code PacketReader}, which reads a payload only if

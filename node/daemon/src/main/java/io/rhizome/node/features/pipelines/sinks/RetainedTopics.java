@@ -25,9 +25,6 @@ final class RetainedTopics {
   /** The device that was heard least recently is forgotten beyond this many. */
   static final int MAX_DEVICES = 16_384;
 
-  /** A larger image is not shown, because a broker's limit on it would hold the state back. */
-  private static final int MAX_SNAPSHOT_BYTES = 2 << 20;
-
   /** Bounds the snapshots that wait for a broker that is away or slow. */
   private static final int MAX_SNAPSHOTS = 4;
 
@@ -68,7 +65,10 @@ final class RetainedTopics {
    * will, before it accepts anything from the next.
    */
   String clientId() {
-    return brokerOf(sink).client().stateId().orElse("rhizome" + hash("state " + topics.availability()));
+    return brokerOf(sink)
+        .client()
+        .stateId()
+        .orElse("rhizome" + hash("state " + topics.availability()));
   }
 
   private String hash(String text) {
@@ -115,7 +115,7 @@ final class RetainedTopics {
 
   /** Sets the image that Home Assistant shows. It is sent once, and not again after a failure. */
   void setSnapshot(String sourceTopic, byte[] image) {
-    if (showsSnapshots() && image.length <= MAX_SNAPSHOT_BYTES) {
+    if (showsSnapshots()) {
       snapshots.put(topics.deviceOf(sourceTopic), image);
       if (snapshots.size() > MAX_SNAPSHOTS) {
         snapshots.remove(snapshots.keySet().iterator().next());
@@ -166,6 +166,12 @@ final class RetainedTopics {
       news.add(availability(online));
       sentOnline = online;
     }
+    return news;
+  }
+
+  /** Returns the images that wait. They go after the states that they belong to. */
+  List<Publication> takeSnapshots() {
+    List<Publication> news = new ArrayList<>();
     snapshots.forEach(
         (name, image) -> news.add(new Publication(topics.snapshot(name), image, true)));
     snapshots.clear();

@@ -49,13 +49,14 @@ public final class SinkQueue implements AutoCloseable {
   private final DiskQueue queue;
   private final DiskQueue refused;
   private final QueueLosses losses;
+  private final SizeLimit sizeLimit;
   private final QueueSender sender;
   private final QueueSender senderOfRefused;
   private final SenderThread thread;
 
   /** Opens a queue, which delivers nothing before {@link #start}. */
   SinkQueue(
-      String pipeline, PipelineSpec.Sink spec, Path directory, Outlet outlet, NodeRuntime runtime)
+      String pipeline, PipelineSpec.Sink spec, Path directory, Outlet receiver, NodeRuntime runtime)
       throws IOException {
     this.pipeline = pipeline;
     this.spec = spec;
@@ -67,6 +68,8 @@ public final class SinkQueue implements AutoCloseable {
         DiskQueue.open(
             directory.resolve(REFUSED), 2 * spec.queueBytes(), DiskQueue.WhenFull.REFUSE);
     losses = new QueueLosses("results", queue, refused);
+    sizeLimit = new SizeLimit(Snapshots::smallerResults, nanos);
+    Outlet outlet = new FittingOutlet(receiver, sizeLimit);
     sender = new QueueSender(title(), queue, outlet, this::setAside, RETRIES, nanos);
     senderOfRefused =
         new QueueSender(
@@ -231,6 +234,7 @@ public final class SinkQueue implements AutoCloseable {
                     text,
                     "check the node's disk and the sink's queueMb; a loss is shown for 10 minutes"))
         .ifPresent(faults::add);
+    sizeLimit.fault().ifPresent(text -> faults.add(new Fault(text, SizeLimit.REMEDY)));
     return faults;
   }
 

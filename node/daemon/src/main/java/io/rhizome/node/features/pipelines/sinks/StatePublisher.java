@@ -32,9 +32,13 @@ public final class StatePublisher implements AutoCloseable {
   /** The wait for the removal of topics. It is well below the owner's lease. */
   private static final long REMOVAL_MILLIS = 1_000;
 
+  /** A larger image is reduced before it waits in memory. */
+  private static final int MAX_SNAPSHOT_BYTES = 2 << 20;
+
   private final PipelineSpec pipeline;
   private final PipelineSpec.Sink sink;
   private final Brokers brokers;
+  private final SnapshotPublisher snapshots;
   private final WorkerThread thread;
   private final CountDownLatch removed = new CountDownLatch(1);
 
@@ -55,6 +59,11 @@ public final class StatePublisher implements AutoCloseable {
     this.sink = sink;
     brokers = outlets.brokers();
     topics = new RetainedTopics(identity, pipeline, sink);
+    PipelineSpec.Broker broker = RetainedTopics.brokerOf(sink);
+    snapshots =
+        new SnapshotPublisher(
+            outlets.publisher(broker, broker.client().snapshotId().orElse("")),
+            outlets.runtime()::nanos);
     thread = outlets.runtime().worker("state-" + pipeline.name(), this::work);
     thread.start();
   }
@@ -81,9 +90,22 @@ public final class StatePublisher implements AutoCloseable {
     return topics.showsSnapshots();
   }
 
-  public synchronized void setSnapshot(String sourceTopic, byte[] image) {
-    topics.setSnapshot(sourceTopic, image);
-    wakeForNews();
+  /** Sets the image that Home Assistant shows. Blocks while it reduces a large one. */
+  public void setSnapshot(String sourceTopic, byte[] image) {
+    if (!showsSnapshots()) {
+      return;
+    }
+    byte[] bounded =
+        image.length <= MAX_SNAPSHOT_BYTES
+            ? image
+            : Snapshots.smallerImages(image).stream()
+                .filter(form -> form.length <= MAX_SNAPSHOT_BYTES)
+                .findFirst()
+                .orElseThrow();
+    synchronized (this) {
+      topics.setSnapshot(sourceTopic, bounded);
+      wakeForNews();
+    }
   }
 
   private void wakeForNews() {
@@ -112,7 +134,7 @@ public final class StatePublisher implements AutoCloseable {
   private void publishOnOneConnection() throws IOException, InterruptedException {
     BrokerConnection connection = brokers.prepare(RetainedTopics.brokerOf(sink), topics.clientId());
     Publication will = topics.availability(false);
-    try {
+    try (snapshots) {
       connection.connect(will);
       synchronized (this) {
         topics.onConnected();
@@ -123,6 +145,9 @@ public final class StatePublisher implements AutoCloseable {
         connection.publish(awaitNews());
         fault = "";
         failedBefore = false;
+        for (Publication snapshot : takeSnapshots()) {
+          snapshots.publish(snapshot);
+        }
       }
       connection.publish(last);
       if (last.stream().anyMatch(removal -> removal.topic().equals(will.topic()))) {
@@ -131,6 +156,10 @@ public final class StatePublisher implements AutoCloseable {
     } finally {
       connection.abort();
     }
+  }
+
+  private synchronized List<Publication> takeSnapshots() {
+    return topics.takeSnapshots();
   }
 
   private synchronized @Nullable List<Publication> removals() {
@@ -164,17 +193,28 @@ public final class StatePublisher implements AutoCloseable {
   }
 
   public Optional<Problem> problem() {
-    return Optional.of(fault)
-        .filter(text -> !text.isEmpty())
-        .map(
-            text ->
-                ProblemKind.PIPELINE_SINK.of(
-                    pipeline.name() + "/" + sink.name(),
-                    pipeline.site(),
-                    "sink %s of pipeline %s cannot retain its state: %s"
-                        .formatted(sink.name(), pipeline.name(), text),
-                    "check the broker, and that it lets this user retain messages below the sink's topic"
-                        + (sink.homeAssistant() ? " and homeassistant/" : "")));
+    String remedy =
+        "check the broker, and that it lets this user retain messages below the sink's topic"
+            + (sink.homeAssistant() ? " and homeassistant/" : "");
+    String ofState = fault;
+    String ofSnapshot = snapshots.failure();
+    if (!ofState.isEmpty()) {
+      return Optional.of(cannotRetain("its state: " + ofState, remedy));
+    }
+    if (!ofSnapshot.isEmpty()) {
+      return Optional.of(cannotRetain("its latest snapshot: " + ofSnapshot, remedy));
+    }
+    return snapshots
+        .reduction()
+        .map(text -> cannotRetain("whole images: " + text, SizeLimit.REMEDY));
+  }
+
+  private Problem cannotRetain(String what, String remedy) {
+    return ProblemKind.PIPELINE_SINK.of(
+        pipeline.name() + "/" + sink.name(),
+        pipeline.site(),
+        "sink %s of pipeline %s cannot retain %s".formatted(sink.name(), pipeline.name(), what),
+        remedy);
   }
 
   @Override

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.sinks;
 
-import io.rhizome.node.core.resources.BrokerClient;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.base.queue.Receipt;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.secret.NodeSecrets;
+import io.rhizome.node.core.resources.BrokerClient;
 import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.core.resources.SinkTopics;
+import io.rhizome.node.features.pipelines.mqtt.BrokerPublisher;
 import io.rhizome.node.features.pipelines.mqtt.Brokers;
 import io.rhizome.node.keys.DiskSeal;
 import java.io.IOException;
@@ -65,18 +66,22 @@ class MqttOutletTest {
               URI.create("mqtt://127.0.0.1:" + server.getLocalPort()),
               new PipelineSpec.Login("", ""),
               true,
-              "", new BrokerClient("", "", ""));
+              "",
+              new BrokerClient("", "", ""));
       byte[] large = new byte[200];
       byte[] small = new byte[10];
 
       try (Brokers brokers =
               new Brokers(new NodeSecrets(dir, Map.of(), DiskSeal.NONE), NodeRuntime.system());
           MqttOutlet outlet =
-              new MqttOutlet(broker, new SinkTopics("p", "t", ""), brokers, () -> "id")) {
+              new MqttOutlet(
+                  new BrokerPublisher(brokers, broker, () -> "id"), new SinkTopics("p", "t", ""))) {
         assertThat(outlet.deliver(List.of(small))).isEqualTo(Receipt.ACCEPTED);
         Receipt tooLarge = outlet.deliver(List.of(large));
         assertThat(tooLarge.outcome()).isEqualTo(Receipt.Outcome.REFUSED);
         assertThat(tooLarge.reason()).contains("maximum packet size");
+        assertThat(tooLarge.tooLarge()).isTrue();
+        assertThat(outlet.deliver(List.of(new byte[] {FORBIDDEN})).tooLarge()).isFalse();
         assertThat(outlet.deliver(List.of(new byte[] {FORBIDDEN})).outcome())
             .isEqualTo(Receipt.Outcome.REFUSED);
         assertThat(outlet.deliver(List.of(small))).isEqualTo(Receipt.ACCEPTED);
