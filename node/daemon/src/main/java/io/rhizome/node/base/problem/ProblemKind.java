@@ -77,7 +77,7 @@ public enum ProblemKind {
       "the source or the steps of a pipeline fail, or no node of its site may run it"),
   PIPELINE_BEHIND(
       Severity.WARNING,
-      "more than a quarter of a pipeline's inputs are dropped or damaged, one has waited for 30 s, or a camera's frames keep falling behind their time stamps"),
+      "more than a quarter of a pipeline's inputs are dropped or damaged, one has waited for 30 s, a camera's frames keep falling behind their time stamps, or its `decoder` has failed"),
   PIPELINE_DEVICE(
       Severity.WARNING,
       "a sensor's last three readings were unusable, or it is silent for twice `expectEvery`; only a notice if a wildcard has matched no reading yet"),

@@ -29,12 +29,17 @@ final class PipelineChecks {
                   "fps",
                   "width",
                   "rotate",
+                  "decoder",
                   "skipUnchanged"),
-          "file", List.of("loop", "fps", "width", "rotate", "skipUnchanged"),
+          "file", List.of("loop", "fps", "width", "rotate", "decoder", "skipUnchanged"),
           "mqtt",
               List.of(
                   "username",
-                  "passwordSecret", "certificateSecret", "keySecret", "clientId", "protocol",
+                  "passwordSecret",
+                  "certificateSecret",
+                  "keySecret",
+                  "clientId",
+                  "protocol",
                   "ca",
                   "topic",
                   "fields",
@@ -44,7 +49,16 @@ final class PipelineChecks {
       Map.of(
           "mqtt",
           List.of(
-              "username", "passwordSecret", "certificateSecret", "keySecret", "clientId", "protocol", "ca", "topic", "retain", "homeAssistant"),
+              "username",
+              "passwordSecret",
+              "certificateSecret",
+              "keySecret",
+              "clientId",
+              "protocol",
+              "ca",
+              "topic",
+              "retain",
+              "homeAssistant"),
           "webhook",
           List.of("tokenSecret", "ca"),
           "urlSecret",
@@ -69,7 +83,7 @@ final class PipelineChecks {
     if (spec.has("source")) {
       checks.checkSource(spec);
       checks.checkSinks(spec);
-checks.checkClientIds(spec);
+      checks.checkClientIds(spec);
       if (spec.has("objects")) {
         ObjectSpec.check(spec).ifPresent(checks.faults::add);
       }
@@ -108,6 +122,10 @@ checks.checkClientIds(spec);
     }
     checkFields("/spec/source", source, SOURCE_FIELDS, List.of());
     checkAddress("/spec/source", source, "rtsp", "rtsp");
+    require(
+        !source.has("decoder") || source.has("rtsp") || source.path("loop").asBoolean(),
+        "/spec/source/decoder",
+        "a file that plays once must give the same frames at every node; remove it, or set loop");
     if (source.has("rtsp")) {
       checkCameraTrust(source);
     }
@@ -227,19 +245,32 @@ checks.checkClientIds(spec);
     checkAddress(at, broker, "mqtt", "mqtt");
     require(broker.has("topic"), at, "needs a topic");
     SemanticChecks.ca(at, broker, "mqtt", "mqtts").ifPresent(faults::add);
-require(!broker.has("certificateSecret") || broker.path("mqtt").asText().startsWith("mqtts:"), at + "/certificateSecret", "needs an mqtts:// address");
-require(!broker.has("keySecret") || broker.has("certificateSecret"), at + "/keySecret", "needs a certificateSecret");
-}
+    require(
+        !broker.has("certificateSecret") || broker.path("mqtt").asText().startsWith("mqtts:"),
+        at + "/certificateSecret",
+        "needs an mqtts:// address");
+    require(
+        !broker.has("keySecret") || broker.has("certificateSecret"),
+        at + "/keySecret",
+        "needs a certificateSecret");
+  }
 
-private void checkClientIds(JsonNode spec) {
-BrokerClient source = BrokerClient.read(spec.path("source"));
-require(source.id().isEmpty() || source.hasFixedId(), "/spec/source/clientId", "the session moves between the nodes, so all need the same id; remove {node}");
-List<BrokerClient.Use> earlier = new ArrayList<>();
-for (BrokerClient.Use use : BrokerClient.usesIn(spec)) {
-require(earlier.stream().noneMatch(use::collidesWith), use.pointer(), "two connections with the id '%s' would end each other; give the source and each sink its own".formatted(use.id()));
-earlier.add(use);
-}
-}
+  private void checkClientIds(JsonNode spec) {
+    BrokerClient source = BrokerClient.read(spec.path("source"));
+    require(
+        source.id().isEmpty() || source.hasFixedId(),
+        "/spec/source/clientId",
+        "the session moves between the nodes, so all need the same id; remove {node}");
+    List<BrokerClient.Use> earlier = new ArrayList<>();
+    for (BrokerClient.Use use : BrokerClient.usesIn(spec)) {
+      require(
+          earlier.stream().noneMatch(use::collidesWith),
+          use.pointer(),
+          "two connections with the id '%s' would end each other; give the source and each sink its own"
+              .formatted(use.id()));
+      earlier.add(use);
+    }
+  }
 
   /** Checks an address of a scheme, or of the same scheme with TLS. */
   private void checkAddress(String parent, JsonNode object, String field, String scheme) {

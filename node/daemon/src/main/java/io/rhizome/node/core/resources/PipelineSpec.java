@@ -75,6 +75,7 @@ public record PipelineSpec(
       double fps,
       int width,
       int rotate,
+      String decoder,
       boolean skipUnchanged)
       implements Origin {
     @Override
@@ -89,7 +90,7 @@ public record PipelineSpec(
   }
 
   /** An MQTT broker. */
-public record Broker(URI url, Login login, boolean version5, String ca, BrokerClient client) {}
+  public record Broker(URI url, Login login, boolean version5, String ca, BrokerClient client) {}
 
   /**
    * The messages of an MQTT topic filter.
@@ -108,13 +109,16 @@ public record Broker(URI url, Login login, boolean version5, String ca, BrokerCl
       return topic.contains("+") || topic.contains("#");
     }
 
-/**
- * True for a message of another subscription, which a session with a fixed client id may still
- * have. Brokers give filters that begin with $ meanings of their own, so those are not compared.
- */
-public boolean isStray(String messageTopic) {
-return broker.client().hasFixedId() && !topic.startsWith("$") && !MqttTopics.matches(topic, messageTopic);
-}
+    /**
+     * True for a message of another subscription, which a session with a fixed client id may still
+     * have. Brokers give filters that begin with $ meanings of their own, so those are not
+     * compared.
+     */
+    public boolean isStray(String messageTopic) {
+      return broker.client().hasFixedId()
+          && !topic.startsWith("$")
+          && !MqttTopics.matches(topic, messageTopic);
+    }
 
     @Override
     public String address() {
@@ -227,6 +231,7 @@ return broker.client().hasFixedId() && !topic.startsWith("$") && !MqttTopics.mat
         source.path("fps").asDouble(5),
         source.path("width").asInt(1280),
         source.path("rotate").asInt(),
+        source.path("decoder").asText(),
         source.path("skipUnchanged").asBoolean(hasObjects));
   }
 
@@ -243,7 +248,8 @@ return broker.client().hasFixedId() && !topic.startsWith("$") && !MqttTopics.mat
         URI.create(fields.path("mqtt").asText()),
         login(fields),
         !fields.path("protocol").asText().equals("3.1.1"),
-        fields.path("ca").asText(), BrokerClient.read(fields));
+        fields.path("ca").asText(),
+        BrokerClient.read(fields));
   }
 
   private static Login login(JsonNode fields) {

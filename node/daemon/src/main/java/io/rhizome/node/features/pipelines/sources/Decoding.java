@@ -3,6 +3,9 @@ package io.rhizome.node.features.pipelines.sources;
 
 /** The means with which {@code ffmpeg} decodes a stream, in the order in which they are tried. */
 enum Decoding {
+  /** The decoder that the pipeline names, if it names one. */
+  NAMED,
+
   /** Costs least, and holds no frame back. */
   ONE_THREAD,
 

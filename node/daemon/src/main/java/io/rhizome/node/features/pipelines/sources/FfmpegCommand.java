@@ -64,6 +64,8 @@ final class FfmpegCommand {
     List<String> words = new ArrayList<>(split(PROGRAM + " -threads " + decoding.threads()));
     if (decoding == Decoding.HARDWARE) {
       words.addAll(split("-hwaccel auto"));
+    } else if (decoding == Decoding.NAMED) {
+      words.addAll(List.of("-c:v", video.decoder()));
     }
     if (video.camera() != null) {
       words.addAll(List.of("-protocol_whitelist", relay == null ? "pipe,tcp,tls" : "pipe,tcp"));

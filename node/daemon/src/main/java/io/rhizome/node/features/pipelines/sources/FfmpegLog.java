@@ -62,6 +62,12 @@ final class FfmpegLog {
       Pattern.compile("failed: 40[13]\\b|Server returned 40[13]\\b");
   private static final Pattern ERROR = Pattern.compile("\\[(error|fatal|panic)] ");
 
+  /**
+   * ffmpeg looks a named decoder up before it opens the input, and opens the decoder afterwards.
+   */
+  private static final Pattern DECODER_REACHED =
+      Pattern.compile("Unknown decoder|Invalid decoder type|Input #0");
+
   /** ffmpeg tries each kind of hardware decoder, and goes on without those that do not open. */
   private static final Pattern HARDWARE_TRIAL =
       Pattern.compile("AVHWDeviceContext|Device creation failed|\\[(CUDA|VAAPI|VDPAU|Vulkan) @");
@@ -90,6 +96,7 @@ final class FfmpegLog {
   private long doubtfulFrames;
   private boolean refused;
   private boolean hardware;
+  private boolean reachedDecoder;
 
   /**
    * Creates a reader that calls {@code onFrame} once for each frame, after {@link #colours} are
@@ -113,6 +120,7 @@ final class FfmpegLog {
     }
     // Before this line, ffmpeg prints the input's own texts, and decodes a few frames on trial.
     decoding |= line.endsWith("Stream mapping:");
+    reachedDecoder |= DECODER_REACHED.matcher(line).find();
     hardware |= line.contains("Using auto hwaccel type");
     if (decoding && colours == null) {
       readColours(OUTPUT.matcher(line));
@@ -184,6 +192,11 @@ final class FfmpegLog {
 
   synchronized boolean usesHardware() {
     return hardware;
+  }
+
+  /** False if the process could not open its input, so that the decoder is not to blame. */
+  synchronized boolean hasReachedDecoder() {
+    return reachedDecoder;
   }
 
   /** True if the camera has answered with 401 or 403. */

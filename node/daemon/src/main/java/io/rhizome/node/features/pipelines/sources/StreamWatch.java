@@ -35,7 +35,12 @@ final class StreamWatch {
   private static final double MAX_WEIGHT = 0.1;
 
   private final double weight;
-  private Decoding decoding = Decoding.ONE_THREAD;
+  private final String decoder;
+  private Decoding decoding;
+
+  /** The reason why the named decoder was given up; null unless it was. */
+  private @Nullable Shortfall decoderFault;
+
   private @Nullable Late late;
   private @Nullable Long behindNanos;
   private boolean stuckBehind;
@@ -44,7 +49,10 @@ final class StreamWatch {
   /** The first frame of a window in which all frames were late. */
   private record Late(long sinceNanos, long lagNanos) {}
 
-  StreamWatch(double fps) {
+  /** Creates the watch of a stream, whose {@code decoder} is empty if the pipeline names none. */
+  StreamWatch(double fps, String decoder) {
+    this.decoder = decoder;
+    decoding = decoder.isEmpty() ? Decoding.ONE_THREAD : Decoding.NAMED;
     weight = Math.min(MAX_WEIGHT, 1 / (SMOOTHING_SECONDS * fps));
   }
 
@@ -73,6 +81,13 @@ final class StreamWatch {
       return false;
     }
     behindNanos = nowNanos;
+    if (decoding == Decoding.NAMED) {
+      // A single stall may be that of the network.
+      if (recently) {
+        giveUpNamed("its frames kept falling behind");
+      }
+      return true;
+    }
     if (decoding == Decoding.ONE_THREAD || hardware) {
       decoding = hardware ? Decoding.THREADS : Decoding.HARDWARE;
       return true;
@@ -94,6 +109,15 @@ final class StreamWatch {
     }
   }
 
+  /** Goes on in software, until the pipeline changes or starts again. */
+  synchronized void giveUpNamed(String why) {
+    decoding = Decoding.THREADS;
+    decoderFault =
+        new Shortfall(
+            "decodes in software, because the decoder %s failed: %s".formatted(decoder, why),
+            "check `ffmpeg -decoders`, the stream's codec and the node's access to the device, or remove source.decoder");
+  }
+
   synchronized Optional<Shortfall> shortfall() {
     if (stuckBehind) {
       return Optional.of(
@@ -108,6 +132,6 @@ final class StreamWatch {
                 "loses %d%% of its frames to decoding errors"
                     .formatted(Math.round(100 * damagedShare)),
                 "check the camera's network, or lower its bit rate and its key frame interval"))
-        : Optional.empty();
+        : Optional.ofNullable(decoderFault);
   }
 }

@@ -75,7 +75,7 @@ public final class VideoSource implements InputSource {
     this.secrets = secrets;
     this.runtime = runtime;
     this.memory = memory.newShare();
-    watch = new StreamWatch(video.fps());
+    watch = new StreamWatch(video.fps(), video.decoder());
     periodNanos = Math.round(1e9 / video.fps());
     createdNanos = runtime.nanos();
   }
@@ -83,6 +83,9 @@ public final class VideoSource implements InputSource {
   @Override
   public void read(Receiver receiver) throws IOException, InterruptedException {
     do {
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
       connect(receiver);
     } while (video.isLive());
   }
@@ -115,6 +118,12 @@ public final class VideoSource implements InputSource {
           if (playback.flowing && video.loop()) {
             // ffmpeg cannot rewind a raw stream.
             TimeUnit.NANOSECONDS.sleep(Math.min(periodNanos, SILENCE_LIMIT.toNanos()));
+            return;
+          }
+          if (!playback.flowing
+              && watch.decoding() == Decoding.NAMED
+              && process.log().hasReachedDecoder()) {
+            watch.giveUpNamed(String.valueOf(e.getMessage()));
             return;
           }
           if (!playback.flowing) {

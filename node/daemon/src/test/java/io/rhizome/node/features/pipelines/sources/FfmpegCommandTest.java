@@ -21,6 +21,7 @@ class FfmpegCommandTest {
             5,
             640,
             0,
+            "",
             false),
         "p'w @1",
         Decoding.ONE_THREAD,

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class StreamWatchTest {
   private static final long SECOND = 1_000_000_000;
 
-  private final StreamWatch watch = new StreamWatch(5);
+  private StreamWatch watch = new StreamWatch(5, "");
   private long now;
 
   /**
@@ -66,5 +66,16 @@ class StreamWatchTest {
       watch.onFrame(frame % 5 >= 2);
     }
     assertThat(watch.shortfall()).get().asString().contains("decoding errors");
+  }
+
+  @Test
+  void aNamedDecoderOutlastsOneStallAndIsGivenUpAtTheSecond() {
+    watch = new StreamWatch(5, "h264_v4l2m2m");
+    play(5, 0, false);
+    assertThat(watch.decoding()).isEqualTo(Decoding.NAMED);
+
+    play(5, 0, false);
+    assertThat(watch.decoding()).isEqualTo(Decoding.THREADS);
+    assertThat(watch.shortfall()).get().asString().contains("h264_v4l2m2m");
   }
 }

@@ -55,6 +55,7 @@ class VideoSourceTest {
 
   private final List<SourceInput> inputs = new ArrayList<>();
   private int damaged;
+  private String shortfall = "";
 
   @BeforeAll
   static void makeVideos() throws Exception {
@@ -102,6 +103,7 @@ class VideoSourceTest {
             @Override
             public void receive(SourceInput input) throws InterruptedException {
               inputs.add(input);
+              shortfall = video.shortfall().map(InputSource.Shortfall::fault).orElse("");
               input.acknowledge().run();
               if (inputs.size() == frames) {
                 throw new InterruptedException();
@@ -202,6 +204,17 @@ class VideoSourceTest {
     BufferedImage image = frames().get(0).image().toRgb();
     assertThat(List.of(image.getWidth(), image.getHeight())).containsExactly(width, height);
     assertColour(image, x, y, 0xffffff);
+  }
+
+  /** The decoder for VP8 fails on H.264 even if the machine has the device. */
+  @ParameterizedTest
+  @CsvSource({"h264, false", "vp8_v4l2m2m, true", "unknown, true", "aac, true"})
+  void aNamedDecoderIsUsedOrReplacedWithAFault(String decoder, boolean fails) throws Exception {
+    try (ScriptedCamera camera = new ScriptedCamera(dir.resolve("moving.h264"), PLAIN)) {
+      read("rtsp: '%s', decoder: %s".formatted(camera.url("rtsp"), decoder), 2);
+    }
+
+    assertThat(shortfall.contains("the decoder " + decoder + " failed")).isEqualTo(fails);
   }
 
   @Test
