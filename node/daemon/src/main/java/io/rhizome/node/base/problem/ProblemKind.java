@@ -77,16 +77,17 @@ public enum ProblemKind {
       "the source or the steps of a pipeline fail, or no node of its site may run it"),
   PIPELINE_BEHIND(
       Severity.WARNING,
-      "more than a quarter of a pipeline's inputs are dropped or damaged, one has waited for 30 s, a camera's frames keep falling behind their time stamps, or its `decoder` has failed"),
+      "more than a quarter of a pipeline's inputs are dropped or damaged, one has waited for 30 s, one had too many boxes for a step in the last 10 minutes, a camera's frames keep falling behind their time stamps, or its `decoder` has failed"),
   PIPELINE_DEVICE(
       Severity.WARNING,
       "a sensor's last three readings were unusable, or it is silent for twice `expectEvery`; only a notice if a wildcard has matched no reading yet"),
   PIPELINE_ESCALATION(
       Severity.WARNING,
       "a pipeline's latest escalation to its second model, within a minute, failed"),
-  PIPELINE_SESSION(Severity.WARNING,
-"a broker lost a pipeline's [session](pipeline-sources.md#a-lost-session) in the last 10 minutes, grants only QoS 0, or keeps the session for less than a minute; only a notice for a longer limit"),
-PIPELINE_SINK(
+  PIPELINE_SESSION(
+      Severity.WARNING,
+      "a broker lost a pipeline's [session](pipeline-sources.md#a-lost-session) in the last 10 minutes, grants only QoS 0, or keeps the session for less than a minute; only a notice for a longer limit"),
+  PIPELINE_SINK(
       Severity.WARNING,
       "a sink does not take its results, or some are set aside; its queue is full or cannot"
           + " be written; or results were dropped or found damaged, or snapshots were too large, in the last 10 minutes"),

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines;
 
-import io.rhizome.mesh.v1.SessionNotes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.PipelineClaims.Claim;
 import io.rhizome.mesh.v1.PipelineDevices;
 import io.rhizome.mesh.v1.SceneNotes;
+import io.rhizome.mesh.v1.SessionNotes;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.core.resources.PipelineSpec;
@@ -14,6 +14,7 @@ import io.rhizome.node.features.pipelines.objects.ObjectWatch;
 import io.rhizome.node.features.pipelines.sinks.SinkQueue;
 import io.rhizome.node.features.pipelines.sinks.SinkQueues;
 import io.rhizome.node.features.pipelines.sources.InputSource;
+import io.rhizome.node.features.pipelines.steps.StepRun;
 import io.rhizome.v1.PipelineInfo;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -57,8 +58,8 @@ final class LocalPipeline implements AutoCloseable {
   /** Null if the pipeline has no source. */
   final @Nullable DeviceKeeper devices;
 
-/** Null unless the pipeline reads a broker. */
-final @Nullable SessionKeeper session;
+  /** Null unless the pipeline reads a broker. */
+  final @Nullable SessionKeeper session;
 
   private final Ownership ownership;
   private final RunFactory factory;
@@ -99,7 +100,7 @@ final @Nullable SessionKeeper session;
     stats = previous == null ? new PipelineStats(nowNanos) : previous.stats;
     messageIds = previous == null ? factory.messageIds(spec, nowNanos) : previous.messageIds;
     devices = factory.devices(spec, previous == null ? null : previous.devices);
-session = factory.session(spec, previous == null ? null : previous.session);
+    session = factory.session(spec, previous == null ? null : previous.session);
     roundNanos = nowNanos;
     scene = previous == null ? factory.scene(spec, nowNanos) : previous.scene;
     sinks = factory.sinks(spec);
@@ -171,10 +172,12 @@ session = factory.session(spec, previous == null ? null : previous.session);
   }
 
   void onSession(SessionNotes notes) {
-if (session != null) { session.watch.adopt(notes); }
-}
+    if (session != null) {
+      session.watch.adopt(notes);
+    }
+  }
 
-/** Takes the scene of another node, unless this one is the owner. */
+  /** Takes the scene of another node, unless this one is the owner. */
   void onScene(SceneNotes notes) {
     if (running == null) {
       scene.setNotes(notes);
@@ -222,7 +225,11 @@ if (session != null) { session.watch.adopt(notes); }
       running =
           new Running(
               new SourceReader(
-                  spec.name(), factory.source(spec, messageIds.ids, session), run, stats, factory.runtime()),
+                  spec.name(),
+                  factory.source(spec, messageIds.ids, session),
+                  run,
+                  stats,
+                  factory.runtime()),
               run,
               recent,
               observers);
@@ -402,6 +409,13 @@ if (session != null) { session.watch.adopt(notes); }
               ProblemKind.PIPELINE_BEHIND,
               "lags by more than " + MAX_LAG_SECONDS + " s",
               "check its sinks, or add copies of its models"));
+    } else if (stats.skippedBoxes() > 0) {
+      problems.add(
+          problem(
+              ProblemKind.PIPELINE_BEHIND,
+              "skipped %d boxes of an input, because a step runs on %d at most"
+                  .formatted(stats.skippedBoxes(), StepRun.MAX_BOXES),
+              "narrow the `keep` of the step before; this is shown for 10 minutes"));
     }
     if (running != null
         && devices != null
@@ -410,8 +424,10 @@ if (session != null) { session.watch.adopt(notes); }
           DeviceProblems.of(
               spec, topics, devices.health, stats.countOf(PipelineStats.Outcome.IGNORED)));
     }
-    if (running != null && session != null) { session.watch.problem().ifPresent(problems::add); }
-String escalation = stats.escalationFault();
+    if (running != null && session != null) {
+      session.watch.problem().ifPresent(problems::add);
+    }
+    String escalation = stats.escalationFault();
     if (!escalation.isEmpty()) {
       problems.add(
           problem(

@@ -19,6 +19,8 @@ final class PipelineStats {
 
   private static final long ESCALATION_FAULT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  private static final long SKIPPED_BOXES_NANOS = TimeUnit.MINUTES.toNanos(10);
+
   /** The end of an input. */
   enum Outcome {
     /** All steps kept something. */
@@ -58,6 +60,8 @@ final class PipelineStats {
   private String stepFault = "";
   private String escalationFault = "";
   private long escalationFaultNanos;
+  private int skippedBoxes;
+  private long skippedBoxesNanos;
 
   PipelineStats(long nowNanos) {
     roundNanos = nowNanos;
@@ -78,6 +82,10 @@ final class PipelineStats {
     ranSinceRound++;
     warm = true;
     failuresInARow = 0;
+    if (result.skippedBoxes() > 0) {
+      skippedBoxes = result.skippedBoxes();
+      skippedBoxesNanos = nowNanos;
+    }
     if (result.escalated() != StepResult.Escalated.NONE) {
       escalations.merge(result.escalated().text(), 1L, Long::sum);
       escalationFault = result.escalationError();
@@ -113,6 +121,9 @@ final class PipelineStats {
     ranSinceRound = 0;
     droppedSinceRound = 0;
     roundNanos = nowNanos;
+    if (nowNanos - skippedBoxesNanos > SKIPPED_BOXES_NANOS) {
+      skippedBoxes = 0;
+    }
     if (nowNanos - escalationFaultNanos > ESCALATION_FAULT_NANOS) {
       escalationFault = "";
     }
@@ -121,6 +132,11 @@ final class PipelineStats {
   /** The share of the recent inputs that were dropped; 0 if there were hardly any. */
   synchronized double droppedShare() {
     return dropRate < 0.1 ? 0 : dropRate / (dropRate + rate);
+  }
+
+  /** The boxes that the latest crowded input had too many; 0 if there was none for 10 minutes. */
+  synchronized int skippedBoxes() {
+    return skippedBoxes;
   }
 
   synchronized String stepFault() {

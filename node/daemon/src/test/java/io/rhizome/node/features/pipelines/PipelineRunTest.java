@@ -37,6 +37,7 @@ class PipelineRunTest {
           JsonNodeFactory.instance.objectNode(),
           StepResult.Escalated.NONE,
           "",
+          0,
           ModelInferResponse.getDefaultInstance());
 
   private final BlockingQueue<CompletableFuture<StepResult>> calls = new LinkedBlockingQueue<>();

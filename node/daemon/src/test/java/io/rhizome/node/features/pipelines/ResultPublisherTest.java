@@ -47,6 +47,7 @@ class ResultPublisherTest {
             json.objectNode(),
             StepResult.Escalated.NONE,
             "",
+            0,
             ModelInferResponse.getDefaultInstance());
     List<Sighting> alerts = new ArrayList<>();
     RecentResults recent = new RecentResults(NodeRuntime.system());
@@ -79,6 +80,7 @@ class ResultPublisherTest {
             JsonNodeFactory.instance.objectNode().put("y", "x".repeat(1 << 20)),
             StepResult.Escalated.NONE,
             "",
+            0,
             ModelInferResponse.getDefaultInstance());
 
     try (SinkQueues sinks =

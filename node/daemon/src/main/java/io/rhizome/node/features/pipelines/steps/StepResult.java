@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
  * @param kept false if a step's {@code keep} left nothing
  * @param outputs the other outputs of the steps on the whole input; must not be modified
  * @param escalationError the reason why a first answer stands; empty unless {@code FAILED}
+ * @param skippedBoxes the boxes on which a step did not run, because there were too many
  * @param first the response of the first step, after its escalation
  */
 public record StepResult(
@@ -24,6 +25,7 @@ public record StepResult(
     ObjectNode outputs,
     Escalated escalated,
     String escalationError,
+    int skippedBoxes,
     ModelInferResponse first) {
 
   /** The fate of an input's escalations. If they differ, the later constant counts. */
@@ -56,6 +58,9 @@ public record StepResult(
     }
     if (escalated == Escalated.FAILED) {
       json.put("escalationError", escalationError);
+    }
+    if (skippedBoxes > 0) {
+      json.put("skippedBoxes", skippedBoxes);
     }
     return json;
   }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StepRun {
   /** A step runs on this many boxes at most, the first in the detector's order. */
-  static final int MAX_BOXES = 20;
+  public static final int MAX_BOXES = 20;
 
   /** The effects of a run. No method blocks or throws. */
   public interface Calls {
@@ -50,6 +50,7 @@ public final class StepRun {
   private ModelInferResponse first = ModelInferResponse.getDefaultInstance();
   private Escalated escalated = Escalated.NONE;
   private String escalationError = "";
+  private int skippedBoxes;
 
   private StepRun(List<Step> steps, StepInput input, Calls calls) {
     this.steps = steps;
@@ -78,7 +79,7 @@ public final class StepRun {
 
   private StepResult result(boolean kept) {
     List<Finding> left = kept ? List.copyOf(findings) : List.of();
-    return new StepResult(kept, left, outputs, escalated, escalationError, first);
+    return new StepResult(kept, left, outputs, escalated, escalationError, skippedBoxes, first);
   }
 
   private CompletableFuture<Boolean> runOnWhole(Step step, boolean isFirst) {
@@ -96,6 +97,7 @@ public final class StepRun {
   private CompletableFuture<Boolean> runOnBoxes(Step step) {
     List<Finding> boxes = findings.stream().filter(Finding::hasBox).toList();
     findings = new ArrayList<>(findings.stream().filter(finding -> !finding.hasBox()).toList());
+    skippedBoxes = Math.max(skippedBoxes, boxes.size() - MAX_BOXES);
     CompletableFuture<?> previous = completedFuture(null);
     for (Finding box : boxes.subList(0, Math.min(MAX_BOXES, boxes.size()))) {
       previous =
@@ -161,6 +163,7 @@ public final class StepRun {
             response -> {
               try {
                 StepAnswer answer = StepAnswer.read(model, response, output);
+                skippedBoxes = Math.max(skippedBoxes, answer.called().path("skippedBoxes").asInt());
                 if (answer.called().has("escalation")) {
                   markEscalated(answer.called().path("escalationError").asText());
                 }

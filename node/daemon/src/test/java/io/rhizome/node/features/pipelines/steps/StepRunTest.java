@@ -15,6 +15,7 @@ import io.rhizome.node.request.serving.reply.ErrorCode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -148,5 +149,22 @@ class StepRunTest implements StepRun.Calls {
 
     assertThat(run("[{model: one}, {model: many}]").join().findings())
         .containsExactly(new Finding("anomaly", -3, "one"), new Finding("1", 5, "many"));
+  }
+
+  @Test
+  void boxesBeyondTheBoundAreCountedEvenIfTheInputIsFiltered() throws Exception {
+    String person = "{\"label\":\"person\",\"score\":0.9,\"box\":{\"xmin\":1}}";
+    answer(
+        "finder:frame",
+        "detections",
+        Collections.nCopies(StepRun.MAX_BOXES + 3, person).toString());
+    answer("helmet:box1", "classification", "0.9:0:helmet");
+
+    StepResult result =
+        run("[{model: finder}, {model: helmet, input: boxes, keep: {labels: [bare]}}]").join();
+
+    assertThat(result.kept()).isFalse();
+    assertThat(result.writeTo(JsonNodeFactory.instance.objectNode()).path("skippedBoxes").asInt())
+        .isEqualTo(3);
   }
 }
