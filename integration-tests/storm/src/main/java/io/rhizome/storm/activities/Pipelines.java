@@ -41,6 +41,7 @@ public final class Pipelines implements Activity {
   private static final int MESSAGES_OF_A_VALUE = 2;
   private static final List<String> NAMES = List.of("posted", "published");
   private static final int PIPELINES = NAMES.size() + 1;
+  private static final String SESSION_LOST = "pipeline-session-lost";
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** A pipeline's name is also its topic. */
@@ -156,7 +157,17 @@ public final class Pipelines implements Activity {
     if (listed.findValuesAsText("state").stream().filter("running"::equals).count() != PIPELINES) {
       unmet.add("not all pipelines run: " + listed);
     }
+    checkNoSessionIsReportedLost();
     return unmet;
+  }
+
+  /** The broker keeps its sessions through every fault, so each report is a false alarm. */
+  private void checkNoSessionIsReportedLost() {
+    mesh.admin(stage.members().get(0), "events?kind=" + SESSION_LOST)
+        .filter(events -> events.findValuesAsText("kind").contains(SESSION_LOST))
+        .ifPresent(
+            events ->
+                world.violation("a session is reported lost only if it was", events.toString()));
   }
 
   private final class BrokerObserver implements Broker.Observer {
