@@ -35,6 +35,9 @@ public record ApiKey(
   /** The resource kind of API keys. */
   public static final String KIND = "ApiKey";
 
+  /** The tenant of paired computers, and of all keys for which no other was chosen. */
+  public static final String DEFAULT_TENANT = "default";
+
   /** The expiry of a key that never expires. */
   public static final long NEVER = Long.MAX_VALUE;
 

@@ -589,7 +589,6 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
             isolation.call(
                 request,
                 requester,
-                offers.get(0).model().contextTokens(),
                 reply,
                 (edited, answer) -> send(model, offers, edited, requester, answer));
     DeferredCall call = new DeferredCall();

@@ -34,7 +34,7 @@ public final class PairingOffer {
   /** The voters judge the expiry by their own clocks, which may be hours off. */
   private static final Duration TOKEN_LIFETIME = Duration.ofDays(1);
 
-  private static final ResourceKey TENANT = new ResourceKey("Tenant", "default");
+  private static final ResourceKey TENANT = new ResourceKey("Tenant", ApiKey.DEFAULT_TENANT);
 
   private final CreateCodeRequest secrets;
   private final Proposal token;

@@ -8,6 +8,7 @@ import io.rhizome.node.core.engines.EngineFailure.Kind;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.core.engines.UnloadRequest;
 import io.rhizome.node.core.models.store.ModelUse;
 import io.rhizome.node.core.models.store.ReadyModel;
 import io.rhizome.node.executor.InferenceException;
@@ -56,6 +57,12 @@ final class ModelServerRun implements StreamHandle, ColdLoads.Waiter {
 
   void begin() {
     if (cancelled) {
+      return;
+    }
+    if (UnloadRequest.matches(inbound.message())) {
+      String why =
+          "field 'keep_alive' is 0, which unloads only Ollama's models; use `rhizome model unload`";
+      reply.onFailed(new EngineFailure(Kind.UNSUITABLE, why, 0));
       return;
     }
     Optional<ReadyModel> ready = node.models().ready(model, step.version());

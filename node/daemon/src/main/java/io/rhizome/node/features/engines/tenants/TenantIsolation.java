@@ -33,21 +33,18 @@ public final class TenantIsolation {
   /**
    * Sends a request in the name of its tenant, or fails it.
    *
-   * @param contextTokens the context of the engine's model; 0 if it is unknown
    * @param send gives a request to the engines
    */
   public StreamHandle call(
       EngineRequest request,
       Requester requester,
-      int contextTokens,
       EngineListener reply,
       BiFunction<EngineRequest, EngineListener, StreamHandle> send) {
     if (requester.tenant().isEmpty()) {
       return send.apply(request, reply);
     }
     TenantRequest own =
-        new TenantRequest(
-            request, requester, new TenantIds(keys(), requester.tenant()), contextTokens);
+        new TenantRequest(request, requester, new TenantIds(keys(), requester.tenant()));
     if (own.namesForeignResponse()) {
       String why = "the path's id is not a response of tenant '%s'".formatted(requester.tenant());
       return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0, ResponseOrigin.notFound(why))

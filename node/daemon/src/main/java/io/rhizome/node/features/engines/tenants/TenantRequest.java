@@ -4,11 +4,13 @@ package io.rhizome.node.features.engines.tenants;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import io.rhizome.node.core.access.ApiKey;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.FormRequestBody;
 import io.rhizome.node.core.engines.ModelNaming;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.ResponseOrigin;
+import io.rhizome.node.core.engines.UnloadRequest;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.text.Excerpt;
 import java.io.IOException;
@@ -19,7 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Edits a tenant's request so that it reaches no state that others have in the engine: their
@@ -37,15 +38,16 @@ final class TenantRequest {
   /** The parameters by which a client pages through the input items of a response. */
   private static final Pattern CURSOR = Pattern.compile("([?&](?:after|before)=)([\\w-]+)");
 
-  /**
-   * Fields that are removed. They unload a model (Ollama, LM Studio) or reload it (Ollama's {@code
-   * shift}), take a slot with another's cache (llama.cpp), or choose the id under which the engine
-   * keeps the request (vLLM, SGLang).
-   */
-  private static final Set<String> REMOVED =
-      Set.of("keep_alive", "ttl", "shift", "id_slot", "request_id", "rid");
+  /** The fields that choose the id under which vLLM and SGLang keep a request. */
+  private static final Set<String> REQUEST_IDS = Set.of("request_id", "rid");
 
-  /** The {@code options} with which Ollama loads a model, except {@code num_ctx}. */
+  /** The fields that unload a model (Ollama, LM Studio), or take another's cache (llama.cpp). */
+  private static final Set<String> LOAD_FIELDS = Set.of("keep_alive", "ttl", "id_slot");
+
+  /**
+   * The {@code options} with which Ollama loads a model. It also reloads for {@code num_ctx} and
+   * {@code shift}, but those decide what the model reads, so they always pass.
+   */
   private static final Set<String> LOAD_OPTIONS =
       Set.of(
           "num_batch",
@@ -67,30 +69,29 @@ final class TenantRequest {
   private final EngineRequest request;
   private final Requester requester;
   private final TenantIds ids;
-  private final int contextTokens;
 
-  /** Null until the body turns out to have options. */
-  private @Nullable OllamaContext ollama;
+  /** The default tenant is the mesh's owner, who decides how models are loaded. */
+  private final boolean controlsLoading;
 
   /** The ids that the client chose, as JSON text without quotes, by the engine's form. */
   private final Map<String, String> chosen = new HashMap<>();
 
   private int idCount;
 
-  /**
-   * Prepares the edit of one request.
-   *
-   * @param contextTokens the context of the engine's model; 0 if it is unknown
-   */
-  TenantRequest(EngineRequest request, Requester requester, TenantIds ids, int contextTokens) {
+  TenantRequest(EngineRequest request, Requester requester, TenantIds ids) {
     this.request = request;
     this.requester = requester;
     this.ids = ids;
-    this.contextTokens = contextTokens;
+    this.controlsLoading = requester.tenant().equals(ApiKey.DEFAULT_TENANT);
   }
 
   /** Returns the request for the engine, or throws the reason why the tenant may not send it. */
   EngineRequest edit() throws MalformedException {
+    if (!controlsLoading && UnloadRequest.matches(request)) {
+      throw new MalformedException(
+          "field 'keep_alive' is 0, but tenant '%s' may not unload a model that others share; run `ollama stop` on the engine's machine"
+              .formatted(requester.tenant()));
+    }
     boolean tensors = request.path().startsWith("/v2/");
     byte[] body = request.body();
     int jsonBytes = tensors ? jsonBytes() : body.length;
@@ -104,7 +105,7 @@ final class TenantRequest {
       if (tensors) {
         json.forEachMember(name -> editTensorField(json, name));
       } else {
-        json.forEachMember(REMOVED::contains, name -> editField(json, name));
+        json.forEachMember(this::isRemoved, name -> editField(json, name));
       }
       edited = json.result();
     } catch (JsonProcessingException e) {
@@ -168,6 +169,10 @@ final class TenantRequest {
     }
   }
 
+  private boolean isRemoved(String field) {
+    return REQUEST_IDS.contains(field) || (!controlsLoading && LOAD_FIELDS.contains(field));
+  }
+
   private void editField(JsonEditor json, String name) throws IOException, MalformedException {
     if (json.token() == JsonToken.VALUE_NULL) {
       return;
@@ -188,7 +193,9 @@ final class TenantRequest {
           json.forEachElement(() -> translateIdsOfItem(json));
         }
       }
-      case "options" -> editOllamaOptions(json);
+      case "options" ->
+          json.forEachMember(
+              option -> !controlsLoading && LOAD_OPTIONS.contains(option), kept -> {});
       case "lora",
           "lora_path",
           "lora_name",
@@ -255,25 +262,6 @@ final class TenantRequest {
     if (++idCount > MAX_IDS) {
       throw new MalformedException("the body has more than " + MAX_IDS + " ids; send fewer items");
     }
-  }
-
-  private void editOllamaOptions(JsonEditor json) throws IOException, MalformedException {
-    if (ollama == null) {
-      ollama = OllamaContext.of(contextTokens, request.body());
-    }
-    OllamaContext context = ollama;
-    json.forEachMember(
-        name ->
-            LOAD_OPTIONS.contains(name) || (name.equals("num_ctx") && context.isDefaultEnough()),
-        name -> {
-          if (name.equals("num_ctx")) {
-            long asked =
-                json.text().matches("\\d{1,15}(\\.0*)?")
-                    ? (long) Double.parseDouble(json.text())
-                    : 0;
-            json.replace(Long.toString(context.grant(asked)));
-          }
-        });
   }
 
   /** Weights that a field chooses must be on the tenant's list, like the request's model. */

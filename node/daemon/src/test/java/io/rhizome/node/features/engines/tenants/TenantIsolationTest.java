@@ -28,6 +28,7 @@ class TenantIsolationTest {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Requester CLINIC = FakeRequester.of("clinic");
   private static final Requester SHOP = FakeRequester.of("shop");
+  private static final Requester HOUSEHOLD = FakeRequester.of("default");
   private static final String RESPONSES = "/v1/responses";
   private static final String INFER = "/v2/models/m/infer";
   private static final String STORED =
@@ -36,7 +37,6 @@ class TenantIsolationTest {
   private Bytes key = key(1);
   private TenantIsolation isolation = new TenantIsolation(() -> key);
   private Map<String, String> headers = Map.of();
-  private int contextTokens;
   private int chunkBytes = 1 << 20;
 
   /** One request through the isolation, at an engine that honours the demand for chunks. */
@@ -54,7 +54,6 @@ class TenantIsolationTest {
           isolation.call(
               request,
               from,
-              contextTokens,
               this,
               (edited, reply) -> {
                 sent = edited;
@@ -237,41 +236,31 @@ class TenantIsolationTest {
   }
 
   @Test
-  void keepsATenantFromUnloadingOrReloadingAModel() {
+  void letsOnlyTheDefaultTenantChooseHowAModelIsLoaded() {
     String body =
-        "{'keep_alive':0, 'KEEP_ALIVE':'0s' ,'model':'m','options':{'num_ctx':1,'seed':1,'num_gpu':0},'ttl':1}";
+        "{'keep_alive':0, 'KEEP_ALIVE':'0s' ,'prompt':'a','shift':false,'options':{'num_ctx':1,'num_gpu':0},'ttl':1}";
 
-    assertThat(new Exchange(SHOP, "/api/chat", body).body())
-        .isEqualTo("{ 'model':'m','options':{'seed':1}}");
-    assertThat(new Exchange(FakeRequester.ANONYMOUS, "/api/chat", body).body()).isEqualTo(body);
+    assertThat(new Exchange(SHOP, "/api/generate", body).body())
+        .isEqualTo("{ 'prompt':'a','shift':false,'options':{'num_ctx':1}}");
+    assertThat(new Exchange(HOUSEHOLD, "/api/generate", body).body()).isEqualTo(body);
+    assertThat(new Exchange(FakeRequester.ANONYMOUS, "/api/generate", body).body()).isEqualTo(body);
   }
 
   @Test
-  void enlargesTheContextOnlyForAPromptThatNeedsIt() throws Exception {
-    String body = "{'prompt':'" + "word ".repeat(4000) + "','options':{'num_ctx':%d}}";
-    for (List<Integer> loadedAskedGranted :
+  void neverTurnsARequestToUnloadIntoOneToLoad() {
+    for (String body :
         List.of(
-            List.of(4096, 128000, 8192),
-            List.of(0, 6000, 6000),
-            List.of(4096, 1, 4096),
-            List.of(20000, 8192, 20000))) {
-      contextTokens = loadedAskedGranted.get(0);
-      String sent =
-          new Exchange(SHOP, "/api/generate", body.formatted(loadedAskedGranted.get(1))).body();
+            "{'keep_alive':0}",
+            "{'prompt':'','Keep_Alive':'0s','options':null}",
+            "{'messages':[],'keep_alive':'0h0m'}",
+            "{'keep_alive':0.0,'messages':null}")) {
+      Exchange refused = new Exchange(SHOP, "/api/chat", body);
 
-      assertThat(at(sent, "/options/num_ctx")).isEqualTo(loadedAskedGranted.get(2).toString());
+      assertThat(refused.refusal).as(body).contains("may not unload");
+      assertThat(refused.body()).isEmpty();
+      assertThat(new Exchange(HOUSEHOLD, "/api/chat", body).body()).isEqualTo(body);
     }
-  }
-
-  @Test
-  void theContextHasRoomForTheAnswerButNotForTheBytesOfAnImage() throws Exception {
-    contextTokens = 4096;
-    String longAnswer = "{'prompt':'hi','options':{'num_ctx':32768,'num_predict':16000}}";
-    String image = "{'images':['" + "A".repeat(400_000) + "'],'options':{'num_ctx':262144}}";
-
-    assertThat(at(new Exchange(SHOP, "/api/generate", longAnswer).body(), "/options/num_ctx"))
-        .isEqualTo("16384");
-    assertThat(new Exchange(SHOP, "/api/generate", image).body()).endsWith("'options':{}}");
+    assertThat(new Exchange(SHOP, "/api/chat", "{'keep_alive':'0.5h'}").body()).isEqualTo("{}");
   }
 
   @Test
@@ -330,7 +319,7 @@ class TenantIsolationTest {
           ((ObjectNode) JSON.readTree(bytes(body.toString())))
               .without(List.of("ttl", "keep_alive"));
 
-      assertThat(JSON.readTree(new Exchange(SHOP, "/api/chat", body.toString()).sent.body()))
+      assertThat(JSON.readTree(new Exchange(SHOP, RESPONSES, body.toString()).sent.body()))
           .as("%s", body)
           .isEqualTo(expected);
 
