@@ -19,7 +19,6 @@ import io.rhizome.node.features.engines.translate.Dialect;
 import io.rhizome.node.features.engines.translate.Translator;
 import io.rhizome.node.protocol.MalformedException;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
@@ -49,7 +48,8 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
               dialect(kind),
               requester,
               threads,
-              threads.loops().runtime().wall())
+              threads.loops().runtime().wall(),
+              (sent, reply) -> offer.engine().send(offer.model(), sent, requester, reply))
           .translate();
     }
     EngineRequest named = request.withModel(offer.model().requestName());
@@ -64,11 +64,10 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
         dialect(kind),
         kind == EngineKind.OLLAMA,
         offer.engine().turnProbes,
-        (large, request, members, requester, reply) -> {
+        (large, request, requester, reply) -> {
           DeferredCall call = new DeferredCall();
           try {
-            threads.execute(
-                large, () -> call.set(send(request.get(), members, offer, requester, reply)));
+            threads.execute(large, () -> call.set(send(request.get(), offer, requester, reply)));
           } catch (RejectedExecutionException e) {
             return EngineFailure.noMemory().report(reply);
           }
@@ -77,14 +76,10 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
   }
 
   private StreamHandle send(
-      EngineRequest request,
-      String addedMembers,
-      Offer offer,
-      Requester requester,
-      EngineListener reply) {
+      EngineRequest request, Offer offer, Requester requester, EngineListener reply) {
     try {
       AdaptedRequest adapted = adapt(request, offer, requester);
-      EngineRequest sent = withMembers(adapted.request(), addedMembers);
+      EngineRequest sent = adapted.request();
       return adapted
           .relay()
           .start(answer -> offer.engine().send(offer.model(), sent, requester, answer), reply);
@@ -92,17 +87,6 @@ record EngineAdapter(ParserThreads threads, Function<Offer, ResponseOrigin> orig
       String why = String.valueOf(e.getMessage());
       return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0).report(reply);
     }
-  }
-
-  /** Adds members at the end of a body that the node wrote, where they override the client's. */
-  private static EngineRequest withMembers(EngineRequest request, String members) {
-    if (members.isEmpty()) {
-      return request;
-    }
-    byte[] end = ("," + members + "}").getBytes(StandardCharsets.UTF_8);
-    byte[] body = Arrays.copyOf(request.body(), request.body().length - 1 + end.length);
-    System.arraycopy(end, 0, body, request.body().length - 1, end.length);
-    return new EngineRequest(request.method(), request.path(), request.headers(), body);
   }
 
   /** Keeps the client's name for the model, because its tenant may be allowed only that alias. */

@@ -433,6 +433,33 @@ class EngineAdapterTest {
   }
 
   @Test
+  void refusesWhatTheEngineWouldIgnore() throws Exception {
+    Engine engine = new Engine("organization_owner").attach();
+    Map<String, String> fields =
+        Map.of(
+            "keep_alive", "'keep_alive':'0s'",
+            "suffix", "'prompt':'a','suffix':'b'",
+            "system", "'prompt':'a','raw':true,'system':'b'",
+            "logprobs", "'prompt':'a','raw':true,'logprobs':true",
+            "format", "'prompt':'a','raw':true,'format':'json'",
+            "typical_p", "'prompt':'a','Options':{'typical_p':0.5}",
+            "mirostat", "'prompt':'a','options':{'mirostat':2}",
+            "repeat_last_n", "'prompt':'a','options':{'repeat_last_n':8,'repeat_penalty':2}",
+            "messages", "'messages':[{'role':'assistant','content':'a'}]");
+
+    for (Map.Entry<String, String> field : fields.entrySet()) {
+      String path = field.getKey().equals("messages") ? "/api/chat" : "/api/generate";
+      Answer answer = post(path, "{'model':'m'," + field.getValue() + "}");
+      assertThat(answer.status).as(field.getKey()).isEqualTo(400);
+      assertThat(answer.text).contains("field '" + field.getKey());
+    }
+    assertThat(engine.received).isEmpty();
+
+    String defaults = ",'options':{'typical_p':1,'mirostat':0,'repeat_last_n':64,'repeat_penalty':1.1}";
+    assertThat(post("/api/chat", HELLO.formatted(defaults)).status).isEqualTo(200);
+  }
+
+  @Test
   void leadsAResponseIdBackToItsEngineAfterARestart() throws Exception {
     List<Engine> both = List.of(new Engine("vllm").attach(), new Engine("vllm").attach());
     both.forEach(engine -> engine.answers("200 OK", "{'id':'resp_1'}"));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines.continuation;
 
+import io.rhizome.node.core.engines.TokenizerCall;
 import com.linecorp.armeria.common.util.Exceptions;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.core.engines.AdaptedRequest;
@@ -124,19 +125,11 @@ public final class ContinuedCall implements StreamHandle {
     if (!engine.hasTokenizer() || events == 0) {
       return CompletableFuture.completedFuture(events);
     }
-    WholeAnswer answer =
-        new WholeAnswer(
-            count -> engine.port().send(large, prefill::tokenize, "", requester, count));
-    cancelCount = answer::cancel;
-    return answer.body.handle((body, failure) -> Math.max(events, body == null ? 0 : count(body)));
-  }
-
-  private static long count(byte[] tokenized) {
-    try {
-      return Prefill.JSON.readTree(tokenized).path("tokens").size();
-    } catch (IOException e) {
-      return 0;
-    }
+    String text = prefill.progress.prefill();
+    TokenizerCall call =
+        new TokenizerCall(count -> engine.port().send(large, () -> prefill.tokenize(text), requester, count));
+    cancelCount = call::cancel;
+    return call.count().thenApply(count -> Math.max(events, count));
   }
 
   private void send(long oldTokens, Seam.@Nullable Ending ending) {
@@ -145,10 +138,9 @@ public final class ContinuedCall implements StreamHandle {
     }
     long most = prefill.maxTokens();
     long limit = ending != null ? 1 : most == Long.MAX_VALUE ? most : most - oldTokens;
-    String members = needsOpenTurn() ? engine.openTurnMembers() : "";
     Attempt next = new Attempt(oldTokens, new Seam(prefill, oldTokens, ending));
     attempt = next;
-    next.call.set(engine.port().send(large, () -> prefill.rest(limit), members, requester, next));
+    next.call.set(engine.port().send(large, () -> prefill.rest(limit), requester, next));
     forward();
   }
 

@@ -22,24 +22,12 @@ public record ContinuingEngine(
      * Sends a request in any of the client APIs, through the engine's queue.
      *
      * @param large whether the request must be made off the event loops
-     * @param addedMembers JSON members for the body, once it is in the engine's API; may be empty
      */
     StreamHandle send(
-        boolean large,
-        Supplier<EngineRequest> request,
-        String addedMembers,
-        Requester requester,
-        EngineListener reply);
-  }
-
-  /** Returns the members without which the engine closes the assistant's last message. */
-  String openTurnMembers() {
-    return dialect == Dialect.VLLM || dialect == Dialect.SGLANG
-        ? "\"continue_final_message\":true,\"add_generation_prompt\":false"
-        : "";
+        boolean large, Supplier<EngineRequest> request, Requester requester, EngineListener reply);
   }
 
   boolean hasTokenizer() {
-    return dialect == Dialect.LLAMA_CPP || dialect == Dialect.VLLM || dialect == Dialect.SGLANG;
+    return dialect == Dialect.LLAMA_CPP || dialect.isLikeVllm();
   }
 }

@@ -3,6 +3,8 @@ package io.rhizome.node.features.engines.continuation;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rhizome.node.core.engines.TokenizerCall;
+import io.rhizome.node.features.engines.translate.Translator;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -60,9 +62,11 @@ final class Prefill {
   final AnswerProgress progress;
   private final ObjectNode body;
   private final Map<String, String> headers;
+  private final ContinuingEngine engine;
 
   /** Reads a request that {@linkplain EngineRequest#continues continues} an answer. */
   Prefill(EngineRequest request, ContinuingEngine engine) throws MalformedException {
+    this.engine = engine;
     headers = request.headers();
     asked =
         TextApi.of(request.path())
@@ -90,7 +94,7 @@ final class Prefill {
     }
     if (sent == TextApi.COMPLETION
         && !body.has("max_tokens")
-        && !engine.openTurnMembers().isEmpty()) {
+        && engine.dialect().isLikeVllm()) {
       body.put("max_tokens", DEFAULT_COMPLETION_TOKENS);
     }
     if (isChat() && !body.path("messages").isArray()) {
@@ -178,16 +182,17 @@ final class Prefill {
     return sent + TEMPLATE_FIELDS.stream().map(body::path).toList().toString();
   }
 
-  /** Returns the request for the tokens of the text, in the words of all engines that have it. */
-  EngineRequest tokenize() {
-    ObjectNode asking = JSON.createObjectNode().put("add_special_tokens", false);
-    asking.put("content", progress.prefill()).put("prompt", progress.prefill());
-    return post("/tokenize", asking.put("model", body.path("model").asText()));
+  /** Returns the request that counts the tokens of a text. */
+  EngineRequest tokenize(String text) {
+    return TokenizerCall.request(body.path("model").asText(), text, false);
   }
 
-  private static void addAnswer(ObjectNode chat, String text) {
+  private void addAnswer(ObjectNode chat, String text) {
     if (!text.isEmpty()) {
       chat.withArrayProperty("messages").addObject().put("role", "assistant").put("content", text);
+      if (engine.dialect().isLikeVllm() || (sent.isOllama() && !engine.isOllama())) {
+        Translator.askToContinue(chat);
+      }
     }
   }
 

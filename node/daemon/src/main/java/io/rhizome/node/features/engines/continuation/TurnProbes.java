@@ -3,6 +3,7 @@ package io.rhizome.node.features.engines.continuation;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rhizome.node.core.engines.WholeAnswer;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.Requester;
@@ -95,12 +96,11 @@ public final class TurnProbes {
 
   private static CompletableFuture<byte[]> ask(
       ContinuingEngine engine, Prefill prefill, String answerStart) {
-    String members = answerStart.isEmpty() ? "" : engine.openTurnMembers();
     return new WholeAnswer(
             reply ->
                 engine
                     .port()
-                    .send(false, () -> prefill.probe(answerStart), members, new Prober(), reply))
+                    .send(false, () -> prefill.probe(answerStart), new Prober(), reply))
         .body;
   }
 

@@ -30,6 +30,7 @@ final class ChatMessages {
 
   /** Adds a message of {@code /api/chat}. */
   void add(JsonNode message) throws MalformedException {
+    Fields.foldNames(message);
     String role = Fields.text(message, "role").toLowerCase(Locale.ROOT);
     if (role.isEmpty()) {
       throw new MalformedException(
@@ -96,7 +97,9 @@ final class ChatMessages {
     }
     open.clear();
     for (JsonNode call : calls) {
+      Fields.foldNames(call);
       JsonNode function = Fields.get(call, "function", JsonNodeType.OBJECT);
+      Fields.foldNames(function);
       JsonNode arguments = Fields.get(function, "arguments", JsonNodeType.OBJECT);
       String given = Fields.text(call, "id");
       Call made = new Call(given.isEmpty() ? newId() : given, Fields.text(function, "name"));

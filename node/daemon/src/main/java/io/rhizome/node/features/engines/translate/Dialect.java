@@ -8,5 +8,13 @@ public enum Dialect {
   VLLM,
   SGLANG,
   /** Any other server. */
-  OPENAI
+  OPENAI;
+
+  /**
+   * Returns whether the engine behaves as vLLM does: it continues a message only if it is told to,
+   * ends a completion after 16 tokens by default, and refuses a limit beyond its context.
+   */
+  public boolean isLikeVllm() {
+    return this == VLLM || this == SGLANG;
+  }
 }

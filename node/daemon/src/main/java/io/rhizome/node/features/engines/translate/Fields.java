@@ -13,6 +13,7 @@ import io.rhizome.node.core.engines.JsonRequestBody;
 import io.rhizome.node.protocol.MalformedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Locale;
 
 /** Reads the fields of JSON objects with their types checked. A null counts as absent. */
@@ -71,6 +72,15 @@ final class Fields {
 
   static boolean flag(JsonNode object, String name, boolean absent) throws MalformedException {
     return get(object, name, JsonNodeType.BOOLEAN).asBoolean(absent);
+  }
+
+  /** Adds each field under its name in lower case, since Ollama ignores the case of names. */
+  static void foldNames(JsonNode value) {
+    if (value instanceof ObjectNode object) {
+      for (var field : List.copyOf(object.properties())) {
+        object.set(field.getKey().toLowerCase(Locale.ROOT), field.getValue());
+      }
+    }
   }
 
   static ObjectNode object() {

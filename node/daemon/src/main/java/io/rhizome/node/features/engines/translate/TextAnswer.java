@@ -60,9 +60,9 @@ final class TextAnswer implements AnswerFormat {
     this.start = clock.instant();
   }
 
-  /** Returns the answer to a request without a prompt, which asks to load or unload the model. */
-  byte[] withoutText(String reason) {
-    return Fields.bytes(piece("", "").put("done", true).put("done_reason", reason));
+  /** Returns the answer to a request without a prompt, which asks to load the model. */
+  byte[] loaded() {
+    return Fields.bytes(piece("", "").put("done", true).put("done_reason", "load"));
   }
 
   @Override
@@ -125,7 +125,13 @@ final class TextAnswer implements AnswerFormat {
       throw new IOException("the engine aborted it");
     }
     if (!reason.isEmpty()) {
-      doneReason = reason.equals("length") || reason.equals("limit") ? "length" : "stop";
+      doneReason =
+          switch (reason) {
+            case "length", "limit", "model_length" -> "length";
+            // The model did not end these answers, and Ollama has no word for that.
+            case "content_filter", "repetition" -> reason;
+            default -> "stop";
+          };
     }
     if (answer.has("tokens_evaluated")) {
       usage =

@@ -2,12 +2,12 @@
 package io.rhizome.node.features.engines.translate;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeType;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.text.Excerpt;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
@@ -19,11 +19,11 @@ import java.util.List;
 record TextRequest(String path, ObjectNode body) {
   private static final String CHAT = "/v1/chat/completions";
 
-  /** The limit of an answer if the room in the context is unknown. */
-  private static final int ANSWER_TOKENS = 2_048;
+  /** Ollama's default for {@code repeat_last_n}, which many clients send with each request. */
+  private static final int DEFAULT_PENALTY_WINDOW = 64;
 
-  /** More than the tokens that an engine puts around a raw prompt. */
-  private static final int SPECIAL_TOKENS = 16;
+  private static final List<String> PENALTIES =
+      List.of("repeat_penalty", "repetition_penalty", "presence_penalty", "frequency_penalty");
 
   /** The options that keep their names. OpenAI's own service lacks the last two. */
   private static final List<String> COMMON_OPTIONS =
@@ -38,6 +38,7 @@ record TextRequest(String path, ObjectNode body) {
       messages.add(message);
     }
     TextRequest request = chat(asked, messages, dialect);
+    request.leaveLastTurnOpen(asked, dialect);
     JsonNode tools = Fields.array(asked, "tools");
     for (JsonNode tool : tools) {
       if (tool instanceof ObjectNode fields && fields.path("type").asText("").isEmpty()) {
@@ -50,9 +51,41 @@ record TextRequest(String path, ObjectNode body) {
     return request;
   }
 
-  /** Converts a request of {@code /api/generate}. {@code contextTokens} is 0 if it is unknown. */
-  static TextRequest ofGenerate(JsonNode asked, Dialect dialect, int contextTokens)
-      throws MalformedException {
+  boolean isChat() {
+    return path.equals(CHAT);
+  }
+
+  /** Ollama continues a last message of the assistant, and so do llama.cpp and LM Studio. */
+  private void leaveLastTurnOpen(JsonNode asked, Dialect dialect) throws MalformedException {
+    ArrayNode messages = body.withArrayProperty("messages");
+    JsonNode last = messages.path(messages.size() - 1);
+    if (!last.path("role").asText().equals("assistant")) {
+      return;
+    }
+    if (last.has("tool_calls")
+        || last.has("reasoning_content")
+        || !last.path("content").isTextual()) {
+      throw new MalformedException(
+          "field 'messages' ends with tool calls, thinking or images of the assistant, which only Ollama continues; add the next message");
+    }
+    if (last.path("content").asText().isEmpty()) {
+      messages.remove(messages.size() - 1);
+    } else if (dialect.isLikeVllm()) {
+      Translator.askToContinue(body);
+    } else if (dialect == Dialect.OPENAI && !Fields.flag(asked, Translator.CONTINUE, false)) {
+      throw new MalformedException(
+          "field 'messages' ends with the assistant's, which this engine may not continue; if it does, add \"%s\": true"
+              .formatted(Translator.CONTINUE));
+    }
+  }
+
+  private static MalformedException unsupported(String field, JsonNode value) {
+    return new MalformedException(
+        "field '%s' is %s, which this engine cannot apply to such a request; remove the field"
+            .formatted(field, Excerpt.of(value.toString())));
+  }
+
+  static TextRequest ofGenerate(JsonNode asked, Dialect dialect) throws MalformedException {
     if (!Fields.array(asked, "context").isEmpty()) {
       throw new MalformedException(
           "field 'context' works only with Ollama; send the conversation to /api/chat");
@@ -62,10 +95,11 @@ record TextRequest(String path, ObjectNode body) {
       throw new MalformedException(
           "field 'template' works only with Ollama; fill it in, and send the prompt with \"raw\": true");
     }
-    if (Fields.flag(asked, "raw", false)
-        || !template.isEmpty()
-        || !Fields.text(asked, "suffix").isEmpty()) {
-      return completion(asked, dialect, contextTokens);
+    // Ollama puts a suffix only into the model's own template.
+    boolean raw = Fields.flag(asked, "raw", false) || !template.isEmpty();
+    String suffix = raw ? "" : Fields.text(asked, "suffix");
+    if (raw || !suffix.isEmpty()) {
+      return completion(asked, suffix, dialect);
     }
     ChatMessages messages = new ChatMessages();
     String system = Fields.text(asked, "system");
@@ -90,39 +124,31 @@ record TextRequest(String path, ObjectNode body) {
   }
 
   /** Continues a prompt without a chat template. */
-  private static TextRequest completion(JsonNode asked, Dialect dialect, int contextTokens)
+  private static TextRequest completion(JsonNode asked, String suffix, Dialect dialect)
       throws MalformedException {
     if (!Fields.array(asked, "images").isEmpty()) {
       throw new MalformedException(
           "field 'images' needs the chat template at this engine; remove 'raw', 'template' and 'suffix'");
     }
+    if (Fields.flag(asked, "logprobs", false)) {
+      throw unsupported("logprobs", asked.path("logprobs"));
+    }
+    if (Fields.flag(asked, "raw", false) && !Fields.text(asked, "system").isEmpty()) {
+      throw unsupported("system", asked.path("system"));
+    }
+    if (!suffix.isEmpty() && (dialect == Dialect.SGLANG || dialect == Dialect.LM_STUDIO)) {
+      // These may ignore it without an error.
+      throw unsupported("suffix", asked.path("suffix"));
+    }
     String prompt = Fields.text(asked, "prompt");
-    String suffix = Fields.text(asked, "suffix");
     boolean infill = dialect == Dialect.LLAMA_CPP && !suffix.isEmpty();
     ObjectNode body = Fields.object().put(infill ? "input_prefix" : "prompt", prompt);
     if (!suffix.isEmpty()) {
       body.put(infill ? "input_suffix" : "suffix", suffix);
     }
-    if (dialect == Dialect.VLLM || dialect == Dialect.SGLANG) {
-      // Both stop after 16 tokens if the field is missing or null.
-      body.put("max_tokens", roomForAnswer(prompt + suffix, contextTokens));
-    }
     TextRequest request = new TextRequest(infill ? "/infill" : "/v1/completions", body);
     request.addSettings(asked, dialect);
     return request;
-  }
-
-  /**
-   * Returns the most tokens that the engine accepts as a limit, which must fit the context beside
-   * the prompt. A token has at least one byte. A prompt of more bytes than that may still fit, and
-   * gets a small share of the context.
-   */
-  private static int roomForAnswer(String prompt, int contextTokens) {
-    if (contextTokens == 0) {
-      return ANSWER_TOKENS;
-    }
-    int certain = contextTokens - prompt.getBytes(StandardCharsets.UTF_8).length - SPECIAL_TOKENS;
-    return Math.max(certain, Math.min(ANSWER_TOKENS, contextTokens / 8));
   }
 
   private void addSettings(JsonNode asked, Dialect dialect) throws MalformedException {
@@ -149,6 +175,8 @@ record TextRequest(String path, ObjectNode body) {
         copyNumber(options, name, name);
       }
       copyNumber(options, "num_keep", "n_keep");
+    } else {
+      checkSampling(options);
     }
     // Ollama takes negative numbers for no limit and no seed.
     long limit = Fields.get(options, "num_predict", JsonNodeType.NUMBER).asLong();
@@ -162,6 +190,23 @@ record TextRequest(String path, ObjectNode body) {
     JsonNode stop = Fields.array(options, "stop");
     if (!stop.isEmpty()) {
       body.set("stop", stop);
+    }
+  }
+
+  /** Refuses the options that only llama.cpp has, unless they have no effect in Ollama. */
+  private void checkSampling(JsonNode options) throws MalformedException {
+    if (options.path("typical_p").asDouble(1) < 1) {
+      throw unsupported("typical_p", options.path("typical_p"));
+    }
+    boolean penalized =
+        options.path("repeat_penalty").asDouble(1) != 1
+            || options.path("presence_penalty").asDouble() != 0
+            || options.path("frequency_penalty").asDouble() != 0;
+    int window = options.path("repeat_last_n").asInt(DEFAULT_PENALTY_WINDOW);
+    if (window == 0) {
+      body.remove(PENALTIES);
+    } else if (penalized && window > 0 && window != DEFAULT_PENALTY_WINDOW) {
+      throw unsupported("repeat_last_n", options.path("repeat_last_n"));
     }
   }
 
@@ -181,8 +226,10 @@ record TextRequest(String path, ObjectNode body) {
           "field 'format' must be \"json\" or a JSON schema, not " + Excerpt.of(format.toString()));
     }
     JsonNode schema = format.isObject() ? format : Fields.object().put("type", "object");
-    if (dialect == Dialect.LLAMA_CPP && !path.equals(CHAT)) {
+    if (dialect == Dialect.LLAMA_CPP && !isChat()) {
       body.set("json_schema", schema);
+    } else if (!isChat() && !dialect.isLikeVllm()) {
+      throw unsupported("format", format);
     } else if (format.isObject() || dialect == Dialect.LM_STUDIO || dialect == Dialect.LLAMA_CPP) {
       // LM Studio refuses json_object, and llama.cpp does not enforce it without a schema.
       body.putObject("response_format")

@@ -8,12 +8,15 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.engines.AdaptedRequest;
 import io.rhizome.node.core.engines.EngineFailure;
+import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.core.engines.TokenizerCall;
+import io.rhizome.node.core.engines.UnloadRequest;
 import io.rhizome.node.features.engines.translate.EmbeddingAnswer.Shape;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.text.Excerpt;
@@ -22,6 +25,8 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * Translates one request for one engine. Parses the body, so a large one must be translated off the
@@ -29,6 +34,7 @@ import java.util.Set;
  *
  * @param model the engine's model
  * @param threads convert large answers
+ * @param engine sends a request to the engine
  */
 public record Translator(
     EngineRequest request,
@@ -36,7 +42,10 @@ public record Translator(
     Dialect dialect,
     Requester requester,
     ParserThreads threads,
-    InstantSource clock) {
+    InstantSource clock,
+    BiFunction<EngineRequest, EngineListener, StreamHandle> engine) {
+  static final String CONTINUE = "continue_final_message";
+
   private static final String EMBEDDINGS = "/v1/embeddings";
   private static final Map<String, String> JSON_TYPE = Map.of("content-type", "application/json");
 
@@ -60,6 +69,11 @@ public record Translator(
     } catch (IOException e) {
       return false; // The engine says what it expects.
     }
+  }
+
+  /** Adds the fields with which vLLM, SGLang and a translator leave a chat's last message open. */
+  public static void askToContinue(ObjectNode chat) {
+    chat.put(CONTINUE, true).put("add_generation_prompt", false);
   }
 
   private static String path(EngineRequest request) {
@@ -91,6 +105,11 @@ public record Translator(
   }
 
   private AdaptedRequest translate(JsonNode asked) throws MalformedException {
+    if (UnloadRequest.matches(request)) {
+      throw new MalformedException(
+          "field 'keep_alive' is 0, which unloads only Ollama's models; unload this one in its engine");
+    }
+    Fields.foldNames(asked);
     return switch (path(request)) {
       case "/api/chat" -> text(asked, true);
       case "/api/generate" -> text(asked, false);
@@ -108,14 +127,25 @@ public record Translator(
             ? Fields.array(asked, "messages").isEmpty()
             : Fields.text(asked, "prompt").isEmpty() && Fields.array(asked, "images").isEmpty();
     if (empty) {
-      boolean unload = asked.path("keep_alive").asText().matches("0(\\.0*)?[a-z]*");
-      return answer(format.withoutText(unload ? "unload" : "load"));
+      return answer(format.loaded());
     }
     TextRequest text =
-        chat
-            ? TextRequest.ofChat(asked, dialect)
-            : TextRequest.ofGenerate(asked, dialect, model.contextTokens());
-    return send(text.path(), text.body(), format);
+        chat ? TextRequest.ofChat(asked, dialect) : TextRequest.ofGenerate(asked, dialect);
+    return dialect.isLikeVllm()
+        ? sendLimited(text, format)
+        : send(text.path(), text.body(), format);
+  }
+
+  private AdaptedRequest sendLimited(TextRequest text, AnswerFormat format) {
+    long tokens = text.body().path("max_tokens").asLong(AnswerLimit.NONE);
+    EngineRequest unlimited = post(text.path(), text.body().without("max_tokens"));
+    AnswerLimit limit = new AnswerLimit(unlimited, tokens, model.contextTokens(), engine);
+    if (text.isChat()) {
+      return converting(unlimited, format, limit::sendChat);
+    }
+    EngineRequest tokenize =
+        TokenizerCall.request(model.requestName(), text.body().path("prompt").asText(), true);
+    return converting(unlimited, format, reply -> limit.sendCompletion(tokenize, reply));
   }
 
   private AdaptedRequest embed(JsonNode asked) throws MalformedException {
@@ -193,26 +223,34 @@ public record Translator(
   }
 
   private AdaptedRequest send(String path, ObjectNode body, AnswerFormat format) {
+    EngineRequest sent = post(path, body);
+    return converting(sent, format, reply -> engine.apply(sent, reply));
+  }
+
+  private EngineRequest post(String path, ObjectNode body) {
     Map<String, String> headers = new HashMap<>(request.headers());
     headers.putAll(JSON_TYPE);
     headers.remove("accept");
     byte[] bytes = Fields.bytes(body.put("model", model.requestName()));
+    return new EngineRequest("POST", path, headers, bytes);
+  }
+
+  private AdaptedRequest converting(
+      EngineRequest sent, AnswerFormat format, Function<EngineListener, StreamHandle> send) {
     return new AdaptedRequest(
-        new EngineRequest("POST", path, headers, bytes),
-        (engine, reply) -> new TranslatedReply(format, requester, threads, reply).start(engine));
+        sent,
+        (unused, reply) -> new TranslatedReply(format, requester, threads, reply).start(send));
   }
 
   /** Answers without the engine. */
   private AdaptedRequest answer(byte[] body) {
-    return new AdaptedRequest(
+    return converting(
         request,
-        (engine, reply) ->
-            new TranslatedReply(nothing -> body, requester, threads, reply)
-                .start(
-                    empty -> {
-                      empty.onHead(200, JSON_TYPE);
-                      empty.onCompleted();
-                      return StreamHandle.NONE;
-                    }));
+        nothing -> body,
+        empty -> {
+          empty.onHead(200, JSON_TYPE);
+          empty.onCompleted();
+          return StreamHandle.NONE;
+        });
   }
 }

@@ -54,7 +54,6 @@ class ContinuedCallTest {
   private List<String> pieces = List.of(" three", " four");
   private int tokensOfClosing;
   private int probeRequests;
-  private String members = "";
 
   /** What the client has got. */
   private final StringBuilder stream = new StringBuilder();
@@ -149,10 +148,8 @@ data: {'type':'message_stop'}
   private StreamHandle send(
       boolean large,
       Supplier<EngineRequest> request,
-      String added,
       Requester requester,
       EngineListener reply) {
-    members = added;
     reply.onHead(200, Map.of());
     try {
       reply.onChunk(bytes(answer(request.get())));
@@ -249,7 +246,7 @@ data: {'type':'message_stop'}
     breakAfter(CHAT, HI + ",'max_tokens':4", "one-and", " two");
 
     assertThat(read(CHAT)).isEqualTo("one-and two three|10|4");
-    assertThat(members).contains("continue_final_message");
+    assertThat(asked.get(0).path("continue_final_message").asBoolean()).isTrue();
   }
 
   @Test

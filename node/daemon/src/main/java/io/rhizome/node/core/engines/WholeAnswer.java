@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.features.engines.continuation;
+package io.rhizome.node.core.engines;
 
-import io.rhizome.node.core.engines.DeferredCall;
-import io.rhizome.node.core.engines.EngineFailure;
-import io.rhizome.node.core.engines.EngineListener;
-import io.rhizome.node.core.engines.StreamHandle;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Map;
@@ -12,23 +8,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Collects the answer to a small request of the node's own. */
-final class WholeAnswer implements EngineListener {
+public final class WholeAnswer implements EngineListener {
   /** Fits the token ids of the longest text that is continued. */
   private static final int MAX_BYTES = 4 << 20;
 
   /** Fails if the engine did. It is empty if the engine refused the request. */
-  final CompletableFuture<byte[]> body = new CompletableFuture<>();
+  public final CompletableFuture<byte[]> body = new CompletableFuture<>();
 
   private final DeferredCall call = new DeferredCall();
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private boolean refused;
 
-  WholeAnswer(Function<EngineListener, StreamHandle> send) {
+  public WholeAnswer(Function<EngineListener, StreamHandle> send) {
     call.request(1);
     call.set(send.apply(this));
   }
 
-  void cancel() {
+  public void cancel() {
     call.cancel();
   }
 
