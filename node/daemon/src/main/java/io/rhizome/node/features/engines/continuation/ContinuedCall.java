@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines.continuation;
 
-import io.rhizome.node.core.engines.TokenizerCall;
 import com.linecorp.armeria.common.util.Exceptions;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.core.engines.AdaptedRequest;
@@ -11,7 +10,9 @@ import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.core.engines.TokenizerCall;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.request.api.continuation.AnswerProgress.Prefix;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Map;
@@ -24,6 +25,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Lets one engine continue an answer. The head waits for the first new event, so until then another
  * engine can still be asked. The state changes in the {@link SerialContext} only.
+ *
+ * <p>The engine first gets the text without its last white space. If it goes on with other white
+ * space, that answer is dropped, and it gets the whole text.
  */
 public final class ContinuedCall implements StreamHandle {
   private static final Logger log = LoggerFactory.getLogger(ContinuedCall.class);
@@ -80,7 +84,7 @@ public final class ContinuedCall implements StreamHandle {
         (unused, reply) -> {
           ContinuedCall call =
               new ContinuedCall(engine, prefill, request.isLarge(), requester, reply);
-          call.context.execute(call::start);
+          call.context.execute(() -> call.start(false));
           return call;
         });
   }
@@ -89,17 +93,13 @@ public final class ContinuedCall implements StreamHandle {
     return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0);
   }
 
-  /** Returns whether the engine gets an assistant's message, which it must leave open. */
-  private boolean needsOpenTurn() {
-    return prefill.isChat() && !prefill.progress.prefill().isEmpty();
-  }
-
-  private void start() {
+  private void start(boolean withSpace) {
+    Prefix given = withSpace ? prefill.progress.whole() : prefill.progress.trimmed();
     CompletableFuture<Boolean> open =
-        needsOpenTurn()
-            ? engine.probes().continues(engine, prefill)
+        prefill.isChat() && !given.text().isEmpty()
+            ? engine.probes().continues(engine, prefill, withSpace)
             : CompletableFuture.completedFuture(true);
-    CompletableFuture<Long> tokens = countTokens();
+    CompletableFuture<Long> tokens = countTokens(given);
     var unused =
         open.thenCombine(tokens, (continues, count) -> continues)
             .whenCompleteAsync(
@@ -110,37 +110,42 @@ public final class ContinuedCall implements StreamHandle {
                         new EngineFailure(
                             EngineFailure.Kind.REFUSED, "its probe failed: " + why, 0));
                   } else if (!continues) {
-                    fail(unsuitable("the engine's chat template does not continue a turn"));
+                    String why = "the engine's chat template does not continue a turn";
+                    fail(unsuitable(withSpace ? why + " after white space" : why));
                   } else {
                     long count = tokens.join();
-                    send(count, count < prefill.maxTokens() ? null : new Seam.Ending(null));
+                    send(
+                        given.text(),
+                        count,
+                        count < prefill.maxTokens() ? null : new Seam.Ending(null));
                   }
                 },
                 context);
   }
 
   /** Counts the tokens of the old text. An event may have had several, but never less than one. */
-  private CompletableFuture<Long> countTokens() {
-    long events = prefill.progress.prefillEvents();
+  private CompletableFuture<Long> countTokens(Prefix given) {
+    long events = given.events();
     if (!engine.hasTokenizer() || events == 0) {
       return CompletableFuture.completedFuture(events);
     }
-    String text = prefill.progress.prefill();
+    String text = given.text();
     TokenizerCall call =
-        new TokenizerCall(count -> engine.port().send(large, () -> prefill.tokenize(text), requester, count));
+        new TokenizerCall(
+            count -> engine.port().send(large, () -> prefill.tokenize(text), requester, count));
     cancelCount = call::cancel;
     return call.count().thenApply(count -> Math.max(events, count));
   }
 
-  private void send(long oldTokens, Seam.@Nullable Ending ending) {
+  private void send(String given, long oldTokens, Seam.@Nullable Ending ending) {
     if (ended) {
       return;
     }
     long most = prefill.maxTokens();
     long limit = ending != null ? 1 : most == Long.MAX_VALUE ? most : most - oldTokens;
-    Attempt next = new Attempt(oldTokens, new Seam(prefill, oldTokens, ending));
+    Attempt next = new Attempt(given, oldTokens, new Seam(prefill, given, oldTokens, ending));
     attempt = next;
-    next.call.set(engine.port().send(large, () -> prefill.rest(limit), requester, next));
+    next.call.set(engine.port().send(large, () -> prefill.rest(given, limit), requester, next));
     forward();
   }
 
@@ -199,8 +204,9 @@ public final class ContinuedCall implements StreamHandle {
     context.execute(() -> fail(new EngineFailure(EngineFailure.Kind.BROKEN, "internal error", 0)));
   }
 
-  /** One request for the rest. A second follows if a stop string crosses the seam. */
+  /** One request for the rest. Another follows if its text does not fit at the seam. */
   private final class Attempt implements EngineListener {
+    private final String given;
     private final long oldTokens;
     private final Seam seam;
     private final DeferredCall call = new DeferredCall();
@@ -208,7 +214,8 @@ public final class ContinuedCall implements StreamHandle {
     private boolean chunkAsked;
     private boolean complete;
 
-    Attempt(long oldTokens, Seam seam) {
+    Attempt(String given, long oldTokens, Seam seam) {
+      this.given = given;
       this.oldTokens = oldTokens;
       this.seam = seam;
     }
@@ -249,12 +256,18 @@ public final class ContinuedCall implements StreamHandle {
       } catch (IOException e) {
         String why = "the engine's answer is unusable: " + e.getMessage();
         fail(new EngineFailure(EngineFailure.Kind.BROKEN, why, 0));
+        return;
+      }
+      if (seam.spaceDiffers()) {
+        call.cancel();
+        attempt = null;
+        start(true);
       }
       seam.crossedStop()
           .ifPresent(
               stop -> {
                 call.cancel();
-                send(oldTokens, new Seam.Ending(stop));
+                send(given, oldTokens, new Seam.Ending(stop));
               });
     }
 

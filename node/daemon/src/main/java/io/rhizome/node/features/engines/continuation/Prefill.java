@@ -3,14 +3,14 @@ package io.rhizome.node.features.engines.continuation;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rhizome.node.core.engines.TokenizerCall;
-import io.rhizome.node.features.engines.translate.Translator;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.JsonRequestBody;
+import io.rhizome.node.core.engines.TokenizerCall;
+import io.rhizome.node.features.engines.translate.Translator;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.request.api.continuation.AnswerProgress;
 import io.rhizome.node.request.api.continuation.PlainRequest;
@@ -53,6 +53,8 @@ final class Prefill {
   /** Bounds the work of a {@link Seam}. OpenAI allows four. */
   private static final int MAX_STOPS = 64;
 
+  private static final int MAX_STOP_LENGTH = 256;
+
   /** The API of the client. */
   final TextApi asked;
 
@@ -92,13 +94,18 @@ final class Prefill {
     if (sent != asked) {
       convertToChat();
     }
-    if (sent == TextApi.COMPLETION
-        && !body.has("max_tokens")
-        && engine.dialect().isLikeVllm()) {
+    if (sent == TextApi.COMPLETION && !body.has("max_tokens") && engine.dialect().isLikeVllm()) {
       body.put("max_tokens", DEFAULT_COMPLETION_TOKENS);
     }
     if (isChat() && !body.path("messages").isArray()) {
       throw new MalformedException("field 'messages' must be a list");
+    }
+    List<String> stops = stops();
+    if (stops.size() > MAX_STOPS
+        || stops.stream().anyMatch(stop -> stop.length() > MAX_STOP_LENGTH)) {
+      throw new MalformedException(
+          "the request has more than %d stop strings, or one of more than %d characters"
+              .formatted(MAX_STOPS, MAX_STOP_LENGTH));
     }
   }
 
@@ -141,17 +148,20 @@ final class Prefill {
                 : sent == TextApi.MESSAGES ? "/stop_sequences" : "/stop");
     return (stop.isTextual() ? Stream.of(stop) : StreamSupport.stream(stop.spliterator(), false))
         .map(JsonNode::asText)
-        .limit(MAX_STOPS)
         .toList();
   }
 
   /** Returns the request for the rest of the answer; {@link Long#MAX_VALUE} stands for no limit. */
-  EngineRequest rest(long maxTokens) {
+  EngineRequest rest(String given, long maxTokens) {
     ObjectNode rest = body.deepCopy();
     if (isChat()) {
-      addAnswer(rest, progress.prefill());
+      addAnswer(rest, given);
     } else {
-      rest.put("prompt", rest.path("prompt").asText("") + progress.prefill());
+      rest.put("prompt", rest.path("prompt").asText("") + given);
+    }
+    if (engine.isOllama() && sent.isOllama() && !given.isEmpty()) {
+      // Ollama would drop the question to make room for the begun answer.
+      rest.put("truncate", false);
     }
     if (maxTokens != Long.MAX_VALUE) {
       limit(rest, maxTokens);

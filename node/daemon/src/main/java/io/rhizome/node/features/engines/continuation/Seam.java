@@ -18,14 +18,12 @@ import org.jspecify.annotations.Nullable;
  * Turns the next engine's stream into the rest of the client's: with the first engine's id, without
  * a second opening, and with the usage of the whole answer. Not thread-safe.
  *
- * <p>The engine gets the text without its last white space, so its own first white space is dropped
- * as far as the client has some already. A stop string may begin in the old text, where the engine
- * does not look for it. So the first new text is held back until that is ruled out.
+ * <p>If the engine gets the text without its last white space, it must first write exactly that
+ * white space, or its words would follow another text than the client's. A stop string may begin in
+ * the old text, where the engine does not look for it. So the first new text is held back until
+ * that is ruled out.
  */
 final class Seam {
-  /** Bounds the search for a stop string across the seam. */
-  private static final int MAX_STOP_LENGTH = 256;
-
   private final Prefill prefill;
   private final TextApi api;
   private final long oldTokens;
@@ -37,9 +35,10 @@ final class Seam {
   /** The stop strings that have begun in the old text, by the text that would complete them. */
   private final Map<String, String> begunStops = new LinkedHashMap<>();
 
-  /** The white space that the client has, and that the engine may still repeat. */
+  /** The white space that the client has, and that the engine has yet to repeat. */
   private String sentSpace;
 
+  private boolean spaceDiffers;
   private int openings;
   private boolean blockClosed;
   private @Nullable String crossedStop;
@@ -54,24 +53,32 @@ final class Seam {
   /**
    * Creates the seam for one answer of the engine.
    *
-   * @param oldTokens the tokens of the text that the engine gets
+   * @param given the text that the engine gets
+   * @param oldTokens the tokens of that text
    * @param ending null if text is still missing
    */
-  Seam(Prefill prefill, long oldTokens, @Nullable Ending ending) {
+  Seam(Prefill prefill, String given, long oldTokens, @Nullable Ending ending) {
     this.prefill = prefill;
     this.api = prefill.asked;
     this.oldTokens = oldTokens;
     this.ending = ending;
     this.events = new EventSplitter(api.isOllama(), false);
     String old = prefill.progress.text();
-    this.sentSpace = old.substring(prefill.progress.prefill().length());
+    this.sentSpace = old.substring(given.length());
     for (String stop : ending == null ? prefill.stops() : List.<String>of()) {
-      for (int split = 1; split < Math.min(stop.length(), MAX_STOP_LENGTH); split++) {
+      for (int split = 1; split < stop.length(); split++) {
         if (old.endsWith(stop.substring(0, split))) {
           begunStops.put(stop.substring(split), stop);
         }
       }
     }
+  }
+
+  /**
+   * Returns whether the engine chose other white space than the client has. No text passes then.
+   */
+  boolean spaceDiffers() {
+    return spaceDiffers;
   }
 
   /** The stop string that the new text has completed, if any. No bytes have passed then. */
@@ -92,7 +99,7 @@ final class Seam {
     for (TextEvent event : TextEvent.readAll(prefill.sent, whole)) {
       add(event);
     }
-    if (crossedStop != null || !begunStops.isEmpty()) {
+    if (spaceDiffers || crossedStop != null || !begunStops.isEmpty()) {
       return new byte[0];
     }
     byte[] ready = out.toString().getBytes(UTF_8);
@@ -133,17 +140,13 @@ final class Seam {
     if (ending != null) {
       return "";
     }
-    int from = 0;
-    while (from < text.length() && !sentSpace.isEmpty()) {
-      char next = text.charAt(from);
-      if (!Character.isWhitespace(next)) {
-        sentSpace = "";
-      } else {
-        sentSpace = sentSpace.substring(1);
-        from++;
-      }
+    int repeated = Math.min(text.length(), sentSpace.length());
+    spaceDiffers |= !text.regionMatches(0, sentSpace, 0, repeated);
+    if (spaceDiffers) {
+      return "";
     }
-    String fresh = text.substring(from);
+    sentSpace = sentSpace.substring(repeated);
+    String fresh = text.substring(repeated);
     if (!begunStops.isEmpty() && crossedStop == null) {
       String all = newText.append(fresh).toString();
       begunStops.forEach((rest, stop) -> crossedStop = all.startsWith(rest) ? stop : crossedStop);

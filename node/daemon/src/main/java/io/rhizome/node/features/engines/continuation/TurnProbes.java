@@ -3,11 +3,11 @@ package io.rhizome.node.features.engines.continuation;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rhizome.node.core.engines.WholeAnswer;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.TokenReader;
+import io.rhizome.node.core.engines.WholeAnswer;
 import io.rhizome.node.request.api.continuation.TextApi;
 import io.rhizome.node.request.api.continuation.TextEvent;
 import io.rhizome.scheduler.Priority;
@@ -27,7 +27,8 @@ import java.util.function.LongSupplier;
  * <p>A probe is two chats of one token each. The second is the first, plus an answer that begins
  * with one word. If the turn stays open, the engine counts exactly one more token in its prompt. A
  * template that closes the turn adds at least two, and one that drops the message adds none. So the
- * result does not depend on what the model writes.
+ * result does not depend on what the model writes. A line end after the word is one more token,
+ * unless the template trims it.
  *
  * <p>An engine is probed when it is first asked to continue, so it gets no requests while nothing
  * fails.
@@ -44,7 +45,7 @@ public final class TurnProbes {
   private final LongSupplier clock;
   private final Map<Key, Probe> probes = new LinkedHashMap<>();
 
-  private record Key(String model, String weights, Digest request) {}
+  private record Key(String model, String weights, Digest request, boolean afterSpace) {}
 
   private record Probe(long startNanos, CompletableFuture<Boolean> continues) {}
 
@@ -57,12 +58,20 @@ public final class TurnProbes {
     probes.clear();
   }
 
-  /** Returns whether the engine continues such a chat. Fails if the engine does. */
-  CompletableFuture<Boolean> continues(ContinuingEngine engine, Prefill prefill) {
+  /**
+   * Returns whether the engine continues such a chat. Fails if the engine does.
+   *
+   * @param afterSpace whether the template must also keep white space at the end of the answer
+   */
+  CompletableFuture<Boolean> continues(
+      ContinuingEngine engine, Prefill prefill, boolean afterSpace) {
     EngineModel model = engine.model();
     Key key =
         new Key(
-            model.ownName(), model.weights(), Digest.sha256(prefill.probeKey().getBytes(UTF_8)));
+            model.ownName(),
+            model.weights(),
+            Digest.sha256(prefill.probeKey().getBytes(UTF_8)),
+            afterSpace);
     Probe probe = new Probe(clock.getAsLong(), new CompletableFuture<>());
     synchronized (this) {
       probes
@@ -79,10 +88,12 @@ public final class TurnProbes {
         probes.remove(probes.keySet().iterator().next());
       }
     }
+    String given = afterSpace ? WORD + "\n" : WORD;
     var unused =
         ask(engine, prefill, "")
             .thenCombine(
-                ask(engine, prefill, WORD), (bare, begun) -> isOpen(prefill.sent, bare, begun))
+                ask(engine, prefill, given),
+                (bare, begun) -> isOpen(prefill.sent, bare, begun, given))
             .whenComplete(
                 (open, failure) -> {
                   if (failure == null) {
@@ -98,17 +109,18 @@ public final class TurnProbes {
       ContinuingEngine engine, Prefill prefill, String answerStart) {
     return new WholeAnswer(
             reply ->
-                engine
-                    .port()
-                    .send(false, () -> prefill.probe(answerStart), new Prober(), reply))
+                engine.port().send(false, () -> prefill.probe(answerStart), new Prober(), reply))
         .body;
   }
 
-  private static boolean isOpen(TextApi api, byte[] bare, byte[] begun) {
+  private static boolean isOpen(TextApi api, byte[] bare, byte[] begun, String given) {
+    int addedTokens = given.equals(WORD) ? 1 : 2;
     // An engine that repeats the given text in its stream would send it to the client twice.
     boolean echoes =
-        TextEvent.readAll(api, begun).stream().anyMatch(event -> event.text().startsWith(WORD));
-    return promptTokens(bare) > 0 && promptTokens(begun) == promptTokens(bare) + 1 && !echoes;
+        TextEvent.readAll(api, begun).stream().anyMatch(event -> event.text().startsWith(given));
+    return promptTokens(bare) > 0
+        && promptTokens(begun) == promptTokens(bare) + addedTokens
+        && !echoes;
   }
 
   private static int promptTokens(byte[] answer) {

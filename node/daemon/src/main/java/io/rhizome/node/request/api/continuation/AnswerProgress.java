@@ -4,6 +4,7 @@ package io.rhizome.node.request.api.continuation;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.base.CharMatcher;
 import java.util.List;
 
 /**
@@ -18,6 +19,16 @@ public final class AnswerProgress {
 
   private static final int MAX_IDENTITY_LENGTH = 512;
 
+  /** What a template may trim. In Python and Go, that includes no-break spaces. */
+  private static final CharMatcher SPACE =
+      CharMatcher.whitespace().or(CharMatcher.forPredicate(Character::isWhitespace));
+
+  /**
+   * The name of the weights if the text ends with white space. A node of 0.4 would mix that with
+   * its engine's own. It finds no weights then, and refuses.
+   */
+  private static final String WEIGHTS_AFTER_SPACE = "weights_after_space";
+
   private final StringBuilder text = new StringBuilder();
   private final ObjectNode identity = JsonNodeFactory.instance.objectNode();
   private String weights = "";
@@ -31,7 +42,7 @@ public final class AnswerProgress {
   /** Reads the member. It may come from any client, so no value is trusted to be in range. */
   public static AnswerProgress of(JsonNode member) {
     AnswerProgress progress = new AnswerProgress();
-    progress.weights = member.path("weights").asText("");
+    progress.weights = member.path("weights").asText(member.path(WEIGHTS_AFTER_SPACE).asText(""));
     progress.text.append(member.path("text").asText(""));
     progress.textEvents = clamp(member.path("text_events"), progress.text.length());
     progress.blankEvents = clamp(member.path("blank_events"), progress.textEvents);
@@ -47,7 +58,7 @@ public final class AnswerProgress {
   ObjectNode toJson() {
     return identity
         .deepCopy()
-        .put("weights", weights)
+        .put(trimmed().equals(whole()) ? "weights" : WEIGHTS_AFTER_SPACE, weights)
         .put("text", text.toString())
         .put("text_events", textEvents)
         .put("blank_events", blankEvents)
@@ -66,7 +77,7 @@ public final class AnswerProgress {
     if (!more.isEmpty()) {
       text.append(more);
       textEvents++;
-      blankEvents = more.isBlank() ? blankEvents + 1 : 0;
+      blankEvents = SPACE.matchesAllOf(more) ? blankEvents + 1 : 0;
     }
   }
 
@@ -95,16 +106,22 @@ public final class AnswerProgress {
   }
 
   /**
-   * Returns the text from which the next engine continues. It lacks the last white space, which
-   * many templates trim, and which tokenizers join with the next word.
+   * A text from which an engine goes on.
+   *
+   * @param events the number of events that had it; an event mostly has one token
    */
-  public String prefill() {
-    return text().stripTrailing();
+  public record Prefix(String text, int events) {}
+
+  public Prefix whole() {
+    return new Prefix(text(), textEvents);
   }
 
-  /** The number of events that had the {@link #prefill}. An event mostly has one token. */
-  public int prefillEvents() {
-    return textEvents - blankEvents;
+  /**
+   * Returns the text without its last white space, which many templates trim, and which tokenizers
+   * join with the next word.
+   */
+  public Prefix trimmed() {
+    return new Prefix(SPACE.trimTrailingFrom(text), textEvents - blankEvents);
   }
 
   /** The number of Anthropic's opening events that were sent; in other APIs 1 after any event. */

@@ -146,10 +146,7 @@ data: {'type':'message_stop'}
   }
 
   private StreamHandle send(
-      boolean large,
-      Supplier<EngineRequest> request,
-      Requester requester,
-      EngineListener reply) {
+      boolean large, Supplier<EngineRequest> request, Requester requester, EngineListener reply) {
     reply.onHead(200, Map.of());
     try {
       reply.onChunk(bytes(answer(request.get())));
@@ -264,6 +261,26 @@ data: {'type':'message_stop'}
 
     assertThat(asked.get(0).at("/messages/1/content").asText()).isEqualTo("if:");
     assertThat(read(CHAT)).isEqualTo("if:\n    x|10|3");
+  }
+
+  @Test
+  void failsIfTheEngineChoosesOtherWhiteSpaceAndItsTemplateTrims() {
+    for (String other : List.of("\\nreturn", "   return", "return")) {
+      failure = "";
+      pieces = List.of(other);
+      breakAfter(CHAT, HI, "if:", "\\n  ");
+
+      assertThat(failure).endsWith("after white space");
+      assertThat(stream).doesNotContain("return");
+    }
+  }
+
+  @Test
+  void forbidsOllamaToCutThePromptForTheBegunAnswer() {
+    ollama = true;
+    breakAfter("/api/chat", HI, "one");
+
+    assertThat(asked.get(0).path("truncate").asBoolean(true)).isFalse();
   }
 
   @Test

@@ -97,6 +97,18 @@ class KeptAnswerTest {
   }
 
   @Test
+  void hidesTheWeightsFromOlderNodesOnlyAfterWhiteSpace() throws IOException {
+    for (String text : List.of("a", "a ", "a\\n", "a\\u00a0")) {
+      KeptAnswer answer = chat("");
+      pass(answer, token(text));
+
+      assertThat(progress(answer).weights()).isEqualTo("w");
+      assertThat(new String(answer.next().body(), UTF_8).contains("\"weights\""))
+          .isEqualTo(text.equals("a"));
+    }
+  }
+
+  @Test
   void holdsTheFinishBackUntilTheLastEvent() {
     KeptAnswer answer = chat("");
 
@@ -196,7 +208,7 @@ class KeptAnswerTest {
       pass(answer, token("a"));
       assertThat(budget.held()).isLessThan(2L * KeptAnswer.MAX_UNREAD_BYTES);
     }
-    assertThat(progress(answer).prefillEvents()).isEqualTo(10_000);
+    assertThat(progress(answer).trimmed().events()).isEqualTo(10_000);
 
     for (int i = 0; i < KeptAnswer.MAX_TEXT_CHARACTERS / 1024; i++) {
       pass(answer, token("a".repeat(1024)));
@@ -216,6 +228,6 @@ class KeptAnswerTest {
     pass(atEntry, token(" two"));
 
     assertThat(progress(atEntry).text()).isEqualTo("one two");
-    assertThat(progress(atEntry).prefillEvents()).isEqualTo(2);
+    assertThat(progress(atEntry).trimmed().events()).isEqualTo(2);
   }
 }
