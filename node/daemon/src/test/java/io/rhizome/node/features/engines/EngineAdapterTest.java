@@ -163,24 +163,28 @@ class EngineAdapterTest {
 
   @BeforeEach
   void startNode() throws IOException {
+    engines = openRegistry(dir, LOOPS);
+    open.add(engines);
+  }
+
+  /** Opens the registry of a node without peers. */
+  static EngineRegistry openRegistry(Path dir, EventLoops loops) throws IOException {
     MembershipView members =
         new MembershipView(NodeId.of(new byte[NodeId.BYTES]), 1, new TreeMap<>());
-    engines =
-        EngineRegistry.open(
-            List.of(),
-            StateDirectory.open(dir),
-            new EngineRegistry.Dependencies(
-                new ParserThreads(LOOPS, Runnable::run),
-                () -> members,
-                Stream::empty,
-                () -> "10.0.0.2",
-                held -> {},
-                List::of,
-                () -> false,
-                model -> false,
-                () -> Bytes.of(new byte[32]),
-                () -> 0));
-    open.add(engines);
+    return EngineRegistry.open(
+        List.of(),
+        StateDirectory.open(dir),
+        new EngineRegistry.Dependencies(
+            new ParserThreads(loops, Runnable::run),
+            () -> members,
+            Stream::empty,
+            () -> "10.0.0.2",
+            held -> {},
+            List::of,
+            () -> false,
+            model -> false,
+            () -> Bytes.of(new byte[32]),
+            () -> 0));
   }
 
   @AfterEach
@@ -443,20 +447,28 @@ class EngineAdapterTest {
             "logprobs", "'prompt':'a','raw':true,'logprobs':true",
             "format", "'prompt':'a','raw':true,'format':'json'",
             "typical_p", "'prompt':'a','Options':{'typical_p':0.5}",
-            "mirostat", "'prompt':'a','options':{'mirostat':2}",
-            "repeat_last_n", "'prompt':'a','options':{'repeat_last_n':8,'repeat_penalty':2}",
-            "messages", "'messages':[{'role':'assistant','content':'a'}]");
+            "repeat_last_n", "'prompt':'a','options':{'repeat_last_n':8,'repeat_penalty':2}");
 
     for (Map.Entry<String, String> field : fields.entrySet()) {
-      String path = field.getKey().equals("messages") ? "/api/chat" : "/api/generate";
-      Answer answer = post(path, "{'model':'m'," + field.getValue() + "}");
+      Answer answer = post("/api/generate", "{'model':'m'," + field.getValue() + "}");
       assertThat(answer.status).as(field.getKey()).isEqualTo(400);
       assertThat(answer.text).contains("field '" + field.getKey());
     }
     assertThat(engine.received).isEmpty();
 
-    String defaults = ",'options':{'typical_p':1,'mirostat':0,'repeat_last_n':64,'repeat_penalty':1.1}";
-    assertThat(post("/api/chat", HELLO.formatted(defaults)).status).isEqualTo(200);
+    String neutral =
+        ",'options':{'typical_p':1,'mirostat':2,'repeat_last_n':64,'repeat_penalty':1.1}";
+    assertThat(post("/api/chat", HELLO.formatted(neutral)).status).isEqualTo(200);
+  }
+
+  @Test
+  void givesAnUnknownEngineABegunAnswerOnlyIfTheClientSaysSo() throws Exception {
+    new Engine("other").attach();
+    String begun = "{'model':'m','messages':[{'role':'assistant','content':'a'}]%s}";
+
+    assertThat(post("/api/chat", begun.formatted("")).text).contains("may not continue");
+    assertThat(post("/api/chat", begun.formatted(",'continue_final_message':true")).status)
+        .isEqualTo(200);
   }
 
   @Test
