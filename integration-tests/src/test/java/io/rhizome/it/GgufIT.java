@@ -81,6 +81,7 @@ final class GgufIT {
 
     // The mock takes no memory, so this push evicts the idle model and still does not fit.
     assertThat(push("large", freeMib * 13 / 10).exit()).isNotZero();
+    refusesOllamaStop();
     assertThat(children(1)).isEmpty();
     assertAnswerBy(1);
 
@@ -95,6 +96,14 @@ final class GgufIT {
     Matcher free = Pattern.compile("has (\\d+) MiB left; lower its parameter").matcher(error);
     assertThat(free.find()).as(error).isTrue();
     return Long.parseLong(free.group(1));
+  }
+
+  private void refusesOllamaStop() throws Exception {
+    String stop = "{\"model\":\"chat\",\"keep_alive\":0}";
+    HttpResponse<String> answer =
+        send(request("/api/generate").POST(BodyPublishers.ofString(stop)));
+    assertThat(answer.body()).contains("rhizome model unload");
+    assertThat(answer.statusCode()).isEqualTo(400);
   }
 
   private void restartsAServerThatDies() {
