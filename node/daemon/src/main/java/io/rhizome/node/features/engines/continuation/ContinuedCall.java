@@ -11,6 +11,7 @@ import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.core.engines.TokenizerCall;
+import io.rhizome.node.core.engines.WholeAnswer;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.request.api.continuation.AnswerProgress.Prefix;
 import java.io.IOException;
@@ -42,7 +43,7 @@ public final class ContinuedCall implements StreamHandle {
   private final EngineListener reply;
   private final SerialContext context = new SerialContext(this::onDefect);
   private final Queue<byte[]> chunks = new ArrayDeque<>();
-  private Runnable cancelCount = () -> {};
+  private Runnable cancelPreparation = () -> {};
   private @Nullable Attempt attempt;
   private long allowed;
   private boolean begun;
@@ -113,11 +114,7 @@ public final class ContinuedCall implements StreamHandle {
                     String why = "the engine's chat template does not continue a turn";
                     fail(unsuitable(withSpace ? why + " after white space" : why));
                   } else {
-                    long count = tokens.join();
-                    send(
-                        given.text(),
-                        count,
-                        count < prefill.maxTokens() ? null : new Seam.Ending(null));
+                    sendIfItFits(given.text(), tokens.join());
                   }
                 },
                 context);
@@ -133,8 +130,35 @@ public final class ContinuedCall implements StreamHandle {
     TokenizerCall call =
         new TokenizerCall(
             count -> engine.port().send(large, () -> prefill.tokenize(text), requester, count));
-    cancelCount = call::cancel;
+    cancelPreparation = call::cancel;
     return call.count().thenApply(count -> Math.max(events, count));
+  }
+
+  private void sendIfItFits(String given, long oldTokens) {
+    if (oldTokens >= prefill.maxTokens()) {
+      send(given, oldTokens, new Seam.Ending(null));
+    } else if (!engine.isOllama() || prefill.sent.isOllama() || given.isEmpty()) {
+      send(given, oldTokens, null);
+    } else if (!ended) {
+      WholeAnswer check =
+          new WholeAnswer(
+              answer ->
+                  engine.port().send(large, () -> prefill.contextCheck(given), requester, answer));
+      cancelPreparation = check::cancel;
+      var unused =
+          check.body.whenCompleteAsync(
+              (body, failure) -> {
+                if (body != null && body.length > 0) {
+                  send(given, oldTokens, null);
+                } else {
+                  String why = failure == null ? "" : ": " + failure.getMessage();
+                  fail(
+                      unsuitable(
+                          "the engine did not confirm that the text fits into its context" + why));
+                }
+              },
+              context);
+    }
   }
 
   private void send(String given, long oldTokens, Seam.@Nullable Ending ending) {
@@ -191,7 +215,7 @@ public final class ContinuedCall implements StreamHandle {
   private void fail(EngineFailure failure) {
     if (!ended) {
       ended = true;
-      cancelCount.run();
+      cancelPreparation.run();
       if (attempt != null) {
         attempt.call.cancel();
       }

@@ -54,6 +54,7 @@ class ContinuedCallTest {
   private List<String> pieces = List.of(" three", " four");
   private int tokensOfClosing;
   private int probeRequests;
+  private boolean contextFull;
 
   /** What the client has got. */
   private final StringBuilder stream = new StringBuilder();
@@ -147,7 +148,8 @@ data: {'type':'message_stop'}
 
   private StreamHandle send(
       boolean large, Supplier<EngineRequest> request, Requester requester, EngineListener reply) {
-    reply.onHead(200, Map.of());
+    boolean uncut = new String(request.get().body(), UTF_8).contains("\"truncate\":false");
+    reply.onHead(contextFull && uncut ? 400 : 200, Map.of());
     try {
       reply.onChunk(bytes(answer(request.get())));
     } catch (IOException e) {
@@ -278,9 +280,15 @@ data: {'type':'message_stop'}
   @Test
   void forbidsOllamaToCutThePromptForTheBegunAnswer() {
     ollama = true;
-    breakAfter("/api/chat", HI, "one");
+    contextFull = true;
+    for (String path : List.of("/api/chat", CHAT, "/v1/messages")) {
+      failure = "";
+      breakAfter(path, HI, "one");
 
-    assertThat(asked.get(0).path("truncate").asBoolean(true)).isFalse();
+      assertThat(failure).as(path).isNotEmpty();
+      assertThat(stream).doesNotContain("three");
+      assertThat(asked.remove(0).findValuesAsText("content")).containsExactly("Hi", "one");
+    }
   }
 
   @Test
