@@ -73,11 +73,14 @@ final class JobCosts {
     long seconds =
         Math.max(1, TimeUnit.MILLISECONDS.toSeconds(job.getEndMillis() - job.getFinishByMillis()));
     String by = seconds < 120 ? seconds + " s" : seconds / 60 + " min";
-    String widen = job.getWindow().isEmpty() ? "" : "widen --window, ";
+    String first =
+        !job.getWindow().isEmpty()
+            ? "widen --window, "
+            : job.getWaitingCount() > 0 ? "see why it waits, " : "";
     return job.getDone() == job.getItems()
         ? "it ended %s after its time".formatted(by)
         : "it will end about %s after its time; %sadd nodes, or allow more sites"
-            .formatted(by, widen);
+            .formatted(by, first);
   }
 
   private static void printChoice(List<JobSite> sites, PrintWriter out) {

@@ -12,6 +12,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** Collects an engine's response to one line of an OpenAI batch. */
 final class BatchLineRun implements StreamReply {
@@ -26,6 +27,9 @@ final class BatchLineRun implements StreamReply {
 
   private final ByteArrayOutputStream body = new ByteArrayOutputStream();
   private int status;
+
+  /** Stays 0 if the engine's node did not measure it. */
+  private long runNanos;
 
   BatchLineRun(BatchLine line, String model, int maxBytes) {
     this.line = line;
@@ -42,6 +46,10 @@ final class BatchLineRun implements StreamReply {
   @Override
   public void onHead(int engineStatus, Map<String, String> headers) {
     status = engineStatus;
+    String micros = headers.getOrDefault(ENGINE_MICROS, "");
+    if (micros.matches("\\d{1,18}")) {
+      runNanos = TimeUnit.MICROSECONDS.toNanos(Long.parseLong(micros));
+    }
   }
 
   @Override
@@ -59,7 +67,8 @@ final class BatchLineRun implements StreamReply {
 
     outcome.complete(
         status < FIRST_ERROR_STATUS
-            ? new Answered(line.answer(model, status, body.toByteArray()).toByteArray())
+            ? new Answered(
+                line.answer(model, status, body.toByteArray()).toByteArray(), "", runNanos)
             : new Failed(
                 "the engine answered %d: %s"
                     .formatted(status, body.toString(StandardCharsets.UTF_8))));

@@ -18,8 +18,9 @@ import java.util.stream.Stream;
 
 /**
  * Finds out where an answered item ran, and for how long. A node of this release says both in its
- * response. For an engine or an earlier release, the item's latency counts, but no more than the
- * run time that the holders report, which leaves out their queue. Thread-safe.
+ * response, or the run time in the head of an engine's answer. For an earlier release, the item's
+ * latency counts, but no more than the run time that the holders report, which leaves out their
+ * queue. Thread-safe.
  */
 final class ItemMeter {
   private static final double NANOS_PER_SECOND = 1e9;
@@ -36,7 +37,8 @@ final class ItemMeter {
   }
 
   /** Returns the answer with its site and run time. */
-  ItemRunner.Answered measure(JobSpec spec, byte[] answer, long latencyNanos) {
+  ItemRunner.Answered measure(JobSpec spec, ItemRunner.Answered plain, long latencyNanos) {
+    byte[] answer = plain.answer();
     Map<String, InferParameter> said = parameters(answer);
     InferParameter node = said.get(InferenceCodec.SERVED_BY);
     String site =
@@ -47,7 +49,7 @@ final class ItemMeter {
     long runNanos =
         micros != null
             ? TimeUnit.MICROSECONDS.toNanos(micros.getInt64Param())
-            : reportedRunNanos(spec, site);
+            : plain.runNanos() > 0 ? plain.runNanos() : reportedRunNanos(spec, site);
     return new ItemRunner.Answered(
         answer, site, runNanos > 0 ? Math.min(runNanos, latencyNanos) : latencyNanos);
   }

@@ -20,11 +20,12 @@ import io.rhizome.node.jobs.site.Market;
 import io.rhizome.scheduler.Request;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -50,6 +51,7 @@ final class MeshMarket implements Market {
   private final SiteQuotes quotes;
   private final ItemMeter meter;
   private final Map<List<Object>, SiteSurvey> surveys = new HashMap<>();
+  private final IdentityHashMap<SiteSurvey, Set<String>> pools = new IdentityHashMap<>();
   private long surveyedNanos;
 
   /**
@@ -95,6 +97,7 @@ final class MeshMarket implements Market {
   synchronized SiteSurvey survey(JobSpec spec) {
     if (node.runtime().nanos() - surveyedNanos >= SURVEY_NANOS) {
       surveys.clear();
+      pools.clear();
       surveyedNanos = node.runtime().nanos();
     }
     return surveys.computeIfAbsent(
@@ -112,6 +115,14 @@ final class MeshMarket implements Market {
   @Override
   public Optional<List<Quote>> quotes(JobSpec spec) {
     return quotes.of(survey(spec), node.members().all().stream().map(KnownMember::site).toList());
+  }
+
+  /** An engine has slots for each model. All other models share the executors of their holders. */
+  @Override
+  public synchronized Set<String> pool(JobSpec spec) {
+    return pools.computeIfAbsent(
+        survey(spec),
+        survey -> survey.pool(home, node.serving().isOfEngines(survey.key().model())));
   }
 
   @Override
@@ -149,8 +160,7 @@ final class MeshMarket implements Market {
               if (!(outcome instanceof Answered plain)) {
                 return outcome;
               }
-              Answered answered =
-                  meter.measure(job.spec(), plain.answer(), node.runtime().nanos() - begun);
+              Answered answered = meter.measure(job.spec(), plain, node.runtime().nanos() - begun);
               samples.add(
                   survey(job.spec()).key().model(),
                   answered.site(),
@@ -160,26 +170,29 @@ final class MeshMarket implements Market {
   }
 
   @Override
-  public void measure(Job job, List<byte[]> some) throws InterruptedException {
+  public void measure(Job job, List<byte[]> drawn, long meanBytes) throws InterruptedException {
     long endNanos = node.runtime().nanos() + MEASURE_NANOS;
-    List<Answered> answers = new ArrayList<>();
-    for (byte[] item : some) {
+    IdentityHashMap<byte[], CompletableFuture<Outcome>> runs = new IdentityHashMap<>();
+    Map<String, List<Sample>> bySite = new HashMap<>();
+    for (byte[] item : drawn) {
       try {
-        if (runMeasured(job, item, 0).get(endNanos - node.runtime().nanos(), TimeUnit.NANOSECONDS)
+        if (runs.computeIfAbsent(item, first -> runMeasured(job, item, 0))
+                .get(endNanos - node.runtime().nanos(), TimeUnit.NANOSECONDS)
             instanceof Answered answered) {
-          answers.add(answered);
+          if (bySite.isEmpty()) {
+            // The first run is often slow, so it stands for no other draw.
+            runs.clear();
+          }
+          bySite
+              .computeIfAbsent(answered.site(), first -> new ArrayList<>())
+              .add(ItemMeter.sample(answered, item.length));
         }
       } catch (ExecutionException | TimeoutException e) {
-        // The estimate then rests on what the sites have measured before.
+        // The estimate then rests on the items so far, or on what the sites have measured before.
         break;
       }
     }
-    answers.sort(Comparator.comparingLong(Answered::runNanos));
-    if (!answers.isEmpty()) {
-      Answered median = answers.get((answers.size() - 1) / 2);
-      int itemBytes = (int) some.stream().mapToInt(item -> item.length).average().orElse(0);
-      samples.set(
-          survey(job.spec()).key().model(), median.site(), ItemMeter.sample(median, itemBytes));
-    }
+    String model = survey(job.spec()).key().model();
+    bySite.forEach((site, some) -> samples.set(model, site, Sample.ofMeanItem(some, meanBytes)));
   }
 }

@@ -199,6 +199,7 @@ final class SiteQuotes {
               "",
               Math.max(1, Math.min(MAX_WORKERS, said.getWorkers()))
                   * Math.max(1, nodes.serving().size()),
+              Math.max(1, nodes.allowed().size()),
               samples.of(survey.key().model(), site).orElse(theirs),
               seconds(said.getMeanRunSeconds()),
               modelBytes,

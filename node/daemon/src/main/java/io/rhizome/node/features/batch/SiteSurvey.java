@@ -84,6 +84,17 @@ record SiteSurvey(VersionKey key, boolean isCurrent, SortedMap<String, SiteNodes
         : Objects.requireNonNullElse(rules.objectionToRelays(view, node.id()), "");
   }
 
+  /** Names the workers for the version: the holders at the given site, or else all holders. */
+  Set<String> pool(String home, boolean ofEngines) {
+    Collection<String> used = serving(home).isEmpty() ? sites.keySet() : List.of(home);
+    Set<String> holders =
+        used.stream()
+            .flatMap(site -> serving(site).stream())
+            .map(holder -> "node " + holder.id())
+            .collect(Collectors.toUnmodifiableSet());
+    return ofEngines || holders.isEmpty() ? Set.of("model " + key.model()) : holders;
+  }
+
   /** Returns the nodes of a site that answer for the version now. */
   List<NodeView> serving(String site) {
     SiteNodes nodes = sites.get(site);

@@ -27,6 +27,14 @@ class BatchLineRunTest {
   }
 
   @Test
+  void takesTheRunTimeFromTheNodeOfTheEngine() {
+    run.onHead(200, Map.of(BatchLineRun.ENGINE_MICROS, "7"));
+    run.onCompleted();
+
+    assertThat(((Answered) run.outcome.join()).runNanos()).isEqualTo(7_000);
+  }
+
+  @Test
   void failsWithTheErrorOfAnEngine() {
     answer(400, "no");
 

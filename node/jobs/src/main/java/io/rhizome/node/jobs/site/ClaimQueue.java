@@ -12,9 +12,12 @@ import io.rhizome.node.jobs.SliceState;
 import io.rhizome.node.jobs.journal.JournalEntry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,13 +28,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Chooses the next slice for this node to claim. Considers running jobs whose items are stored here
  * and whose start conditions hold, the most urgent first. Nodes start at different slices to avoid
- * contention.
+ * contention. A job with a plan starts with its {@link SampleSlices}.
+ *
+ * <p>Jobs queue only behind those with the same {@link Market#pool}, so a slow or stuck engine
+ * delays no job for another.
  *
  * <p>A job whose items could not run backs off. A finished job is skipped until it is retried. A
  * slice that this node owns but does not run, after a crash or a failed write, is reclaimed at
  * once. Time is passed in. Thread-safe.
  */
 final class ClaimQueue {
+  /** Two, so that the workers have items while one slice stores its results. */
+  static final int SLICES_PER_POOL = 2;
+
   private static final long IDLE_NANOS = 200_000_000L;
   private static final long BUSY_NANOS = 50_000_000L;
   private static final long STALE_NANOS = 1_000_000_000L;
@@ -41,10 +50,16 @@ final class ClaimQueue {
   private final String self;
   private final OpenJobs jobs;
   private final StartConditions conditions;
+  private final Market market;
   private final Leases leases;
-  private final Deque<Candidate> candidates = new ArrayDeque<>();
+  private final Map<Set<String>, Deque<Candidate>> candidates = new LinkedHashMap<>();
   private final Map<JobId, Pause> backoffs = new TreeMap<>();
-  private final Set<Slice> running = new HashSet<>();
+
+  /** The pool of each slice that this node runs. */
+  private final Map<Slice, Set<String>> running = new HashMap<>();
+
+  /** The pools that the last scan left out because they were full. */
+  private final Set<Set<String>> skipped = new HashSet<>();
 
   private long generation = -1;
   private long scannedNanos;
@@ -52,18 +67,21 @@ final class ClaimQueue {
   private boolean idle;
 
   /** A slice that may be claimed. */
-  private record Candidate(JournalEntry entry, Slice slice, SliceState state) {}
+  private record Candidate(
+      JournalEntry entry, Slice slice, SliceState state, Set<String> pool, long seenNanos) {}
 
   /** The reason and duration of a job's backoff. */
   private record Pause(String why, long untilNanos, long lengthNanos) {}
 
   /** A slice that this node has claimed. */
-  record Claim(JournalEntry entry, Slice slice, SliceState state) {}
+  record Claim(JournalEntry entry, Slice slice, SliceState state, Set<String> pool) {}
 
-  ClaimQueue(String self, OpenJobs jobs, StartConditions conditions, long leaseNanos) {
+  ClaimQueue(
+      String self, OpenJobs jobs, StartConditions conditions, Market market, long leaseNanos) {
     this.self = self;
     this.jobs = jobs;
     this.conditions = conditions;
+    this.market = market;
     this.leases = new Leases(leaseNanos);
   }
 
@@ -83,14 +101,19 @@ final class ClaimQueue {
         }
       }
       if (mine.isPresent()) {
-        return Optional.of(new Claim(candidate.entry(), candidate.slice(), mine.get()));
+        return Optional.of(
+            new Claim(candidate.entry(), candidate.slice(), mine.get(), candidate.pool()));
       }
     }
   }
 
-  /** Returns whether a claim has not ended yet. */
-  synchronized boolean isBusy() {
-    return !running.isEmpty();
+  /** Returns the number of claims that have not ended yet. */
+  synchronized int running() {
+    return running.size();
+  }
+
+  synchronized boolean runsOn(Set<String> pool) {
+    return running.containsValue(pool);
   }
 
   /** Records that this node stopped running the slice, whatever the outcome. */
@@ -106,35 +129,46 @@ final class ClaimQueue {
       candidates.clear();
       scanned = false;
     }
-    if (scanned && nowNanos - scannedNanos >= STALE_NANOS) {
-      candidates.clear();
-    }
+    Candidate next = poll(nowNanos);
     long pause = idle ? IDLE_NANOS : BUSY_NANOS;
-    if (candidates.isEmpty() && (!scanned || nowNanos - scannedNanos >= pause)) {
+    if (next == null
+        && (!scanned
+            || nowNanos - scannedNanos >= pause
+            || skipped.stream().anyMatch(this::hasRoom))) {
       scan(nowNanos, store);
       scannedNanos = nowNanos;
       scanned = true;
-      idle = candidates.isEmpty();
+      next = poll(nowNanos);
+      idle = next == null;
     }
-    return poll();
+    return next;
   }
 
   /** Returns the next candidate that may still start, and marks it as running. */
-  private @Nullable Candidate poll() {
-    Candidate next = candidates.poll();
-    while (next != null && !(mayBegin(next.entry().job()) && running.add(next.slice()))) {
-      next = candidates.poll();
+  private @Nullable Candidate poll(long nowNanos) {
+    for (Deque<Candidate> queue : candidates.values()) {
+      while (!queue.isEmpty() && hasRoom(queue.element().pool())) {
+        Candidate next = queue.remove();
+        if (nowNanos - next.seenNanos() < STALE_NANOS
+            && mayBegin(next.entry().job())
+            && running.putIfAbsent(next.slice(), next.pool()) == null) {
+          conditions.onClaim(next.entry().job());
+          return next;
+        }
+      }
     }
-    if (next != null) {
-      conditions.onClaim(next.entry().job());
-    }
-    return next;
+    return null;
+  }
+
+  private boolean hasRoom(Set<String> pool) {
+    return Collections.frequency(running.values(), pool) < SLICES_PER_POOL;
   }
 
   private boolean mayBegin(Job job) {
     return conditions.whyNot(job).isEmpty();
   }
 
+  /** Finds candidates for each pool that has room. */
   private void scan(long nowNanos, JobStore store) throws JobException {
     List<OpenJobs.Open> open = new ArrayList<>(jobs.list(store));
     open.removeIf(
@@ -143,48 +177,74 @@ final class ClaimQueue {
                 || isBackingOff(each.job().id(), nowNanos)
                 || !mayBegin(each.job()));
     open.sort(Comparator.comparing(OpenJobs.Open::job, Job.MOST_URGENT_FIRST));
-    List<Candidate> others = new ArrayList<>();
+    candidates.values().removeIf(Deque::isEmpty);
+    skipped.clear();
+    running.values().stream().filter(pool -> !hasRoom(pool)).forEach(skipped::add);
+    Map<Set<String>, Candidate> ofOthers = new HashMap<>();
     for (OpenJobs.Open each : open) {
-      if (scan(nowNanos, store, each.items(), others)) {
+      Set<String> pool = market.pool(each.job().spec());
+      if (!skipped.contains(pool)
+          && queue(pool).size() < MAX_CANDIDATES
+          && scan(nowNanos, store, each.items(), pool, ofOthers)) {
         jobs.onDone(each.entry());
       }
-      if (candidates.size() == MAX_CANDIDATES) {
-        return;
-      }
     }
-    if (candidates.isEmpty() && !others.isEmpty()) {
-      // Steal from the back, because the preferred node works from the front.
-      candidates.add(others.get(others.size() - 1));
-    }
+    // Steal from the back, because the preferred node works from the front.
+    ofOthers.forEach(
+        (pool, last) -> {
+          if (queue(pool).isEmpty()) {
+            queue(pool).add(last);
+          }
+        });
   }
 
   /**
-   * Collects a job's free slices: this node's share as candidates, and the rest in {@code others}.
+   * Collects a job's free slices: its sample and this node's share as candidates, and the last of
+   * the rest in {@code ofOthers}.
    *
    * @return whether all slices are done
    */
-  private boolean scan(long nowNanos, JobStore store, JournalEntry entry, List<Candidate> others)
+  private boolean scan(
+      long nowNanos,
+      JobStore store,
+      JournalEntry entry,
+      Set<String> pool,
+      Map<Set<String>, Candidate> ofOthers)
       throws JobException {
     List<String> present = new ArrayList<>(store.site().present());
     int nodes = Math.max(1, present.size());
     int own = Math.max(0, present.indexOf(self));
     present.remove(self); // Own claims are judged by local state instead.
     int share = Math.floorMod(own - entry.job().id().text().hashCode(), nodes);
+    Deque<Candidate> queue = queue(pool);
+    List<SliceState> states = store.slices(entry.job());
+    List<Integer> sample =
+        Course.isPlanned(market, entry.job().spec()) ? SampleSlices.open(entry, states) : List.of();
+    for (int number : sample) {
+      queue.add(
+          new Candidate(entry, entry.job().slice(number), states.get(number), pool, nowNanos));
+    }
     boolean isDone = true;
     int number = 0;
-    for (SliceState state : store.slices(entry.job())) {
+    for (SliceState state : states) {
       Slice slice = entry.job().slice(number++);
       isDone &= state.phase() == SliceState.Phase.DONE;
-      if (!running.contains(slice) && leases.isFree(nowNanos, slice, state, present)) {
-        Candidate candidate = new Candidate(entry, slice, state);
+      if (!running.containsKey(slice)
+          && leases.isFree(nowNanos, slice, state, present)
+          && !sample.contains(slice.number())) {
+        Candidate candidate = new Candidate(entry, slice, state, pool, nowNanos);
         if (slice.number() % nodes != share) {
-          others.add(candidate);
-        } else if (candidates.size() < MAX_CANDIDATES) {
-          candidates.add(candidate);
+          ofOthers.put(pool, candidate);
+        } else if (queue.size() < MAX_CANDIDATES) {
+          queue.add(candidate);
         }
       }
     }
     return isDone;
+  }
+
+  private Deque<Candidate> queue(Set<String> pool) {
+    return candidates.computeIfAbsent(pool, first -> new ArrayDeque<>());
   }
 
   private boolean isBackingOff(JobId job, long nowNanos) {
@@ -202,16 +262,24 @@ final class ClaimQueue {
     Pause before = backoffs.get(job);
     long length = PAUSE_NANOS.next(before == null ? 0 : before.lengthNanos());
     backoffs.put(job, new Pause(why, nowNanos + length, length));
-    candidates.removeIf(candidate -> candidate.slice().job().equals(job));
+    candidates.values().forEach(queue -> queue.removeIf(each -> each.slice().job().equals(job)));
   }
 
-  /** Returns why a job's items wait: unmet start conditions and the last temporary failure. */
+  /**
+   * Returns why a job's items wait: unmet start conditions, the last temporary failure, or other
+   * jobs.
+   */
   synchronized List<String> waiting(Job job) {
     List<String> reasons = new ArrayList<>();
     conditions.whyNot(job).ifPresent(reasons::add);
     Pause backoff = backoffs.get(job.id());
     if (backoff != null) {
       reasons.add(backoff.why());
+    }
+    if (reasons.isEmpty()
+        && running.keySet().stream().noneMatch(slice -> slice.job().equals(job.id()))
+        && !hasRoom(market.pool(job.spec()))) {
+      reasons.add("other jobs use the workers of its model");
     }
     return reasons;
   }
@@ -220,6 +288,6 @@ final class ClaimQueue {
   synchronized void retain(Set<JobId> ids) {
     leases.retain(ids);
     backoffs.keySet().retainAll(ids);
-    candidates.removeIf(candidate -> !ids.contains(candidate.slice().job()));
+    candidates.values().forEach(queue -> queue.removeIf(each -> !ids.contains(each.slice().job())));
   }
 }

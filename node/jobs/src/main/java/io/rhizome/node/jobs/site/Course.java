@@ -12,6 +12,7 @@ import io.rhizome.node.jobs.Outlook.Estimate;
 import io.rhizome.node.jobs.plan.Candidate;
 import io.rhizome.node.jobs.plan.JobPlanner;
 import io.rhizome.node.jobs.plan.Plan;
+import io.rhizome.node.jobs.plan.Tariff;
 import io.rhizome.node.jobs.site.Market.Quote;
 import io.rhizome.node.jobs.site.Market.Standing;
 import java.time.Instant;
@@ -19,6 +20,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -36,10 +38,15 @@ import java.util.stream.Stream;
  * has no sample of its items yet            one slice, at the cheapest site that has the model
  * has no time to finish by                  the cheapest plan that starts now
  * was submitted after the clock's time      the same
- * can finish in time, with a margin         the cheapest plan that does; it may wait
+ * can finish in time, with a margin         the cheapest plan that does
+ * would wait, but has not run its sample    the next of its {@link SampleSlices}
  * would be cheaper with a site that is lost waits for that site, while waiting costs nothing
  * cannot                                    all sites at once
  * </pre>
+ *
+ * <p>The bookings of more urgent jobs shape the plan, but hold no item back: a share that is
+ * planned for later is due at once, unless its price is lower then. The {@link ClaimQueue} lets the
+ * more urgent job go first.
  *
  * <p>Time is passed in. Not thread-safe.
  */
@@ -68,6 +75,12 @@ final class Course {
   /** A part holds this much work, so that the plan can still change. */
   private static final int PART_SECONDS = 30;
 
+  /** Parts have no time to finish by, so one must be small beside those of a more urgent job. */
+  private static final int QUEUED_PART_SECONDS = 6;
+
+  /** A job books no site whose results are overdue by this time. */
+  private static final double OVERDUE_SECONDS = 10;
+
   /** The size of a part for a site whose run time is only inferred. */
   private static final int TRIAL_ITEMS = 64;
 
@@ -79,21 +92,21 @@ final class Course {
   /** The least silence before the items of a lost site run elsewhere. */
   private static final double RECALL_SECONDS = 15;
 
-  /** The silence after which a first slice here may be that of a crashed node; above a lease. */
+  /** The silence after which a sample here may be that of a crashed node; above a lease. */
   private static final double SAMPLE_SECONDS = 30;
 
   private final Market market;
   private final Job job;
-  private final long itemBytes;
   private final Map<String, Pace> paces = new TreeMap<>();
 
-  /** True if the last decision gave this site items. */
+  /** True if the last decision gave this site items, other than a sample. */
   private boolean dueAtHome;
 
   /**
    * The job's state, and what else the decision depends on.
    *
-   * @param booked the shares of more urgent jobs
+   * @param booked the shares of more urgent jobs on the same workers
+   * @param refused true if its items were lately turned away, as by a quota
    */
   record Facts(
       long nowMillis,
@@ -101,11 +114,13 @@ final class Course {
       Tally tally,
       Bill bill,
       List<Quote> quotes,
-      List<Plan.Share> booked) {}
+      List<Plan.Share> booked,
+      boolean refused) {}
 
   /**
    * The next step of a job.
    *
+   * @param bookings the shares that less urgent jobs must plan around
    * @param steers false if no site can be chosen, or if the objective is not cost
    * @param due the items that each site may be given now
    * @param recalled the sites whose parts must run elsewhere
@@ -114,15 +129,15 @@ final class Course {
   record Decision(
       Outlook outlook,
       Plan plan,
+      List<Plan.Share> bookings,
       boolean steers,
       Map<String, Integer> due,
       Set<String> recalled,
       String waiting) {}
 
-  Course(Market market, Job job, long bytes) {
+  Course(Market market, Job job) {
     this.market = market;
     this.job = job;
-    this.itemBytes = Math.max(1, bytes / job.items());
   }
 
   /** Returns whether a job's items go where its plan says. A part runs where it was sent. */
@@ -139,13 +154,18 @@ final class Course {
   }
 
   Decision decide(Facts facts) {
-    Decision decision = new Round(facts).decide();
-    dueAtHome = decision.due().containsKey(market.home());
-    return decision;
+    return new Round(facts).decide();
   }
 
   private Pace pace(String site) {
     return paces.computeIfAbsent(site, first -> new Pace());
+  }
+
+  /** What a job may wait for. */
+  private enum Patience {
+    NONE,
+    FOR_PRICE,
+    FOR_LOST_SITE
   }
 
   /** The making of one decision. */
@@ -155,12 +175,12 @@ final class Course {
     private final Measures measures;
     private final JobPlacement wanted = job.spec().placement();
     private final List<Quote> quotes;
-    private boolean awaitsLostSite;
+    private Patience patience = Patience.NONE;
 
     Round(Facts facts) {
       this.facts = facts;
       tally = facts.tally();
-      measures = new Measures(facts.bill(), facts.quotes(), itemBytes);
+      measures = new Measures(facts.bill(), facts.quotes(), tally);
       quotes =
           Stream.concat(facts.quotes().stream(), departedSites())
               .map(this::observe)
@@ -179,17 +199,16 @@ final class Course {
     private Quote observe(Quote quote) {
       String site = quote.site();
       Pace pace = pace(site);
-      double usualSeconds =
-          startupMillis(quote) / 1e3 + job.sliceItems() * measures.runSeconds(quote);
+      double usualSeconds = usualSeconds(quote);
       if (!quote.isUsable()) {
         pace.onOutage(facts.nowNanos());
       }
-      // A model's load counts as work, because this site claims no item before it ends.
       boolean loadsAtHome = isHome(quote) && quote.standing() == Standing.LOADABLE;
+      // Due items count as work: they stay unclaimed while the model loads or a quota holds them.
       pace.observe(
           facts.nowNanos(),
-          tally.done().getOrDefault(site, 0),
-          (tally.busyAt(site) > 0 || (loadsAtHome && dueAtHome))
+          tally.doneBytes().getOrDefault(site, 0L),
+          (tally.busyAt(site) > 0 || (isHome(quote) && dueAtHome))
               && isWindowOpen()
               && !isQueued(quote),
           usualSeconds);
@@ -205,10 +224,14 @@ final class Course {
           : quote;
     }
 
-    /** A job without a time to keep waits for more urgent ones, and its site is not at fault. */
+    private double usualSeconds(Quote quote) {
+      return startupMillis(quote) / 1e3
+          + job.sliceItems() * measures.runSeconds(quote) / measures.provenShare(quote);
+    }
+
+    /** A site is not at fault while it works for more urgent jobs. */
     private boolean isQueued(Quote quote) {
-      return wanted.finishBy().isEmpty()
-          && quote.standing() == Standing.LOADED
+      return quote.standing() == Standing.LOADED
           && facts.booked().stream()
               .anyMatch(
                   share -> share.site().equals(quote.site()) && share.covers(facts.nowMillis()));
@@ -246,20 +269,50 @@ final class Course {
     }
 
     Decision decide() {
-      List<Candidate> usable = candidates(Quote::isUsable);
-      Plan plan = plan(usable);
-      boolean steers = steers(market, job.spec()) && !usable.isEmpty();
-      boolean samples = steers && needsSample();
-      Map<String, Integer> due = !steers ? Map.of() : samples ? firstSlice() : due(plan);
-      String waiting = samples ? "its first items measure the run time" : waiting(plan);
-      return new Decision(outlook(plan), plan, steers, due, recalled(), waiting);
+      Plan plan = plan();
+      Outlook outlook = outlook(plan);
+      boolean steers = steers(market, job.spec()) && quotes.stream().anyMatch(Quote::isUsable);
+      Plan ready = new Plan(plan.shares().stream().filter(this::isReady).toList(), 0);
+      boolean waits = ready.items() == 0 && plan.items() > 0 && isWindowOpen();
+      boolean samples = steers && !outlook.late() && needsSample(waits);
+      Map<String, Integer> due = !steers ? Map.of() : samples ? sampleSlice() : due(ready);
+      dueAtHome = !samples && due.containsKey(market.home());
+      String waiting =
+          samples ? "a sample of its items measures the run time" : waiting(plan, waits);
+      return new Decision(outlook, plan, bookings(plan), steers, due, recalled(), waiting);
+    }
+
+    /** Returns whether a share has no reason to wait. */
+    private boolean isReady(Plan.Share share) {
+      if (!isWindowOpen() || patience == Patience.FOR_LOST_SITE) {
+        return false;
+      }
+      Tariff tariff = market.tariff(share.site());
+      return patience == Patience.NONE
+          || share.startMillis() <= facts.nowMillis()
+          || tariff.cost(1, share.endMillis() - 1) * SAME_BILL >= tariff.cost(1, facts.nowMillis());
+    }
+
+    /** A job that makes no progress leaves the workers to others, so it books none. */
+    private List<Plan.Share> bookings(Plan plan) {
+      if (facts.refused() || estimate(plan).endMillis() == 0) {
+        return List.of();
+      }
+      return quotes.stream()
+          .filter(
+              quote ->
+                  pace(quote.site()).silentSeconds(facts.nowNanos())
+                      <= OVERDUE_SECONDS + usualSeconds(quote))
+          .flatMap(quote -> plan.at(quote.site()).shares().stream())
+          .toList();
     }
 
     private JobPlanner planner(long fromMillis) {
       return new JobPlanner(tally.left(), fromMillis, wanted.window(), facts.booked());
     }
 
-    private Plan plan(List<Candidate> usable) {
+    private Plan plan() {
+      List<Candidate> usable = candidates(Quote::isUsable);
       JobPlanner planner = planner(facts.nowMillis());
       if (wanted.objective() != Objective.COST) {
         return planner.fastest(usable);
@@ -269,29 +322,39 @@ final class Course {
           || facts.nowMillis() < job.submittedMillis() - SiteClock.TOLERANCE_MILLIS) {
         return planner.cheapestNow(usable);
       }
-      Plan inTime = inTime(facts.nowMillis(), usable);
-      return inTime.unplanned() > 0 ? planner.fastest(usable) : awaitLostSites(usable, inTime);
+      Plan inTime = inTime(facts.nowMillis(), Quote::isUsable);
+      if (inTime.unplanned() > 0) {
+        return planner.fastest(usable);
+      }
+      // The plan knows neither the rate that a quota allows, nor that of a model that runs nowhere.
+      if (facts.refused() || (!isModelLoaded() && facts.bill().total().items() == 0)) {
+        return inTime;
+      }
+      Optional<Plan> postponed = awaitLostSites(inTime);
+      patience = postponed.isPresent() ? Patience.FOR_LOST_SITE : Patience.FOR_PRICE;
+      return postponed.orElse(inTime);
     }
 
-    private Plan inTime(long fromMillis, List<Candidate> sites) {
+    private Plan inTime(long fromMillis, Predicate<Quote> among) {
       long endMillis = wanted.finishBy().orElseThrow().toEpochMilli() - RESERVE_MILLIS;
-      return planner(fromMillis)
-          .cheapestBy(sites.stream().map(site -> site.atRate(SAFE_RATE)).toList(), endMillis);
+      List<Candidate> sites =
+          quotes.stream()
+              .filter(among)
+              .map(quote -> candidate(quote).atRate(SAFE_RATE * measures.provenShare(quote)))
+              .toList();
+      return planner(fromMillis).cheapestBy(sites, endMillis);
     }
 
     /** Postpones a plan if a lost site would make it cheaper, and if that costs nothing. */
-    private Plan awaitLostSites(List<Candidate> usable, Plan now) {
-      List<Candidate> all = candidates(quote -> quote.standing() != Standing.EXCLUDED);
-      if (all.size() == usable.size()
-          || inTime(facts.nowMillis(), all).cost() * SAME_BILL >= now.cost()) {
-        return now;
+    private Optional<Plan> awaitLostSites(Plan now) {
+      if (quotes.stream().noneMatch(quote -> quote.standing() == Standing.LOST)
+          || inTime(facts.nowMillis(), quote -> quote.standing() != Standing.EXCLUDED).cost()
+                  * SAME_BILL
+              >= now.cost()) {
+        return Optional.empty();
       }
-      Plan later = inTime(facts.nowMillis() + WAIT_MILLIS, usable);
-      if (later.unplanned() > 0 || later.cost() > now.cost() * SAME_BILL) {
-        return now;
-      }
-      awaitsLostSite = true;
-      return later;
+      return Optional.of(inTime(facts.nowMillis() + WAIT_MILLIS, Quote::isUsable))
+          .filter(later -> later.unplanned() == 0 && later.cost() <= now.cost() * SAME_BILL);
     }
 
     private List<Candidate> candidates(Predicate<Quote> among) {
@@ -301,11 +364,14 @@ final class Course {
     private Candidate candidate(Quote quote) {
       String site = quote.site();
       double runSeconds = measures.runSeconds(quote);
+      int atOnce =
+          Math.min(quote.workers(), quote.nodes() * ClaimQueue.SLICES_PER_POOL * job.sliceItems());
       return new Candidate(
           site,
           market.tariff(site),
           runSeconds,
-          pace(site).itemsPerSecond(quote.workers() / (runSeconds + OVERHEAD_SECONDS)),
+          pace(site)
+              .itemsPerSecond(atOnce / (runSeconds + OVERHEAD_SECONDS), tally.meanLeftBytes()),
           tally.busyAt(site) > 0 && quote.standing() == Standing.LOADED ? 0 : startupMillis(quote),
           isHome(quote) ? 0 : market.transferCost(site, (double) measures.movedBytes()),
           facts.bill().at(site).modelBytes() > 0 ? 0 : quote.modelCost(),
@@ -332,34 +398,36 @@ final class Course {
       return quote.site().equals(market.home());
     }
 
-    private boolean needsSample() {
-      return tally.done().isEmpty()
-          && !measures.hasSample()
-          && quotes.stream().anyMatch(quote -> quote.standing() == Standing.LOADED);
+    /** Similar items are enough to choose a site. A job waits only on the evidence of its own. */
+    private boolean needsSample(boolean waits) {
+      boolean unknown = tally.done().isEmpty() && !measures.hasSample();
+      boolean proven = tally.sampled() && facts.bill().total().items() > 0;
+      return market.hasPrices() && isModelLoaded() && (unknown || (waits && !proven));
     }
 
-    private Map<String, Integer> firstSlice() {
-      boolean begun = quotes.stream().anyMatch(this::runsFirstSlice);
+    private boolean isModelLoaded() {
+      return quotes.stream().anyMatch(quote -> quote.standing() == Standing.LOADED);
+    }
+
+    private Map<String, Integer> sampleSlice() {
+      boolean begun = quotes.stream().anyMatch(this::runsSample);
       return new JobPlanner(1, facts.nowMillis(), wanted.window(), List.of())
           .cheapestNow(candidates(quote -> quote.standing() == Standing.LOADED)).shares().stream()
               .filter(share -> !begun && isWindowOpen())
               .collect(Collectors.toMap(Plan.Share::site, Plan.Share::items));
     }
 
-    private boolean runsFirstSlice(Quote quote) {
+    private boolean runsSample(Quote quote) {
       return quote.isUsable()
           && tally.busyAt(quote.site()) > 0
           && !(isHome(quote)
               && pace(quote.site()).silentSeconds(facts.nowNanos()) > SAMPLE_SECONDS);
     }
 
-    private Map<String, Integer> due(Plan plan) {
-      // Without a time to keep, a job queues behind the more urgent ones at its site.
-      Plan now =
-          wanted.finishBy().isEmpty() && isWindowOpen() ? plan : plan.startingBy(facts.nowMillis());
+    private Map<String, Integer> due(Plan ready) {
       Map<String, Integer> due = new TreeMap<>();
       for (Quote quote : quotes) {
-        int items = now.at(quote.site()).items();
+        int items = ready.at(quote.site()).items();
         items =
             isHome(quote) ? items : Math.min(items - tally.busyAt(quote.site()), partItems(quote));
         if (items > 0) {
@@ -372,28 +440,30 @@ final class Course {
     /** Returns the size of a site's next part. It has up to two, so that it never waits for one. */
     private int partItems(Quote quote) {
       int parts = tally.parts().getOrDefault(quote.site(), 0);
-      int usual = (int) Math.ceil(candidate(quote).itemsPerSecond() * PART_SECONDS);
+      int seconds = isQueued(quote) ? QUEUED_PART_SECONDS : PART_SECONDS;
+      int usual = (int) Math.ceil(candidate(quote).itemsPerSecond() * seconds);
       if (measures.sampleAt(quote).isEmpty() && !tally.done().containsKey(quote.site())) {
         return parts == 0 ? Math.min(usual, TRIAL_ITEMS) : 0;
       }
-      return parts < 2 ? usual : 0;
+      return parts < (isQueued(quote) ? 1 : 2) ? usual : 0;
     }
 
     /** A lost site may return with its results, so its items are the last to run elsewhere. */
     private Set<String> recalled() {
       double limit = wanted.finishBy().isPresent() ? RECALL_SECONDS : SILENCE_SECONDS;
       return quotes.stream()
-          .filter(quote -> !quote.isUsable() && tally.open() == 0 && !awaitsLostSite)
+          .filter(
+              quote -> !quote.isUsable() && tally.open() == 0 && patience != Patience.FOR_LOST_SITE)
           .map(Quote::site)
           .filter(site -> pace(site).silentSeconds(facts.nowNanos()) >= limit)
           .collect(Collectors.toSet());
     }
 
-    private String waiting(Plan plan) {
-      if (awaitsLostSite) {
+    private String waiting(Plan plan, boolean waits) {
+      if (patience == Patience.FOR_LOST_SITE) {
         return "it waits for a cheaper site to return, as long as its time allows";
       }
-      if (wanted.finishBy().isPresent() && plan.startMillis() > facts.nowMillis()) {
+      if (waits) {
         return "it starts at %s, which is cheapest and still in time"
             .formatted(Instant.ofEpochMilli(plan.startMillis()).truncatedTo(ChronoUnit.SECONDS));
       }

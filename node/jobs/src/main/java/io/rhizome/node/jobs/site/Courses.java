@@ -8,6 +8,7 @@ import io.rhizome.node.jobs.Outlook;
 import io.rhizome.node.jobs.journal.JournalEntry;
 import io.rhizome.node.jobs.plan.Plan;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
@@ -15,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -24,18 +27,23 @@ import java.util.stream.Stream;
  * other methods are thread-safe.
  */
 public final class Courses {
+  /** A refusal counts for this time, which is above the longest pause between two attempts. */
+  private static final long REFUSAL_NANOS = TimeUnit.SECONDS.toNanos(15);
+
   private final Market market;
   private final SiteClock clock;
   private final Map<Job, Course> courses = new HashMap<>();
+  private final Map<Job, Long> refusedNanos = new ConcurrentHashMap<>();
   private final NavigableMap<Job, Decided> decisions =
       new ConcurrentSkipListMap<>(Job.MOST_URGENT_FIRST);
 
   /**
    * The last decision for a job.
    *
-   * @param booked the shares of this job and all more urgent ones; the next job reads only these
+   * @param booked the shares of this job and all more urgent ones, by {@link Market#pool}; the next
+   *     job reads only these
    */
-  private record Decided(Outlook outlook, List<Plan.Share> booked) {}
+  private record Decided(Outlook outlook, Map<Set<String>, List<Plan.Share>> booked) {}
 
   Courses(Market market, SiteClock clock) {
     this.market = market;
@@ -45,29 +53,54 @@ public final class Courses {
   /** Decides anew for a job. Call it for the most urgent job first. */
   Course.Decision update(JournalEntry entry, Tally tally, Bill bill, List<Market.Quote> quotes) {
     Job job = entry.job();
-    List<Plan.Share> booked = bookedBefore(job);
+    Long refusal = refusedNanos.get(job);
+    boolean refused = refusal != null && clock.nanos() - refusal < REFUSAL_NANOS;
     Course.Decision decision =
         courses
-            .computeIfAbsent(job, first -> new Course(market, job, entry.bytes()))
-            .decide(new Course.Facts(clock.millis(), clock.nanos(), tally, bill, quotes, booked));
-    decisions.put(job, new Decided(decision.outlook(), book(booked, decision)));
+            .computeIfAbsent(job, first -> new Course(market, job))
+            .decide(
+                new Course.Facts(
+                    clock.millis(),
+                    clock.nanos(),
+                    tally,
+                    bill,
+                    quotes,
+                    bookedBefore(job),
+                    refused));
+    Map<Set<String>, List<Plan.Share>> booked = new HashMap<>(poolsBefore(job));
+    booked.merge(
+        market.pool(job.spec()),
+        decision.bookings(),
+        (before, own) -> join(Stream.concat(before.stream(), own.stream())));
+    decisions.put(job, new Decided(decision.outlook(), booked));
     return decision;
   }
 
-  /** Returns the times for which more urgent jobs take each site. */
-  List<Plan.Share> bookedBefore(Job job) {
-    Map.Entry<Job, Decided> previous = decisions.lowerEntry(job);
-    return previous == null ? List.of() : previous.getValue().booked();
+  /** Notes that items of a job were turned away, and must run later. */
+  void onRefusal(Job job) {
+    if (decisions.containsKey(job)) {
+      refusedNanos.put(job, clock.nanos());
+    }
   }
 
-  /** Adds a job's shares to the bookings. Adjacent shares are joined. */
-  private static List<Plan.Share> book(List<Plan.Share> before, Course.Decision decision) {
-    if (decision.outlook().rest().endMillis() == 0) {
-      return before;
-    }
+  /** Returns the times for which more urgent jobs take this job's workers at each site. */
+  List<Plan.Share> bookedBefore(Job job) {
+    Set<String> pool = market.pool(job.spec());
+    return join(
+        poolsBefore(job).entrySet().stream()
+            .filter(other -> !Collections.disjoint(pool, other.getKey()))
+            .flatMap(other -> other.getValue().stream()));
+  }
+
+  private Map<Set<String>, List<Plan.Share>> poolsBefore(Job job) {
+    Map.Entry<Job, Decided> previous = decisions.lowerEntry(job);
+    return previous == null ? Map.of() : previous.getValue().booked();
+  }
+
+  /** Joins adjacent shares. */
+  private static List<Plan.Share> join(Stream<Plan.Share> all) {
     List<Plan.Share> shares =
-        Stream.concat(before.stream(), decision.plan().shares().stream())
-            .sorted(
+        all.sorted(
                 Comparator.comparing(Plan.Share::site).thenComparingLong(Plan.Share::startMillis))
             .toList();
     Deque<Plan.Share> joined = new ArrayDeque<>();
@@ -106,6 +139,7 @@ public final class Courses {
 
   /** Forgets all other jobs. */
   void retain(Set<Job> jobs) {
+    refusedNanos.keySet().retainAll(jobs);
     courses.keySet().retainAll(jobs);
     decisions.keySet().removeIf(job -> !jobs.contains(job));
   }

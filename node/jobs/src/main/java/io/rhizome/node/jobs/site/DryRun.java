@@ -9,7 +9,6 @@ import io.rhizome.node.jobs.JobStatus;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.Outlook;
 import io.rhizome.node.jobs.plan.Plan;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -17,10 +16,6 @@ import java.util.function.Supplier;
 
 /** A submission that only counts its items, measures a few, and estimates the job. */
 final class DryRun implements Jobs.Upload {
-  /** Three, because the first run of a model is often slow, and the median ignores it. */
-  private static final int SAMPLES = 3;
-
-  private static final int MAX_SAMPLE_BYTES = 8 << 20;
   private static final long QUOTES_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long PAUSE_MILLIS = 50;
 
@@ -28,7 +23,7 @@ final class DryRun implements Jobs.Upload {
   private final SiteJobs.Limits limits;
   private final JobSpec spec;
   private final Supplier<List<Plan.Share>> booked;
-  private final List<byte[]> samples = new ArrayList<>();
+  private final SampleItems samples = new SampleItems();
   private int items;
   private long bytes;
 
@@ -48,9 +43,7 @@ final class DryRun implements Jobs.Upload {
   @Override
   public void add(byte[] item) throws JobException {
     limits.require(item.length, items, bytes);
-    if (items == 0 || (items < SAMPLES && bytes + item.length <= MAX_SAMPLE_BYTES)) {
-      samples.add(item);
-    }
+    samples.add(item);
     items++;
     bytes += item.length;
   }
@@ -63,7 +56,7 @@ final class DryRun implements Jobs.Upload {
     Job job = new Job(spec, items, context.clock().millis());
     List<Market.Quote> quotes;
     try {
-      context.market().measure(job, samples);
+      context.market().measure(job, samples.draw(), Math.max(1, bytes / items));
       quotes = awaitQuotes();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -73,11 +66,12 @@ final class DryRun implements Jobs.Upload {
         new Course.Facts(
             context.clock().millis(),
             context.clock().nanos(),
-            Tally.ofNew(job),
+            Tally.ofNew(job, bytes),
             Bill.NONE,
             quotes,
-            booked.get());
-    Outlook outlook = new Course(context.market(), job, bytes).decide(facts).outlook();
+            booked.get(),
+            false);
+    Outlook outlook = new Course(context.market(), job).decide(facts).outlook();
     return new JobStatus(job, JobStatus.State.DRY_RUN, 0, 0, 0, 0, List.of(), Bill.NONE, outlook);
   }
 

@@ -10,30 +10,44 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Runs the site's jobs on this node. Each of a few threads claims a slice and runs it (see {@link
- * SliceRun}). If the store becomes unavailable, the threads stop working and other nodes claim
- * their slices.
+ * SliceRun}). If all are busy, one more looks for jobs with other workers. If the store becomes
+ * unavailable, the threads stop working and other nodes claim their slices.
  */
 public final class JobRunner implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(JobRunner.class);
-  private static final int THREADS = 2;
+
+  /** Enough for eight pools of workers at a time. */
+  private static final int MAX_THREADS = 8 * ClaimQueue.SLICES_PER_POOL;
+
   private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(20);
   private static final Duration IDLE_PAUSE = Duration.ofMillis(500);
   private static final Duration END_LIMIT = Duration.ofSeconds(5);
 
   private final JobContext context;
   private final ItemRunner items;
-  private final ItemMemory memory = new ItemMemory();
+  private final ItemMemory nodeMemory = new ItemMemory();
+
+  /** Each pool has its own budget, because a stuck engine keeps that of its items. */
+  private final Map<Set<String>, ItemMemory> memories = new ConcurrentHashMap<>();
+
   private final ItemFaults faults = new ItemFaults();
   private final ClaimQueue claims;
   private final List<JobLoop> loops = new ArrayList<>();
+
+  /** The number of {@link #loops} that run while the store is open. */
+  private final AtomicInteger threads = new AtomicInteger(ClaimQueue.SLICES_PER_POOL);
+
   private volatile boolean closed;
 
   /**
@@ -45,10 +59,17 @@ public final class JobRunner implements AutoCloseable {
     this.context = context;
     this.items = items;
     StartConditions room = job -> context.journal().room().objection();
-    this.claims = new ClaimQueue(context.self(), context.open(), room.and(conditions), LEASE_NANOS);
-    for (int i = 0; i < THREADS; i++) {
+    this.claims =
+        new ClaimQueue(
+            context.self(), context.open(), room.and(conditions), context.market(), LEASE_NANOS);
+    for (int i = 0; i < MAX_THREADS; i++) {
+      int index = i;
       loops.add(
-          new JobLoop("jobs-" + i, IDLE_PAUSE, this::work, () -> !context.stores().isClosed()));
+          new JobLoop(
+              "jobs-" + i,
+              IDLE_PAUSE,
+              this::work,
+              () -> index < threads.get() && !context.stores().isClosed()));
     }
   }
 
@@ -58,7 +79,7 @@ public final class JobRunner implements AutoCloseable {
 
   /** Looks for work at once. Thread-safe. */
   public void wake() {
-    loops.forEach(JobLoop::wake);
+    loops.subList(0, threads.get()).forEach(JobLoop::wake);
   }
 
   /** Returns why a job's items wait on this node. */
@@ -68,7 +89,7 @@ public final class JobRunner implements AutoCloseable {
 
   /** Returns whether this node runs a slice now. */
   boolean isBusy() {
-    return claims.isBusy();
+    return claims.running() > 0;
   }
 
   /** Runs slices until none is free. After an interruption, another node claims the slice. */
@@ -91,11 +112,12 @@ public final class JobRunner implements AutoCloseable {
     }
     ClaimQueue.Claim claim = claimed.get();
     JobId job = claim.slice().job();
+    addThreadIfAllAreBusy();
+    ItemMemory memory = memories.computeIfAbsent(claim.pool(), first -> nodeMemory.newPool());
     SliceRun run = new SliceRun(context, items, memory, faults, store, claim);
     try {
       run.run()
-          .ifPresentOrElse(
-              why -> claims.onLater(job, why, System.nanoTime()), () -> claims.onDone(job));
+          .ifPresentOrElse(why -> postpone(claim.entry().job(), why), () -> claims.onDone(job));
     } catch (JobException | IOException | RuntimeException e) {
       if (context.journal().entry(job).isEmpty()) {
         log.debug("jobs: job {} was deleted while its items ran", job);
@@ -103,7 +125,7 @@ public final class JobRunner implements AutoCloseable {
       }
       // Release the slice, because another node may succeed.
       if (run.release()) {
-        claims.onLater(job, String.valueOf(e.getMessage()), System.nanoTime());
+        postpone(claim.entry().job(), String.valueOf(e.getMessage()));
       }
       throw e;
     } finally {
@@ -112,10 +134,25 @@ public final class JobRunner implements AutoCloseable {
     return true;
   }
 
+  private void addThreadIfAllAreBusy() {
+    int count = threads.get();
+    if (count < MAX_THREADS
+        && claims.running() >= count
+        && threads.compareAndSet(count, count + 1)) {
+      loops.get(count).wake();
+    }
+  }
+
+  private void postpone(Job job, String why) {
+    claims.onLater(job.id(), why, System.nanoTime());
+    context.courses().onRefusal(job);
+  }
+
   /** Drops the state of all other jobs. */
   void retain(Set<JobId> jobs) {
     claims.retain(jobs);
-    memory.retain(jobs);
+    nodeMemory.retain(jobs);
+    memories.keySet().removeIf(pool -> !claims.runsOn(pool));
   }
 
   @Override

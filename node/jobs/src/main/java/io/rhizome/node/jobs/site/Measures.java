@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Estimates the run time and the result size of a job's items at each site, from the best evidence:
+ * Estimates the run time and the result size of a job's remaining items at each site, from the best
+ * evidence:
  *
  * <ol>
  *   <li>the job's own items at that site;
@@ -19,9 +20,9 @@ import java.util.Optional;
  *   <li>all requests for the model.
  * </ol>
  *
- * @param itemBytes the mean size of the job's items
+ * <p>A sample is scaled from the size of its items to that of the remaining ones.
  */
-record Measures(Bill bill, List<Quote> quotes, long itemBytes) {
+record Measures(Bill bill, List<Quote> quotes, Tally tally) {
   /** Stands in while nothing is known. It only ranks the sites for the job's first slice. */
   private static final double GUESSED_SECONDS = 1;
 
@@ -40,8 +41,10 @@ record Measures(Bill bill, List<Quote> quotes, long itemBytes) {
     return used.items() > 0 && used.runNanos() > 0
         ? Optional.of(
             new Sample(
-                used.runSeconds() / used.items(), itemBytes, used.resultBytes() / used.items()))
-        : Optional.of(quote.ofJobs()).filter(sample -> sample.resembles(itemBytes));
+                used.runSeconds() / used.items(),
+                tally.meanDoneBytes(quote.site()),
+                used.resultBytes() / used.items()))
+        : Optional.of(quote.ofJobs()).filter(sample -> sample.resembles(tally.meanLeftBytes()));
   }
 
   /** Returns the site with a sample that has run most of the job. */
@@ -55,7 +58,7 @@ record Measures(Bill bill, List<Quote> quotes, long itemBytes) {
     Quote measured = sampleAt(quote).isPresent() ? quote : reference().orElse(null);
     if (measured != null) {
       boolean comparable = quote.meanRunSeconds() > 0 && measured.meanRunSeconds() > 0;
-      return sampleAt(measured).orElseThrow().runSeconds()
+      return sampleAt(measured).orElseThrow().scaledTo(tally.meanLeftBytes()).runSeconds()
           * (comparable ? quote.meanRunSeconds() / measured.meanRunSeconds() : 1);
     }
     return quote.meanRunSeconds() > 0
@@ -67,8 +70,20 @@ record Measures(Bill bill, List<Quote> quotes, long itemBytes) {
             .orElse(GUESSED_SECONDS);
   }
 
+  /**
+   * Returns the share of the estimated rate that holds if smaller items are no faster than the
+   * measured ones, as with short prompts that get long answers.
+   */
+  double provenShare(Quote quote) {
+    return sampleAt(quote)
+        .or(() -> reference().flatMap(this::sampleAt))
+        .map(sample -> Math.min(1, (double) tally.meanLeftBytes() / sample.itemBytes()))
+        .orElse(1.0);
+  }
+
   /** Returns the bytes that cross a link for one item and its result. */
   long movedBytes() {
-    return itemBytes + reference().flatMap(this::sampleAt).map(Sample::resultBytes).orElse(0L);
+    return tally.meanLeftBytes()
+        + reference().flatMap(this::sampleAt).map(Sample::resultBytes).orElse(0L);
   }
 }

@@ -114,6 +114,12 @@ record OffloadPlan(Optional<String> elsewhere, SortedMap<String, Integer> shares
     return new Run(from, end);
   }
 
+  /** Returns one unclaimed slice, if possible of the job's sample. */
+  static Run nextSample(JournalEntry items, List<SliceState> states) {
+    List<Integer> sample = SampleSlices.open(items, states);
+    return sample.isEmpty() ? next(items, states, 1) : new Run(sample.get(0), sample.get(0) + 1);
+  }
+
   static boolean isOpen(SliceState state) {
     return state.phase() == SliceState.Phase.OPEN;
   }

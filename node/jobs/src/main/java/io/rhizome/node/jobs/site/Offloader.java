@@ -264,7 +264,7 @@ public final class Offloader implements StartConditions, AutoCloseable {
       JobStore store, OpenJobs.Open each, List<OtherSites.Offer> offers, List<SliceState> states)
       throws JobException {
     Job job = each.job();
-    Tally tally = Tally.of(job, states, site);
+    Tally tally = Tally.of(each.items(), states, site);
     if (Course.isPlanned(context.market(), job.spec())) {
       Optional<List<Market.Quote>> quotes =
           context.market().quotes(job.spec()).map(this::withShunned);
@@ -400,12 +400,15 @@ public final class Offloader implements StartConditions, AutoCloseable {
     return sites.reaches(part.to().site()) ? at : at + ", to which there is no link now";
   }
 
-  /** Claims the last range of unclaimed slices for another site and sends it there. */
+  /** Claims a range of unclaimed slices for another site and sends it there. */
   private void handOver(
       JobStore store, JournalEntry items, List<SliceState> states, String other, int most)
       throws JobException {
     Job job = items.job();
-    OffloadPlan.Run run = OffloadPlan.next(items, states, most);
+    OffloadPlan.Run run =
+        most == 1 && Course.steers(context.market(), job.spec())
+            ? OffloadPlan.nextSample(items, states)
+            : OffloadPlan.next(items, states, most);
     if (run.from() == run.end()) {
       return;
     }

@@ -3,8 +3,8 @@ package io.rhizome.node.jobs.site;
 
 /**
  * Observes the rate at which one site returns a job's results, which live requests, other jobs and
- * the link all lower. The time until the first result does not count, and old observations fade.
- * Time is passed in. Not thread-safe.
+ * the link all lower. It counts the bytes of the items, because their sizes differ. The time until
+ * the first result does not count, and old observations fade. Time is passed in. Not thread-safe.
  */
 final class Pace {
   /** The expected rate weighs as much as an observation of this length. */
@@ -25,10 +25,10 @@ final class Pace {
   }
 
   private Phase phase = Phase.IDLE;
-  private int done;
+  private long doneBytes;
   private long progressNanos;
   private long countedNanos;
-  private double items;
+  private double bytes;
   private double seconds;
   private boolean stalled;
   private long stalledNanos;
@@ -36,19 +36,19 @@ final class Pace {
   /**
    * Takes an observation.
    *
-   * @param nowDone the items for which the site has returned results
+   * @param nowDoneBytes the size of the items for which the site has returned results
    * @param hasWork whether it has items now
    * @param usualSeconds the longest pause between results that is no sign of slowness
    */
-  void observe(long nowNanos, int nowDone, boolean hasWork, double usualSeconds) {
-    int more = Math.max(0, nowDone - done);
-    done = nowDone;
+  void observe(long nowNanos, long nowDoneBytes, boolean hasWork, double usualSeconds) {
+    long more = Math.max(0, nowDoneBytes - doneBytes);
+    doneBytes = nowDoneBytes;
     stalled &= more == 0;
     double elapsed = (nowNanos - countedNanos) / NANOS_PER_SECOND;
     boolean overdue = phase != Phase.IDLE && elapsed > PAUSE_SECONDS + usualSeconds;
     if (overdue || (phase == Phase.RUNNING && more > 0)) {
       double kept = Math.exp(-elapsed / FADE_SECONDS);
-      items = items * kept + more;
+      bytes = bytes * kept + more;
       seconds = seconds * kept + elapsed;
       countedNanos = nowNanos;
     }
@@ -77,8 +77,9 @@ final class Pace {
     return stalled && (nowNanos - stalledNanos) / NANOS_PER_SECOND < STALL_SECONDS;
   }
 
-  double itemsPerSecond(double expected) {
-    return (items + expected * EXPECTATION_SECONDS) / (seconds + EXPECTATION_SECONDS);
+  /** Returns the rate for items of the given size. */
+  double itemsPerSecond(double expected, long itemBytes) {
+    return (bytes / itemBytes + expected * EXPECTATION_SECONDS) / (seconds + EXPECTATION_SECONDS);
   }
 
   /** Returns the time for which the site has had items and returned no result. */

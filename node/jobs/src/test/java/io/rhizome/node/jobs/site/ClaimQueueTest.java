@@ -47,6 +47,7 @@ final class ClaimQueueTest {
         "a",
         new OpenJobs(journal),
         job -> held.contains(job.id()) ? Optional.of(WHY) : Optional.empty(),
+        Market.NONE,
         TimeUnit.SECONDS.toNanos(20));
   }
 
@@ -99,6 +100,20 @@ final class ClaimQueueTest {
   }
 
   @Test
+  void aJobQueuesBehindOneOnTheSameWorkersAndFollowsWithoutAPause() throws Exception {
+    Job first = job("a", 5, 2 * 16);
+    assertThat(next()).contains(first.slice(0));
+    ClaimQueue.Claim second = claims.next(nanos, store).orElseThrow();
+    Job later = job("b", 0, 1);
+
+    assertThat(next()).isEmpty();
+    assertThat(claims.waiting(later)).containsExactly("other jobs use the workers of its model");
+    assertThat(store.change(second.slice(), SliceChange.finish(second.state(), 0))).isPresent();
+    claims.onEnd(second.slice());
+    assertThat(atOnce()).contains(later.slice(0));
+  }
+
+  @Test
   void claimsNothingUntilTheStartConditionsHold() throws Exception {
     Job urgent = job("a", 5, 1);
     Job other = job("b", 0, 1);
@@ -125,6 +140,7 @@ final class ClaimQueueTest {
     assertThat(store.slices(job).get(0).phase()).isEqualTo(SliceState.Phase.CLAIMED);
     held.clear();
     assertThat(next()).contains(job.slice(1));
+    claims.onEnd(job.slice(0));
     assertThat(atOnce()).contains(job.slice(2));
   }
 

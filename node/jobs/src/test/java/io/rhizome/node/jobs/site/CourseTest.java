@@ -52,7 +52,7 @@ class CourseTest {
     offer("home", 1, 10);
     offer("cloud", 0.1, 20);
     job = job(1, 0);
-    course = new Course(market, job, 1);
+    course = new Course(market, job);
   }
 
   private void offer(String site, double price, int workers) {
@@ -74,7 +74,7 @@ class CourseTest {
 
   private void submit(int items, int withinSeconds) {
     job = job(items, withinSeconds);
-    course = new Course(market, job, (long) items * ITEM_BYTES);
+    course = new Course(market, job);
     open = items;
   }
 
@@ -87,7 +87,18 @@ class CourseTest {
     busy.forEach(
         (site, items) ->
             parts.put(site, items > 30 * speeds.getOrDefault(site, 0) ? 2 : Math.min(1, items)));
-    Tally tally = new Tally(open, Map.copyOf(busy), Map.copyOf(done), parts);
+    Map<String, Long> doneBytes = new TreeMap<>();
+    done.forEach((site, items) -> doneBytes.put(site, (long) items * ITEM_BYTES));
+    long leftBytes = (long) (job.items() - bill.total().items()) * ITEM_BYTES;
+    Tally tally =
+        new Tally(
+            open,
+            Map.copyOf(busy),
+            Map.copyOf(done),
+            parts,
+            doneBytes,
+            leftBytes,
+            open < job.items());
     return course.decide(
         new Course.Facts(
             now(),
@@ -95,7 +106,8 @@ class CourseTest {
             tally,
             bill,
             market.quotes(job.spec()).orElseThrow(),
-            booked));
+            booked,
+            false));
   }
 
   /** Lets a second pass. */
@@ -186,11 +198,13 @@ class CourseTest {
         new Tariff(new TreeMap<>(Map.of(LocalTime.MIDNIGHT, 3_600.0, LocalTime.of(12, 10), 36.0))));
     submit(2_000, 900);
 
+    assertThat(decide().waiting()).as("the items of another job prove nothing").contains("sample");
+    step();
     assertThat(decide().waiting()).contains("starts at 2026-06-01T12:10:00Z");
     runUntil(600);
-    assertThat(done).isEmpty();
+    assertThat(bill.total().items()).as("the sample").isEqualTo(1);
     assertDoneWithin(900);
-    assertThat(bill.total().cost()).isCloseTo(20, within(1e-6));
+    assertThat(bill.total().cost()).isCloseTo(1 + 1_999 * 0.01, within(1e-6));
   }
 
   @Test
@@ -303,6 +317,29 @@ class CourseTest {
   }
 
   @Test
+  void usesABookedSiteThatIsReallyIdle() {
+    booked = List.of(new Plan.Share("cloud", 10_000, now(), now() + 500_000, 0));
+    submit(500, 900);
+
+    assertDoneWithin(40);
+    assertThat(done).containsOnlyKeys("cloud");
+  }
+
+  @Test
+  void aLateJobWaitsNeitherForABookingNorForAPrice() {
+    market.remove("cloud");
+    market.tariffs.put(
+        "home",
+        new Tariff(new TreeMap<>(Map.of(LocalTime.MIDNIGHT, 3_600.0, LocalTime.of(12, 10), 36.0))));
+    booked = List.of(new Plan.Share("home", 9_000, now(), now() + 900_000, 0));
+    submit(64, 120);
+
+    assertThat(decide().outlook().late()).isTrue();
+    assertThat(decide().waiting()).isEmpty();
+    assertDoneWithin(7);
+  }
+
+  @Test
   void waitsForNoPriceIfTheClockHasGoneBack() {
     market.tariffs.put(
         "cloud",
@@ -317,7 +354,8 @@ class CourseTest {
   void aCapBindsBeforeThePrice() {
     market.change(
         "cloud",
-        old -> new Quote("cloud", old.standing(), "", 20, MEASURED, 0, 0, 0, 300 * ITEM_BYTES, 0));
+        old ->
+            new Quote("cloud", old.standing(), "", 20, 20, MEASURED, 0, 0, 0, 300 * ITEM_BYTES, 0));
     submit(1_000, 0);
 
     assertThat(decide().plan().at("cloud").items()).isEqualTo(300);

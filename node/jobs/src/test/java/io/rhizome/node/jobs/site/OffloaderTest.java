@@ -29,15 +29,24 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A site, {@code north}, whose one node gets help from {@code south}, which has one too. */
 final class OffloaderTest {
@@ -327,9 +336,13 @@ final class OffloaderTest {
   }
 
   private void submit(JobSpec spec) throws JobException {
+    submit(spec, IntStream.range(0, ITEMS).mapToObj(i -> text(Integer.toString(i))).toList());
+  }
+
+  private void submit(JobSpec spec, List<byte[]> items) throws JobException {
     try (Jobs.Upload upload = north.jobs.upload(spec, 0)) {
-      for (int i = 0; i < ITEMS; i++) {
-        upload.add(text(Integer.toString(i)));
+      for (byte[] item : items) {
+        upload.add(item);
       }
       var unused = upload.accept();
     }
@@ -380,6 +393,104 @@ final class OffloaderTest {
     assertThat(status().reruns()).isZero();
     assertAllFromSouth();
     assertThat(southStore.jobs()).hasSize(1);
+  }
+
+  @Test
+  void theSampleThatAnotherSiteRunsComesFromAllPartsOfTheJob() throws Exception {
+    TestMarket market = declarePrices();
+    market.offer("north", 1, 1, Market.Sample.NONE, 0);
+    market.offer("south", 0.01, 10, Market.Sample.NONE, 0);
+    submit(
+        cheapest(Optional.empty()),
+        IntStream.range(0, ITEMS).mapToObj(i -> new byte[i == 40 ? 999 : 1]).toList());
+
+    offloader.once();
+
+    assertThat(part().items()).isEqualTo(16);
+    assertThat(northStore.slices(status().job()).get(2)).matches(Offload::isOffloaded);
+  }
+
+  /** A model whose answer depends on the job's model and on every byte of the item. */
+  private static byte[] answer(JobSpec spec, byte[] item) {
+    return text(spec.model() + Arrays.toString(item));
+  }
+
+  /** Answers out of order. Some items fail or must wait at their first attempt. */
+  private static ItemRunner unreliable(Set<String> answered) {
+    Set<String> tried = ConcurrentHashMap.newKeySet();
+    return (job, item, tries) ->
+        CompletableFuture.supplyAsync(
+            () -> {
+              byte[] answer = answer(job.spec(), item);
+              if (item[0] % 8 == 0 && tried.add(read(answer))) {
+                return item[0] == 0 ? new ItemRunner.Failed("once") : new ItemRunner.Later("busy");
+              }
+              answered.add(job.spec().model());
+              return new Answered(answer);
+            });
+  }
+
+  @ParameterizedTest(name = "seed {0}")
+  @ValueSource(longs = {1, 2})
+  void eachItemGetsItsOwnAnswerAcrossSlicesRetriesAndParts(long seed) throws Exception {
+    end();
+    Set<String> inNorth = ConcurrentHashMap.newKeySet();
+    Set<String> inSouth = ConcurrentHashMap.newKeySet();
+    north = new TestNode("n", directory.resolve("n"), northStore, northNodes, unreliable(inNorth));
+    south =
+        new TestNode(
+            "s", directory.resolve("s"), southStore, new TestNode.Nodes(), unreliable(inSouth));
+    offloader = offloader();
+    north.conditions = offloader;
+    offers.add(0, new OtherSites.Offer("", 1, 0, 1));
+    Random random = new Random(seed);
+    Map<JobSpec, List<byte[]>> jobs = new LinkedHashMap<>();
+    for (int count : List.of(1, 50, 700, 900)) {
+      JobSpec spec =
+          new JobSpec(new JobId("job-" + count), "lab", "m" + count % 3, 0, 0, SPEC.expires());
+      List<byte[]> items = randomItems(random, count + random.nextInt(16));
+      jobs.put(spec, items);
+      submit(spec, items);
+    }
+    others.page = 1 + random.nextInt(40);
+    others.pages = random.nextInt(5);
+    offloader.once();
+    north.runner.start();
+    south.runner.start();
+
+    await().until(this::retryUntilNothingFails);
+
+    assertThat(inNorth).hasSize(3);
+    assertThat(inSouth).hasSize(2);
+    for (var job : jobs.entrySet()) {
+      for (int i = 0; i < job.getValue().size(); i++) {
+        byte[] direct = answer(job.getKey(), job.getValue().get(i));
+        assertThat(north.jobs.results(job.getKey().id(), i, 1))
+            .containsExactly(new ItemResult(i, ItemResult.Kind.ANSWER, direct));
+      }
+    }
+  }
+
+  /** A few of the items have answers that are too large to be stored inline. */
+  private static List<byte[]> randomItems(Random random, int count) {
+    List<byte[]> items = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      byte[] item = new byte[random.nextInt(100) == 0 ? LARGE / 2 : 1 + random.nextInt(200)];
+      random.nextBytes(item);
+      items.add(item);
+    }
+    return items;
+  }
+
+  private boolean retryUntilNothingFails() throws JobException, IOException {
+    offloader.once();
+    List<JobStatus> all = north.jobs.list();
+    for (JobStatus status : all) {
+      if (status.state() == State.DONE && status.failed() > 0) {
+        var unused = north.jobs.retry(status.job().id());
+      }
+    }
+    return all.stream().allMatch(status -> status.state() == State.DONE && status.failed() == 0);
   }
 
   @Test

@@ -59,12 +59,16 @@ final class SliceRunTest {
   }
 
   private static Job submit(TestNode node, int items) throws JobException {
-    try (Jobs.Upload upload = node.jobs.upload(SPEC, 0)) {
+    return submit(node, SPEC, items);
+  }
+
+  private static Job submit(TestNode node, JobSpec spec, int items) throws JobException {
+    try (Jobs.Upload upload = node.jobs.upload(spec, 0)) {
       for (int i = 0; i < items; i++) {
         upload.add(new byte[] {(byte) i});
       }
       Job job = upload.accept().job();
-      node.awaitStored(SPEC.id());
+      node.awaitStored(spec.id());
       return job;
     }
   }
@@ -95,6 +99,26 @@ final class SliceRunTest {
     }
 
     assertThat(awaitDone(one).done()).isEqualTo(4);
+  }
+
+  @Test
+  void stuckEnginesKeepNeitherThreadsNorMemoryFromAnotherModel() throws Exception {
+    TestNode one =
+        node(
+            "a",
+            new MemoryJobStore("a"),
+            (job, item, tries) ->
+                job.spec().equals(SPEC) ? echo(job, item, tries) : new CompletableFuture<>());
+    one.runner.start();
+    for (String model : List.of("stuck-1", "stuck-2")) {
+      JobSpec urgent = new JobSpec(new JobId(model), "lab", model, 0, 5, SPEC.expires());
+      submit(one, urgent, 100);
+      await().until(() -> one.jobs.status(urgent.id()).running() == 32);
+    }
+
+    submit(one, 100);
+
+    assertThat(awaitDone(one).failed()).isZero();
   }
 
   @Test

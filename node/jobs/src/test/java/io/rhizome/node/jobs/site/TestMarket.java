@@ -15,6 +15,7 @@ final class TestMarket implements Market {
   static final double BYTE_PRICE = 1e-6;
 
   final Map<String, Tariff> tariffs = new TreeMap<>();
+  boolean hasPrices = true;
   private final Map<String, Quote> quotes = new LinkedHashMap<>();
   private final String home;
 
@@ -33,6 +34,7 @@ final class TestMarket implements Market {
             site,
             standing,
             "",
+            workers,
             workers,
             sample,
             0,
@@ -62,7 +64,7 @@ final class TestMarket implements Market {
 
   @Override
   public boolean hasPrices() {
-    return true;
+    return hasPrices;
   }
 
   @Override

@@ -18,6 +18,12 @@ public interface StreamReply {
   /** The header that names the weights of the engine that streams, if they are known. */
   String WEIGHTS = "rhizome-weights";
 
+  /**
+   * The header with the microseconds from giving a request of the class batch to a loaded engine
+   * until its answer began. Without streaming, that is the run time. Omitted before 0.5.
+   */
+  String ENGINE_MICROS = "rhizome-engine-micros";
+
   /** The start of the error for an engine that hangs. Errors cross nodes as text only. */
   String SILENT_ENGINE = "the engine sent nothing for ";
 
