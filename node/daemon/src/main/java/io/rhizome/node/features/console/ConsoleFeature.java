@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.runtime.ClockReading;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.keys.MeshAuthority;
@@ -38,7 +39,7 @@ public final class ConsoleFeature extends ConsoleServiceGrpc.ConsoleServiceImplB
   public ConsoleFeature(FeatureContext node, IntSupplier httpPort) {
     this.node = node;
     this.httpPort = httpPort;
-    signIns = new WaitingSignIns(node.runtime()::nanos);
+    signIns = new WaitingSignIns(() -> ClockReading.of(node.runtime()));
     node.proofs().acceptDelegations(this::mesh, this::nowMillis);
   }
 

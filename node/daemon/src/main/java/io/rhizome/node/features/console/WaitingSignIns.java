@@ -2,11 +2,12 @@
 package io.rhizome.node.features.console;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.node.base.runtime.ClockReading;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * The encrypted sign-ins whose links no browser has opened yet. Each is handed out once, so a link
@@ -19,13 +20,13 @@ public final class WaitingSignIns {
   /** A further sign-in displaces the oldest. */
   static final int MAX_WAITING = 32;
 
-  private final LongSupplier nanoClock;
+  private final Supplier<ClockReading> clock;
   private final Map<ByteString, Waiting> byId = new LinkedHashMap<>();
 
-  private record Waiting(ByteString sealed, long sinceNanos) {}
+  private record Waiting(ByteString sealed, ClockReading offered) {}
 
-  public WaitingSignIns(LongSupplier nanoClock) {
-    this.nanoClock = nanoClock;
+  public WaitingSignIns(Supplier<ClockReading> clock) {
+    this.clock = clock;
   }
 
   synchronized void offer(ByteString id, ByteString sealed) {
@@ -33,7 +34,7 @@ public final class WaitingSignIns {
     if (byId.size() == MAX_WAITING) {
       byId.remove(byId.keySet().iterator().next());
     }
-    byId.put(id, new Waiting(sealed, nanoClock.getAsLong()));
+    byId.put(id, new Waiting(sealed, clock.get()));
   }
 
   synchronized Optional<ByteString> take(ByteString id) {
@@ -42,7 +43,7 @@ public final class WaitingSignIns {
   }
 
   private void dropOverdue() {
-    long now = nanoClock.getAsLong();
-    byId.values().removeIf(waiting -> now - waiting.sinceNanos() > KEPT.toNanos());
+    ClockReading now = clock.get();
+    byId.values().removeIf(waiting -> now.since(waiting.offered()).compareTo(KEPT) > 0);
   }
 }

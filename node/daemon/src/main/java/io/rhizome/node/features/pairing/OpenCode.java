@@ -4,13 +4,13 @@ package io.rhizome.node.features.pairing;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.PairingPurpose;
 import io.rhizome.mesh.v1.PairingRefusal;
+import io.rhizome.node.base.runtime.ClockReading;
 import io.rhizome.v1.CodeInfo;
 import io.rhizome.v1.CodeInfo.State;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,9 +26,6 @@ final class OpenCode {
   /** Bounds the computing and the memory that strangers can cause with one code. */
   static final int MAX_ATTEMPTS = 16;
 
-  /** Both clocks of the node. Only the wall clock goes on while the machine sleeps. */
-  record Time(long nanos, long wallMillis) {}
-
   /** A TLS key, and what it wants. */
   record Caller(NodeId key, PairingPurpose purpose) {}
 
@@ -37,7 +34,7 @@ final class OpenCode {
 
   final PairingCode code;
   final PairingOffer offer;
-  private final Time created;
+  private final ClockReading created;
   private final Map<NodeId, Attempt> attempts = new HashMap<>();
   private int begun;
   private State state = State.OPEN;
@@ -49,14 +46,14 @@ final class OpenCode {
 
   private boolean guessConfirmed;
 
-  OpenCode(PairingCode code, PairingOffer offer, Time created) {
+  OpenCode(PairingCode code, PairingOffer offer, ClockReading created) {
     this.code = code;
     this.offer = offer;
     this.created = created;
   }
 
   /** Counts a caller's attempt, unless it is refused. */
-  synchronized PairingRefusal begin(Caller caller, Time now) {
+  synchronized PairingRefusal begin(Caller caller, ClockReading now) {
     PairingRefusal refusal = refusal(caller.key(), now);
     if (refusal != PairingRefusal.NOT_REFUSED) {
       return refusal;
@@ -78,7 +75,7 @@ final class OpenCode {
   }
 
   /** Gives the one guess to a caller that has begun. Then call {@link #onGuess}. */
-  synchronized Optional<Attempt> takeGuess(NodeId key, Time now) {
+  synchronized Optional<Attempt> takeGuess(NodeId key, ClockReading now) {
     Attempt attempt = attempts.remove(key);
     if (attempt == null
         || refusal(key, now) != PairingRefusal.NOT_REFUSED
@@ -90,7 +87,7 @@ final class OpenCode {
   }
 
   /** Says why the code is not for that key, if it is not. */
-  synchronized PairingRefusal refusal(NodeId key, Time now) {
+  synchronized PairingRefusal refusal(NodeId key, ClockReading now) {
     boolean hasTime = secondsLeft(now) > 0;
     if (state == State.SPOILED) {
       return PairingRefusal.CODE_SPOILED;
@@ -122,18 +119,15 @@ final class OpenCode {
     machine = name;
   }
 
-  /** Takes the clock that has advanced further, so that no clock can prolong or revive a code. */
-  private int secondsLeft(Time now) {
-    long ageSeconds =
-        Math.max(
-            TimeUnit.NANOSECONDS.toSeconds(now.nanos() - created.nanos()),
-            TimeUnit.MILLISECONDS.toSeconds(now.wallMillis() - created.wallMillis()));
+  /** A clock that goes back does not revive a code. */
+  private int secondsLeft(ClockReading now) {
+    long ageSeconds = now.since(created).toSeconds();
     timeIsUp |= ageSeconds >= LIFETIME.toSeconds();
     return timeIsUp ? 0 : (int) (LIFETIME.toSeconds() - ageSeconds);
   }
 
   /** Describes the code, without its secret. */
-  synchronized CodeInfo describe(Time now) {
+  synchronized CodeInfo describe(ClockReading now) {
     int left = secondsLeft(now);
     return CodeInfo.newBuilder()
         .setId(code.id())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pairing;
 
+import io.rhizome.node.base.runtime.ClockReading;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -20,8 +21,8 @@ final class PairingCodes {
     this.runtime = runtime;
   }
 
-  OpenCode.Time now() {
-    return new OpenCode.Time(runtime.nanos(), runtime.wallMillis());
+  ClockReading now() {
+    return ClockReading.of(runtime);
   }
 
   synchronized OpenCode create(PairingOffer offer) {

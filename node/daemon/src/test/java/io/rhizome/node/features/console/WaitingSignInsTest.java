@@ -4,6 +4,7 @@ package io.rhizome.node.features.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.node.base.runtime.ClockReading;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -11,7 +12,9 @@ final class WaitingSignInsTest {
   private static final ByteString SEALED = ByteString.copyFromUtf8("sealed");
 
   private final AtomicLong nanos = new AtomicLong();
-  private final WaitingSignIns signIns = new WaitingSignIns(nanos::get);
+  private final AtomicLong wallMillis = new AtomicLong();
+  private final WaitingSignIns signIns =
+      new WaitingSignIns(() -> new ClockReading(nanos.get(), wallMillis.get()));
 
   private static ByteString id(int number) {
     return ByteString.copyFromUtf8("id" + number);
@@ -45,5 +48,13 @@ final class WaitingSignInsTest {
 
     assertThat(signIns.take(id(0))).isEmpty();
     assertThat(signIns.take(id(1))).isPresent();
+  }
+
+  @Test
+  void countsTheTimeInWhichTheMachineSleeps() {
+    signIns.offer(id(1), SEALED);
+
+    wallMillis.set(WaitingSignIns.KEPT.toMillis() + 1);
+    assertThat(signIns.take(id(1))).isEmpty();
   }
 }

@@ -13,6 +13,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.base.runtime.ClockReading;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
@@ -254,7 +255,7 @@ final class RestFixture implements AutoCloseable {
                   routes -> new EngineEndpoints(routes).add(),
                   routes -> DriftEndpoints.add(routes, new DriftServiceGrpc.AsyncService() {}),
                   new ConsoleEndpoints(
-                          new WaitingSignIns(() -> 0),
+                          new WaitingSignIns(() -> new ClockReading(0, 0)),
                           () -> "mesh",
                           policy.store(),
                           none::membership,
