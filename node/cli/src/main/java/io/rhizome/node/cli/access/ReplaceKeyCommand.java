@@ -28,6 +28,7 @@ import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.store.DurableFiles;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.PolicyStatusRequest;
@@ -37,7 +38,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -102,7 +102,10 @@ public final class ReplaceKeyCommand implements Callable<Integer> {
         file.save(known.withSuccessor(old.nodeId(), next.publicKey()));
       }
       resetToFollower(policy, voters);
-      Files.move(nextFile, keyFile, StandardCopyOption.ATOMIC_MOVE);
+      if (seal.hasKey()) {
+        NodeSealing.saveNodeId(dir, next.nodeId());
+      }
+      DurableFiles.forceAndRename(nextFile, keyFile);
       CommittedLine.print(
           EnrollmentKind.NODE.key(next.nodeId()),
           "replaces " + old.nodeId().shortName(),

@@ -135,7 +135,12 @@ public final class NodeSealing {
     for (Path log : logs(data)) {
       SealedLog.seal(log, cipher(seal, log));
     }
-    DurableFiles.replacePrivate(data.resolve(NODE_ID), identity.nodeId() + "\n");
+    saveNodeId(data, identity.nodeId());
+  }
+
+  /** Stores the id of a sealed node for {@link #nodeId}. */
+  public static void saveNodeId(Path data, NodeId id) throws IOException {
+    DurableFiles.replacePrivate(data.resolve(NODE_ID), id + "\n");
   }
 
   /**
