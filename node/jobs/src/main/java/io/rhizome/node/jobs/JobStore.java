@@ -32,6 +32,11 @@ public interface JobStore {
       return cancelled && !job.spec().source().site().isEmpty();
     }
 
+    /** Returns whether this entry has a cancellation that the other has neither seen nor undone. */
+    public boolean cancels(Entry other) {
+      return cancelled && !other.cancelled && other.round <= round;
+    }
+
     /** Returns a cancelled copy, or a resumed copy in the next round. */
     public Entry cancelled(boolean now) {
       return new Entry(job, now, now ? round : round + 1);
@@ -44,7 +49,15 @@ public interface JobStore {
    * @return false if the same job was added before
    * @throws JobException {@code CONFLICT} if a different job has the id
    */
-  boolean add(Job job) throws JobException;
+  default boolean add(Job job) throws JobException {
+    return add(Entry.of(job));
+  }
+
+  /**
+   * Like {@link #add(Job)}, for an entry of an earlier store. A job that exists is cancelled if the
+   * entry {@link Entry#cancels} it.
+   */
+  boolean add(Entry entry) throws JobException;
 
   /** Returns the job, if it exists. */
   Optional<Entry> job(JobId id) throws JobException;

@@ -102,14 +102,18 @@ final class IgniteJobStore implements JobStore {
   }
 
   @Override
-  public boolean add(Job job) throws JobException {
+  public boolean add(Entry entry) throws JobException {
+    Job job = entry.job();
     return callIgnite(
         "add job " + job.id(),
         () -> {
-          byte[] other = jobs.getAndPutIfAbsent(job.id().text(), JobCodec.encode(Entry.of(job)));
+          byte[] other = jobs.getAndPutIfAbsent(job.id().text(), JobCodec.encode(entry));
           if (other != null && !isSame(JobCodec.decode(other).job(), job)) {
             throw new JobException(
                 Code.CONFLICT, "id: another job is called " + job.id() + "; choose another");
+          }
+          if (other != null && entry.cancels(JobCodec.decode(other))) {
+            cancel(job, true);
           }
           return other == null;
         });

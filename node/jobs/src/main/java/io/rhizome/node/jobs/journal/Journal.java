@@ -43,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * jobs/ID          a job (see {@link JobFile})
  * answers/ID/SHA   a large response (see {@link AnswerFiles})
+ * cancelled/ID     the last cancellation or retry of a job (see {@link Cancellations})
  * uploads/         unfinished submissions (see {@link JobUploads})
  * coming/          jobs being received from peers
  * aside/           unreadable job files, retried at each start
@@ -63,6 +64,7 @@ public final class Journal {
 
   private final Path jobs;
   private final AnswerFiles answers;
+  private final Cancellations cancellations;
   private final JobUploads uploads;
   private final Path incoming;
   private final Path aside;
@@ -96,6 +98,7 @@ public final class Journal {
     DiskReserve reserve = DiskReserve.of(directory);
     this.jobs = directory.resolve("jobs");
     this.answers = new AnswerFiles(directory.resolve("answers"), maxBytes, reserve);
+    this.cancellations = new Cancellations(directory.resolve("cancelled"), warnings);
     this.uploads = new JobUploads(directory.resolve("uploads"));
     this.incoming = directory.resolve("coming");
     this.aside = directory.resolve("aside");
@@ -130,6 +133,7 @@ public final class Journal {
       journal.recoverFile(arrival);
     }
     unread.forEach(journal::recoverFile);
+    journal.cancellations.load(id -> journal.entry(id).isPresent());
     try {
       for (Path broken : children(journal.incoming)) {
         Files.delete(broken);
@@ -441,10 +445,15 @@ public final class Journal {
     return answers;
   }
 
+  public Cancellations cancellations() {
+    return cancellations;
+  }
+
   /** Deletes a job and its responses. */
   public void remove(JobId id) throws IOException {
     removeItems(id);
     answers.remove(id);
+    cancellations.remove(id);
   }
 
   /**

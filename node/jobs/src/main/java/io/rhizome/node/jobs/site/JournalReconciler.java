@@ -10,6 +10,7 @@ import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.JobTimer;
 import io.rhizome.node.jobs.Outlook;
 import io.rhizome.node.jobs.Site;
+import io.rhizome.node.jobs.journal.Cancellations;
 import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.jobs.journal.JournalEntry;
 import java.io.IOException;
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Reconciles this node's journal with the site's store, on its own thread. Fetches missed jobs and
  * large responses, adds jobs that only the journal has to the store, and removes expired jobs and
- * those that lost their id to a concurrent submission.
+ * those that lost their id to a concurrent submission. Copies cancellations in both directions.
  *
  * <p>A pass lists all jobs, so it runs only when membership changes and otherwise every few
  * seconds. Local cleanup works without the store, which is unavailable when the disk is full.
@@ -134,6 +135,7 @@ public final class JournalReconciler implements AutoCloseable {
         return;
       }
       expired.keySet().retainAll(stored.keySet());
+      stored.values().forEach(this::recordIfCancelled);
       Set<JobId> all = new HashSet<>(stored.keySet());
       context.journal().entries().forEach(entry -> all.add(entry.job().id()));
       context.journal().answers().clear(all, context.clock().nanos());
@@ -147,6 +149,19 @@ public final class JournalReconciler implements AutoCloseable {
         timer.schedule(CLOSED_PAUSE, this::onTimer);
       }
     }
+  }
+
+  /** Release 0.4 closed its store without journalling cancellations. */
+  private void recordIfCancelled(JobStatus status) {
+    Job job = status.job();
+    Cancellations cancellations = context.journal().cancellations();
+    if (status.state() == JobStatus.State.CANCELLED && isJournalled(job)) {
+      cancellations.record(cancellations.entryOf(job).cancelled(true));
+    }
+  }
+
+  private boolean isJournalled(Job job) {
+    return context.journal().entry(job.id()).filter(here -> here.job().equals(job)).isPresent();
   }
 
   private void onTimer() {
@@ -177,6 +192,7 @@ public final class JournalReconciler implements AutoCloseable {
     List<JobStore.Entry> entries = store.jobs();
     for (JobStore.Entry entry : entries) {
       known.put(entry.job().id(), entry.job());
+      reconcileCancellation(store, entry);
       if (entry.isUnwanted()) {
         unwanted.add(entry.job().id());
       }
@@ -219,6 +235,20 @@ public final class JournalReconciler implements AutoCloseable {
       context.stores().use();
     } else {
       context.stores().onIdle();
+    }
+  }
+
+  /** A node whose journal lacks a cancellation may have added the job to a new store. */
+  private void reconcileCancellation(JobStore store, JobStore.Entry stored) throws JobException {
+    if (!isJournalled(stored.job())) {
+      return;
+    }
+    JobStore.Entry recorded = context.journal().cancellations().entryOf(stored.job());
+    if (recorded.cancels(stored)) {
+      context.stores().use();
+      var unused = store.add(recorded);
+    } else {
+      context.journal().cancellations().record(stored);
     }
   }
 

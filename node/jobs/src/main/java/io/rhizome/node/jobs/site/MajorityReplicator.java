@@ -57,7 +57,7 @@ final class MajorityReplicator {
   boolean add(JobStore store, JournalEntry entry, Journal journal)
       throws JobException, IOException {
     replicateJob(store.site(), entry, journal);
-    return store.add(entry.job());
+    return store.add(journal.cancellations().entryOf(entry.job()));
   }
 
   /** Seals a job if necessary and replicates it with {@link #replicate}. */

@@ -164,7 +164,7 @@ public final class SiteJobs implements Jobs {
             () ->
                 here.map(JournalEntry::job)
                     .filter(job -> !context.clock().isPast(job))
-                    .map(JobStore.Entry::of));
+                    .map(context.journal().cancellations()::entryOf));
   }
 
   private JobStore.Entry require(JobStore store, JobId id) throws JobException {
@@ -267,7 +267,7 @@ public final class SiteJobs implements Jobs {
     SortedMap<JobId, JobStore.Entry> all = new TreeMap<>();
     for (Job job : here) {
       if (!context.clock().isPast(job)) {
-        all.put(job.id(), JobStore.Entry.of(job));
+        all.put(job.id(), context.journal().cancellations().entryOf(job));
       }
     }
     store.jobs().forEach(entry -> all.put(entry.job().id(), entry));
@@ -346,7 +346,7 @@ public final class SiteJobs implements Jobs {
       return ended.get();
     }
     JobStore store = context.openStore();
-    store.cancel(ensureStored(store, id), true);
+    setCancelled(store, ensureStored(store, id), true);
     return status(id);
   }
 
@@ -368,8 +368,16 @@ public final class SiteJobs implements Jobs {
         var unused = store.change(slice, SliceChange.retry(state));
       }
     }
-    store.cancel(job, false);
+    setCancelled(store, job, false);
     added.run();
     return status(id);
+  }
+
+  /** The other nodes copy the change to their journals in their reconciler's next pass. */
+  private void setCancelled(JobStore store, Job job, boolean cancelled) throws JobException {
+    store.cancel(job, cancelled);
+    if (context.journal().entry(job.id()).isPresent()) {
+      store.job(job.id()).ifPresent(context.journal().cancellations()::record);
+    }
   }
 }

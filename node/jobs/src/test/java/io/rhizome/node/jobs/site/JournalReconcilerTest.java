@@ -17,6 +17,7 @@ import io.rhizome.node.jobs.journal.JournalEntry;
 import io.rhizome.node.jobs.site.ItemRunner.Answered;
 import io.rhizome.store.Digest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -208,5 +209,71 @@ final class JournalReconcilerTest {
     assertThatThrownBy(one.upkeep::once).isInstanceOf(JobException.class);
     assertThat(one.journal.entries()).isEmpty();
     assertThat(one.journal.uploads().itemCount(broken, "lab")).isZero();
+  }
+
+  /** Restarts a node over an empty store, and returns that store once the journal has filled it. */
+  private JobStore rebuildFrom(String name) throws Exception {
+    JobStore empty = new MemoryJobStore(name);
+    TestNode node = node(name, empty);
+    node.upkeep.once();
+    node.pass(Duration.ofNanos(JournalReconciler.REGISTRATION_GRACE_NANOS));
+    node.upkeep.once();
+    return empty;
+  }
+
+  @Test
+  void aCancellationAndARetryOutlastTheStoreAtEveryNode() throws Exception {
+    JobStore store = new MemoryJobStore("a", "b");
+    TestNode one = node("a", store);
+    TestNode two = node("b", store);
+    Job job = sealed(one, TestNode.NOW);
+    one.jobs.cancel(job.id());
+    two.upkeep.once();
+    for (String name : List.of("a", "b")) {
+      assertThat(rebuildFrom(name).jobs()).containsExactly(new JobStore.Entry(job, true, 0));
+    }
+
+    one.jobs.retry(job.id());
+    JobStore rebuilt = rebuildFrom("a");
+    node("b", rebuilt).upkeep.once();
+    assertThat(rebuilt.jobs())
+        .as("b missed the retry")
+        .containsExactly(new JobStore.Entry(job, false, 1));
+  }
+
+  @Test
+  void cancelsAJobAgainThatAnEarlierReleaseAddedToANewStore() throws Exception {
+    TestNode one = node("a", new MemoryJobStore("a"));
+    Job job = sealed(one, TestNode.NOW);
+    one.jobs.cancel(job.id());
+    JobStore rebuilt = new MemoryJobStore("a");
+    rebuilt.add(job);
+
+    node("a", rebuilt).upkeep.once();
+
+    assertThat(rebuilt.jobs()).containsExactly(new JobStore.Entry(job, true, 0));
+  }
+
+  @Test
+  void journalsACancellationFromAClosedStoreOnceTheDiskTakesIt() throws Exception {
+    TestNode one = node("a", new MemoryJobStore("a"));
+    Job job = sealed(one, TestNode.NOW);
+    Path obstacle = Files.createFile(directory.resolve("a/cancelled"));
+    assertThat(one.jobs.cancel(job.id()).state()).isEqualTo(JobStatus.State.CANCELLED);
+    one.closeStore();
+
+    Files.delete(obstacle);
+    one.upkeep.once();
+
+    assertThat(rebuildFrom("a").jobs()).containsExactly(new JobStore.Entry(job, true, 0));
+  }
+
+  @Test
+  void aCancellationExpiresWithItsJob() throws Exception {
+    TestNode one = node("a", new MemoryJobStore("a"));
+    one.jobs.cancel(sealed(one, TestNode.NOW).id());
+    one.pass(WEEK);
+    one.upkeep.once();
+    assertThat(directory.resolve("a/cancelled")).isEmptyDirectory();
   }
 }

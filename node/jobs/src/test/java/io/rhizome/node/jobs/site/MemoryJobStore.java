@@ -63,10 +63,14 @@ public final class MemoryJobStore implements JobStore {
   }
 
   @Override
-  public synchronized boolean add(Job job) throws JobException {
-    Entry other = jobs.putIfAbsent(job.id(), new Entry(job, false, 0));
+  public synchronized boolean add(Entry entry) throws JobException {
+    Job job = entry.job();
+    Entry other = jobs.putIfAbsent(job.id(), entry);
     if (other != null && !other.job().spec().equals(job.spec())) {
       throw new JobException(JobException.Code.CONFLICT, "id");
+    }
+    if (other != null && entry.cancels(other)) {
+      cancel(job, true);
     }
     return other == null;
   }
