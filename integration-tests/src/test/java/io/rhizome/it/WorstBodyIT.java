@@ -45,6 +45,7 @@ import io.rhizome.v1.EntryServiceGrpc;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.JobSpec;
+import io.rhizome.v1.JobStoreServiceGrpc;
 import io.rhizome.v1.PairingServiceGrpc;
 import io.rhizome.v1.PipelineServiceGrpc;
 import io.rhizome.v1.PlacementServiceGrpc;
@@ -655,6 +656,12 @@ final class WorstBodyIT {
                 SMALL,
                 "wants_list: true",
                 "ListEntries"),
+            rows(
+                JobStoreServiceGrpc.getServiceDescriptor(),
+                Needs.OPERATOR,
+                SMALL,
+                "",
+                "GetStoredJobs"),
             rows(jobs, Needs.CLIENT, SMALL, "", "ListJobs"),
             rows(
                 jobs,

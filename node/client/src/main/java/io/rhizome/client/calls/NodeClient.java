@@ -33,6 +33,7 @@ import io.rhizome.v1.DriftServiceGrpc;
 import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.GetPlacementRequest;
 import io.rhizome.v1.JobServiceGrpc;
+import io.rhizome.v1.JobStoreServiceGrpc;
 import io.rhizome.v1.ListEnginesRequest;
 import io.rhizome.v1.ListEnginesResponse;
 import io.rhizome.v1.ListModelsRequest;
@@ -455,6 +456,13 @@ public final class NodeClient implements AutoCloseable {
   /** Returns a stub for one call about pairing codes with an operator proof. */
   public PairingServiceGrpc.PairingServiceBlockingStub pairing(Identity by) {
     return PairingServiceGrpc.newBlockingStub(channel)
+        .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS)
+        .withInterceptors(proof(by));
+  }
+
+  /** Returns a stub for one call about the job store with an operator proof. */
+  public JobStoreServiceGrpc.JobStoreServiceBlockingStub jobStore(Identity by) {
+    return JobStoreServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS)
         .withInterceptors(proof(by));
   }

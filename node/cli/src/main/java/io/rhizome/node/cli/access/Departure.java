@@ -90,6 +90,7 @@ public final class Departure {
     NodeInfo self = self();
     try (PolicyView view = policy.open()) {
       if (view.snapshot().list(EnrollmentKind.NODE.text()).size() == 1) {
+        finishWork(self, limit);
         return Outcome.LAST_NODE;
       }
     }
@@ -98,7 +99,7 @@ public final class Departure {
       return Outcome.REVOKED;
     }
     if (!isInContact()) {
-      return leaveAlone();
+      return leaveAlone(self, limit);
     }
     useOperatorKey(directory);
     List<String> engineModels =
@@ -163,8 +164,17 @@ public final class Departure {
     return up.size() > 1 && voters.stream().filter(up::contains).count() > voters.size() / 2;
   }
 
-  /** Nothing can move, so only a vote that the others need keeps the node. */
-  private Outcome leaveAlone() {
+  private void finishWork(NodeInfo self, Duration limit) throws IOException, InterruptedException {
+    Optional<String> remedy =
+        new Retirement(policy, id, Retirement.Engines.IGNORE, limit, print).finishWork(self, force);
+    if (remedy.isPresent()) {
+      throw new ConfigException(remedy.get());
+    }
+  }
+
+  /** No model can move, so only its work or a vote that the others need keeps the node. */
+  private Outcome leaveAlone(NodeInfo self, Duration limit)
+      throws IOException, InterruptedException {
     List<String> voters = voters();
     if (voters.contains(id) && voters.size() < 3) {
       if (!force) {
@@ -173,7 +183,8 @@ public final class Departure {
       }
       warnOfFrozenPolicy();
     }
-    print.accept("the mesh is out of reach, so no model or queued result has moved");
+    finishWork(self, limit);
+    print.accept("the mesh is out of reach, so no model has moved");
     return Outcome.UNTOLD;
   }
 

@@ -41,7 +41,8 @@ public final class RetireCommand implements Callable<Integer> {
 
   @Option(
       names = "--force",
-      description = "Go on although models or queued results would be lost, or copies stay short.")
+      description =
+          "Go on although models, jobs or queued results would be lost, or copies stay short.")
   boolean force;
 
   @Option(

@@ -3,6 +3,7 @@ package io.rhizome.node.cli.access;
 
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeAnswer;
 import io.rhizome.node.cli.options.NodeChoice;
@@ -19,6 +20,7 @@ import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PauseNodeRequest;
 import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.StatusRequest;
+import io.rhizome.v1.StoredJobs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,6 +47,9 @@ final class Retirement {
 
   /** The rounds of moves after the last check, each of which another command can undo. */
   private static final int MAX_CONFIRMATIONS = 3;
+
+  private static final String REMEDY_OF_WORK =
+      "the jobs or queued results above would be lost; save them and try again, or accept the loss with --force";
 
   /** The models of a node's engines cannot move. They count as losses, or are ignored. */
   enum Engines {
@@ -85,6 +90,10 @@ final class Retirement {
    */
   Optional<String> freeMesh(boolean force)
       throws IOException, StatusException, InterruptedException {
+    List<String> lostJobs = lostJobs(print);
+    if (stopsAt(lostJobs, force)) {
+      return Optional.of(REMEDY_OF_WORK);
+    }
     List<String> lostModels = moveModels();
     if (stopsAt(lostModels, force)) {
       return remedyOfLoss();
@@ -105,6 +114,7 @@ final class Retirement {
       // Other commands may have run meanwhile. The second look at the queues also stops the node's
       // sources again.
       if ((lostModels.isEmpty() && stopsAt(confirmModels(), force))
+          || (lostJobs.isEmpty() && stopsAt(lostJobs(warning -> {}), force))
           || (queues != null
               && stopsAt(
                   queues.moveResults().stream()
@@ -123,6 +133,46 @@ final class Retirement {
     }
   }
 
+  /**
+   * Replaces {@link #freeMesh} for a node that has no mesh in reach. Lets its sinks deliver, and
+   * returns the remedy if work is left.
+   */
+  Optional<String> finishWork(NodeInfo node, boolean force)
+      throws IOException, InterruptedException {
+    QueueRetirement queues = new QueueRetirement(policy, node, limit, print);
+    List<String> losses = new ArrayList<>(lostJobs(print));
+    losses.addAll(queues.moveResults());
+    if (stopsAt(losses, force)) {
+      queues.cancel();
+      return Optional.of(REMEDY_OF_WORK);
+    }
+    return Optional.empty();
+  }
+
+  private List<String> lostJobs(Consumer<String> warnings) {
+    List<NodeInfo> all = nodes();
+    NodeInfo node = find(all).orElse(null);
+    if (node == null) {
+      return List.of();
+    }
+    Optional<StoredJobs> stored;
+    try {
+      stored = JobLosses.ask(entry, operator, node);
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != Status.Code.DEADLINE_EXCEEDED) {
+        throw e;
+      }
+      // A store that hangs must not stop a retirement with --force.
+      return List.of(NodeChoice.name(node) + " did not list its jobs in time; see its log");
+    }
+    if (stored.isEmpty() && JobLosses.sitePeers(node, all).isEmpty()) {
+      warnings.accept(
+          "warning: %s is its site's last node, and cannot be asked for its jobs; any jobs and their results go with it"
+              .formatted(NodeChoice.name(node)));
+    }
+    return stored.map(jobs -> JobLosses.describe(jobs, node, nodes())).orElse(List.of());
+  }
+
   /** Prints losses, and returns whether they stop the retirement. */
   private boolean stopsAt(List<String> losses, boolean force) {
     losses.forEach(print);
@@ -132,7 +182,7 @@ final class Retirement {
   private Optional<String> remedyOfLoss() {
     return Optional.of(
         (hasDrained() ? "mend the faults above" : "start it")
-            + " and try again, or accept the loss of these models or queued results with --force");
+            + " and try again, or accept the loss of these models, jobs or queued results with --force");
   }
 
   /** Drains the node, and gives its last copies to others. Returns what could not be moved. */

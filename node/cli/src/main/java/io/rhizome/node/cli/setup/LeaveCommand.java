@@ -49,7 +49,8 @@ public final class LeaveCommand implements Callable<Integer> {
 
   @Option(
       names = "--force",
-      description = "Leave although the mesh loses stored models, queued results or its majority.")
+      description =
+          "Leave although the mesh loses stored models, jobs, queued results or its majority.")
   boolean force;
 
   @Option(

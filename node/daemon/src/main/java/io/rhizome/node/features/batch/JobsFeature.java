@@ -33,6 +33,7 @@ import io.rhizome.node.jobs.site.PlacementConditions;
 import io.rhizome.node.jobs.site.SiteClock;
 import io.rhizome.node.jobs.site.SiteJobs;
 import io.rhizome.node.request.api.openai.LanguageModels;
+import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
 import java.io.IOException;
@@ -79,6 +80,7 @@ public final class JobsFeature implements Feature {
   private final JobExchangeService exchange;
   private final TenantJobs tenantJobs;
   private final JobService publicService;
+  private final JobStoreService storeService;
   private final Executor jobThreads;
   private final Executor siteThreads;
 
@@ -110,6 +112,7 @@ public final class JobsFeature implements Feature {
     Journal journal =
         Journal.open(
             directory.resolve("journal"), limits.maxBytes(), node.runtime()::nanos, log::warn);
+    this.clock = new SiteClock(node.runtime()::wallMillis, node.runtime()::nanos, peers::clocks);
     this.site =
         new IgniteSite(
             new SiteNode(
@@ -121,11 +124,12 @@ public final class JobsFeature implements Feature {
                 peers::neighbours,
                 node.tls().among(peer -> peer.equals(node.id()) || peers.isOfSite(peer)),
                 limits.forced(),
-                limits.forgetNodeAfter()),
+                limits.forgetNodeAfter(),
+                peer -> node.enrolled().current().revoked(NodeId.parse(peer)).isPresent(),
+                clock::isPast),
             IsolatedIgnite::new,
             node.runtime()::nanos,
             timer);
-    this.clock = new SiteClock(node.runtime()::wallMillis, node.runtime()::nanos, peers::clocks);
     this.service =
         new SiteJobService(
             journal,
@@ -202,6 +206,7 @@ public final class JobsFeature implements Feature {
     this.tenantJobs =
         new TenantJobs(jobs, node.access(), node.names(), languageModels::meshName, node.runtime());
     this.publicService = new JobService(tenantJobs, node.loops()::timers, jobThreads);
+    this.storeService = new JobStoreService(jobs, journal, site);
     node.shutdown().add(this::close);
   }
 
@@ -253,7 +258,8 @@ public final class JobsFeature implements Feature {
   @Override
   public List<PublicService> publicServices() {
     return List.of(
-        PublicService.of(publicService::definition, JobService.PERMISSIONS).blockingOn(jobThreads));
+        PublicService.of(publicService::definition, JobService.PERMISSIONS).blockingOn(jobThreads),
+        PublicService.of(storeService, MethodPermissions.forOperators()).blockingOn(jobThreads));
   }
 
   @Override

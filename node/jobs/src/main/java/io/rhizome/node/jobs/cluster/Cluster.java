@@ -52,6 +52,9 @@ public interface Cluster extends AutoCloseable {
   /** Resets lost partitions. Their contents are rebuilt from the journal. */
   void acceptLosses();
 
+  /** Forces all that this member has stored to its disk. */
+  void checkpoint();
+
   JobStore store(Supplier<Site> site);
 
   @Override

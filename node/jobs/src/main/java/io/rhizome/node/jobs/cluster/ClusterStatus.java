@@ -4,6 +4,8 @@ package io.rhizome.node.jobs.cluster;
 import io.rhizome.node.jobs.Site;
 import io.rhizome.node.jobs.cluster.SitePeer.Group;
 import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * The state of this node's cluster.
@@ -27,5 +29,14 @@ public record ClusterStatus(
 
   int here() {
     return (int) present.stream().filter(name -> counted.contains(name)).count();
+  }
+
+  /**
+   * Leaves absent revoked nodes out of the baseline. They cannot be the other side of a partition.
+   */
+  ClusterStatus without(Predicate<String> revoked) {
+    SortedSet<String> left = new TreeSet<>(counted);
+    left.removeIf(name -> !present.contains(name) && revoked.test(name));
+    return new ClusterStatus(active, segmented, lead, present, left);
   }
 }

@@ -17,6 +17,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -117,7 +118,7 @@ public final class IgniteSite implements JobStores, AutoCloseable {
   /** Returns the summary to start with; empty if the store must open. */
   private Optional<StoreSummary> storedSummary() {
     try {
-      if (!files.carried().isEmpty()) {
+      if (!files.carried().isEmpty() || files.formerName(node.name()).isPresent()) {
         return Optional.empty();
       }
       if (!files.isFounded()) {
@@ -245,7 +246,24 @@ public final class IgniteSite implements JobStores, AutoCloseable {
         nowNanos -> {
           hasReportingPeers = neighbours.stream().anyMatch(peer -> peer.said().isPresent());
           plan.onPeers(nowNanos, neighbours);
+          if (closed && plan.summary().nodes().stream().anyMatch(this::isRevokedPeer)) {
+            // The others replace its copies before a further node can leave.
+            plan.onUse(nowNanos);
+          }
         });
+  }
+
+  private boolean isRevokedPeer(String name) {
+    return !name.equals(node.name()) && node.revoked().test(name);
+  }
+
+  /** Returns the other nodes that have copies of the store, if that is known. Does not block. */
+  public synchronized List<String> otherHolders() {
+    Set<String> all =
+        access == Access.GRANTED ? memberState().site().all() : plan.summary().nodes();
+    return all.stream()
+        .filter(name -> !name.equals(node.name()) && !node.revoked().test(name))
+        .toList();
   }
 
   /** Passes an event to the plan, and follows its transition. */

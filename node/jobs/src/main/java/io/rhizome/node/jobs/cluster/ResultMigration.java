@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.cluster;
 
+import io.rhizome.node.jobs.Bill;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
@@ -17,52 +18,74 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Moves results from an abandoned store to the surviving one. The import is idempotent, and an
  * item's existing result wins.
  *
- * <p>The file is a sequence of jobs. Each is followed by a marker and its round if it was
- * cancelled, by the slices that have results, and by an end marker.
+ * <p>The file is a sequence of jobs. Each is followed by a marker and its round if it was cancelled
+ * or retried, by a marker and its bill if it has one, by the slices that have results, and by an
+ * end marker.
  */
 final class ResultMigration {
   private static final int END_OF_JOB = -1;
   private static final int CANCELLED = -2;
+  private static final int RETRIED = -3;
+  private static final int BILL = -4;
+  private static final String CLAIMANT = "carried";
 
   private ResultMigration() {}
 
   /** Exports a store. The file appears atomically, and is on disk on return. */
   static void write(JobStore from, Path file) throws IOException, JobException {
-    Path temporary = file.resolveSibling(file.getFileName() + ".part");
-    try (DataOutputStream out =
-        new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(temporary)))) {
-      for (JobStore.Entry entry : from.jobs()) {
-        entry.job().write(out);
-        if (entry.cancelled()) {
-          out.writeInt(CANCELLED);
-          out.writeInt(entry.round());
+    Path temporary = file.resolveSibling("carried.part");
+    try {
+      try (DataOutputStream out =
+          new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(temporary)))) {
+        for (JobStore.Entry entry : from.jobs()) {
+          writeJob(from, entry, out);
         }
-        List<SliceState> states = from.slices(entry.job());
-        for (int i = 0; i < states.size(); i++) {
-          Slice slice = entry.job().slice(i);
-          List<ItemResult> results =
-              states.get(i).beat() == 0 ? List.<ItemResult>of() : from.results(slice);
-          if (!results.isEmpty()) {
-            byte[] encoded = SliceResults.encode(results);
-            out.writeInt(i);
-            out.writeInt(encoded.length);
-            out.write(encoded);
-          }
-        }
-        out.writeInt(END_OF_JOB);
+      }
+      DurableFiles.forceAndRename(temporary, file);
+    } finally {
+      Files.deleteIfExists(temporary);
+    }
+  }
+
+  private static void writeJob(JobStore from, JobStore.Entry entry, DataOutputStream out)
+      throws IOException, JobException {
+    Job job = entry.job();
+    job.write(out);
+    if (entry.cancelled() || entry.round() > 0) {
+      out.writeInt(entry.cancelled() ? CANCELLED : RETRIED);
+      out.writeInt(entry.round());
+    }
+    Bill bill = from.bills(List.of(job)).get(0);
+    if (!bill.equals(Bill.NONE)) {
+      writePart(BILL, bill.encode(job).getBytes(StandardCharsets.UTF_8), out);
+    }
+    for (int i = 0; i < job.slices(); i++) {
+      // An earlier import may have left results in a slice that was never claimed.
+      List<ItemResult> results = from.results(job.slice(i));
+      if (!results.isEmpty()) {
+        writePart(i, SliceResults.encode(results), out);
       }
     }
-    DurableFiles.forceAndRename(temporary, file);
+    out.writeInt(END_OF_JOB);
+  }
+
+  private static void writePart(int number, byte[] content, DataOutputStream out)
+      throws IOException {
+    out.writeInt(number);
+    out.writeInt(content.length);
+    out.write(content);
   }
 
   /**
@@ -73,15 +96,24 @@ final class ResultMigration {
    */
   record Added(int slices, List<JobId> left) {}
 
-  /** Imports an exported file. */
-  static Added add(Path file, JobStore to) throws IOException, JobException {
+  /**
+   * Imports an exported file.
+   *
+   * @param deleted tests whether a job that the store lacks was deleted from it
+   */
+  static Added add(Path file, JobStore to, Predicate<Job> deleted)
+      throws IOException, JobException {
     int slices = 0;
     List<JobId> left = new ArrayList<>();
     try (DataInputStream in =
         new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
       for (Optional<Job> job = next(in); job.isPresent(); job = next(in)) {
-        if (tryAddJob(job.get(), to)) {
-          slices += add(in, job.get(), to);
+        JobStore.Entry entry = readEntry(in, job.get());
+        if (deleted.test(job.get())
+            && !to.job(job.get().id()).map(JobStore.Entry::job).equals(job)) {
+          skip(in);
+        } else if (tryAddJob(entry, to)) {
+          slices += addParts(in, entry, to);
         } else {
           left.add(job.get().id());
           skip(in);
@@ -91,10 +123,20 @@ final class ResultMigration {
     return new Added(slices, left);
   }
 
+  private static JobStore.Entry readEntry(DataInputStream in, Job job) throws IOException {
+    in.mark(Integer.BYTES);
+    int marker = in.readInt();
+    if (marker == CANCELLED || marker == RETRIED) {
+      return new JobStore.Entry(job, marker == CANCELLED, in.readInt());
+    }
+    in.reset();
+    return JobStore.Entry.of(job);
+  }
+
   /** Adds the job. Returns false if a different job has its id. */
-  private static boolean tryAddJob(Job job, JobStore to) throws JobException {
+  private static boolean tryAddJob(JobStore.Entry entry, JobStore to) throws JobException {
     try {
-      to.add(job);
+      to.add(entry);
       return true;
     } catch (JobException e) {
       if (e.code() == JobException.Code.CONFLICT) {
@@ -104,16 +146,25 @@ final class ResultMigration {
     }
   }
 
-  private static int add(DataInputStream in, Job job, JobStore to)
+  private static int addParts(DataInputStream in, JobStore.Entry entry, JobStore to)
       throws IOException, JobException {
+    Job job = entry.job();
+    JobStore.Entry stored = to.job(job.id()).orElse(entry);
+    List<SliceState> states = to.slices(job);
     int slices = 0;
     for (int number = in.readInt(); number != END_OF_JOB; number = in.readInt()) {
-      if (number == CANCELLED) {
-        cancel(job, in.readInt(), to);
-      } else {
-        byte[] encoded = in.readNBytes(in.readInt());
-        add(job.slice(number), SliceResults.decode(encoded), to);
+      byte[] content = in.readNBytes(in.readInt());
+      if (number != BILL) {
+        List<ItemResult> results = SliceResults.decode(content);
+        // A later retry has deleted the failures.
+        addResults(
+            job.slice(number),
+            states.get(number),
+            stored.round() > entry.round() ? SliceResults.successful(results) : results,
+            to);
         slices++;
+      } else if (to.bills(List.of(stored.job())).get(0).equals(Bill.NONE)) {
+        to.addToBill(stored.job(), Bill.decode(job, new String(content, StandardCharsets.UTF_8)));
       }
     }
     return slices;
@@ -121,15 +172,7 @@ final class ResultMigration {
 
   private static void skip(DataInputStream in) throws IOException {
     for (int number = in.readInt(); number != END_OF_JOB; number = in.readInt()) {
-      in.skipNBytes(number == CANCELLED ? Integer.BYTES : in.readInt());
-    }
-  }
-
-  /** Cancels a job, unless it was retried after the given round. */
-  private static void cancel(Job job, int round, JobStore to) throws JobException {
-    Optional<JobStore.Entry> there = to.job(job.id());
-    if (there.isPresent() && !there.get().cancelled() && there.get().round() <= round) {
-      to.cancel(job, true);
+      in.skipNBytes(in.readInt());
     }
   }
 
@@ -141,13 +184,14 @@ final class ResultMigration {
     }
   }
 
-  private static void add(Slice slice, List<ItemResult> results, JobStore to) throws JobException {
+  private static void addResults(
+      Slice slice, SliceState seen, List<ItemResult> results, JobStore to) throws JobException {
     to.storeResults(slice, results);
     // The next claimant skips items with results. A complete slice is finished right here.
     List<ItemResult> all = to.results(slice);
-    SliceState seen = SliceState.NEW;
-    if (all.size() == slice.count()) {
-      Optional<SliceState> mine = to.change(slice, SliceChange.claim("carried", seen));
+    boolean free = seen.phase() == SliceState.Phase.OPEN || seen.owner().equals(CLAIMANT);
+    if (free && all.size() == slice.count()) {
+      Optional<SliceState> mine = to.change(slice, SliceChange.claim(CLAIMANT, seen));
       if (mine.isPresent()) {
         int failed = (int) all.stream().filter(ItemResult::failed).count();
         var unused = to.change(slice, SliceChange.finish(mine.get(), failed));

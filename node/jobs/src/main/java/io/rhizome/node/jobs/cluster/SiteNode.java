@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.cluster;
 
+import io.rhizome.node.jobs.Job;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  *     after all nodes lose power
  * @param gone how long a node must be absent before a site of three or more drops it from the
  *     baseline
+ * @param revoked tests whether the node of a name can never return; must be thread-safe and must
+ *     not block
+ * @param expired tests whether a job has expired by the site's time of day
  */
 public record SiteNode(
     String name,
@@ -33,10 +38,38 @@ public record SiteNode(
     Supplier<Collection<SitePeer>> neighbours,
     @Nullable SSLContext tls,
     boolean forced,
-    Duration gone) {
+    Duration gone,
+    Predicate<String> revoked,
+    Predicate<Job> expired) {
   /** Returns these settings with an address that no longer follows the node's. */
   SiteNode withHost(String fixed) {
     return new SiteNode(
-        name, directory, () -> fixed, discoveryPort, dataPort, neighbours, tls, forced, gone);
+        name,
+        directory,
+        () -> fixed,
+        discoveryPort,
+        dataPort,
+        neighbours,
+        tls,
+        forced,
+        gone,
+        revoked,
+        expired);
+  }
+
+  /** Returns the settings that open a store which was written under another name. */
+  SiteNode withName(String other) {
+    return new SiteNode(
+        other,
+        directory,
+        host,
+        discoveryPort,
+        dataPort,
+        neighbours,
+        tls,
+        forced,
+        gone,
+        revoked,
+        expired);
   }
 }

@@ -11,11 +11,12 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * Decides a node's next action in its site's Ignite cluster. No operator is needed: the first node
- * founds the cluster, stable nodes enter the baseline, long-absent nodes leave it, and two clusters
- * that meet merge.
+ * founds the cluster, stable nodes enter the baseline, revoked and long-absent nodes leave it, and
+ * two clusters that meet merge.
  *
  * <pre>
  * no cluster        a peer has one, this node is to lead, or time is up        START
@@ -90,6 +91,7 @@ final class SitePlan {
 
   private final String self;
   private final LongSupplier revision;
+  private final Predicate<String> revoked;
   private final long goneNanos;
   private final long beganNanos;
   private final Map<String, Long> here = new TreeMap<>();
@@ -107,9 +109,15 @@ final class SitePlan {
    * @param revision see {@link StoreFiles#revision}
    * @param goneNanos how long a node must be absent to leave the baseline
    */
-  SitePlan(String self, LongSupplier revision, long goneNanos, long nowNanos) {
+  SitePlan(
+      String self,
+      LongSupplier revision,
+      Predicate<String> revoked,
+      long goneNanos,
+      long nowNanos) {
     this.self = self;
     this.revision = revision;
+    this.revoked = revoked;
     this.goneNanos = goneNanos;
     this.beganNanos = nowNanos;
   }
@@ -140,7 +148,9 @@ final class SitePlan {
             .anyMatch(peer -> isNewer(peer) && !own.present().contains(peer.name()))) {
       return Action.of(Kind.YIELD);
     }
-    return own.active() ? planBaseline(nowNanos, own) : activation(nowNanos, neighbours, own);
+    return own.active()
+        ? planBaseline(nowNanos, own)
+        : activation(nowNanos, neighbours, own.without(revoked));
   }
 
   private boolean mayStart(long now, Collection<SitePeer> neighbours) {
@@ -247,7 +257,8 @@ final class SitePlan {
             .anyMatch(name -> own.counted().contains(name) && !own.present().contains(name));
   }
 
-  private Action planBaseline(long now, ClusterStatus own) {
+  private Action planBaseline(long now, ClusterStatus status) {
+    ClusterStatus own = status.without(revoked);
     here.keySet().retainAll(own.present());
     own.present().forEach(name -> here.putIfAbsent(name, now));
     absentSince.keySet().removeAll(own.present());
@@ -267,8 +278,8 @@ final class SitePlan {
             counted.add(name);
           }
         });
-    boolean may = own.here() >= Site.quorum(own.counted().size());
-    return may && !counted.equals(own.counted()) && !counted.isEmpty()
+    boolean may = own.counted().isEmpty() || own.here() >= Site.quorum(own.counted().size());
+    return may && !counted.equals(status.counted()) && !counted.isEmpty()
         ? new Action(Kind.COUNT, counted)
         : Action.of(Kind.NOTHING);
   }

@@ -4,6 +4,7 @@ package io.rhizome.node.jobs.cluster;
 import io.rhizome.node.jobs.JobException;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /** Classifies Ignite's start-up failures by their exception messages. */
 public enum StartFailure {
@@ -26,6 +27,13 @@ public enum StartFailure {
   private static final List<String> TRANSIENT = List.of("read-only file system");
   private static final List<String> TAKEN_PORT =
       List.of("address already in use", "failed to bind");
+  private static final List<String> UNUSABLE =
+      List.of(
+          "bindexception",
+          "accessdenied",
+          "permission denied",
+          "too many open files",
+          "outofmemory");
   private static final List<String> BROKEN =
       List.of("corrupt", "crc", "page store", "failed to read page", "wal record", "checkpoint");
 
@@ -38,6 +46,14 @@ public enum StartFailure {
       return DIVERGED;
     }
     return BROKEN.stream().anyMatch(all::contains) ? UNREADABLE : OTHER;
+  }
+
+  /** Returns whether the machine's disk or network is at fault, and not the store. */
+  static boolean isOfMachine(Throwable error) {
+    String all = all(error);
+    return Stream.of(FULL, TRANSIENT, TAKEN_PORT, UNUSABLE)
+        .flatMap(List::stream)
+        .anyMatch(all::contains);
   }
 
   /** Returns whether the message indicates a full disk. */

@@ -13,17 +13,20 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The files of this node's store.
  *
  * <pre>
  * ignite/                Ignite's data
+ * ignite/db/NAME/        the part of it that a node of this name opens
  * ignite/revision        the last {@link #revision}
  * ignite/summary         the {@link StoreSummary}; exists only while the store is closed
  * ignite-aside-MILLIS/   a store whose results were exported; the newest two are kept
  * ignite-damaged-MILLIS/ an unreadable store; never deleted
  * carried-MILLIS         exported results that await import
+ * carried-key-MILLIS     the same, from the store of a replaced key
  * rebuild                created by the operator to have the store replaced at the next start
  * probe                  written and deleted to test the disk
  * </pre>
@@ -31,6 +34,7 @@ import java.util.Optional;
 final class StoreFiles {
   private static final String ASIDE = "ignite-aside-";
   private static final String CARRIED = "carried-";
+  private static final String CARRIED_KEY = CARRIED + "key-";
   private static final String DAMAGED = "ignite-damaged-";
   private static final int MAX_ASIDE = 2;
   private static final String REBUILD = "rebuild";
@@ -78,6 +82,26 @@ final class StoreFiles {
   /** Returns whether a store exists. */
   boolean isFounded() {
     return Files.isDirectory(ignite().resolve("db"));
+  }
+
+  /**
+   * Returns the name under which the store was last written, unless the node's own name has a
+   * store. A node gets another name with each new key. Release 0.4 then began an empty store beside
+   * the old one, so there may be several.
+   */
+  Optional<String> formerName(String self) throws IOException {
+    if (!isFounded()) {
+      return Optional.empty();
+    }
+    try (Stream<Path> folders = Files.list(ignite().resolve("db"))) {
+      List<String> names =
+          folders
+              .filter(folder -> Files.isDirectory(folder.resolve("metastorage")))
+              .sorted(Comparator.comparingLong(folder -> -folder.toFile().lastModified()))
+              .map(folder -> String.valueOf(folder.getFileName()))
+              .toList();
+      return names.contains(self) ? Optional.empty() : names.stream().findFirst();
+    }
   }
 
   private Path summary() {
@@ -145,6 +169,15 @@ final class StoreFiles {
   /** Returns the path for a new export. */
   Path newCarried(long nowMillis) throws IOException {
     return newest(CARRIED, nowMillis);
+  }
+
+  /** Returns the path for a new export from the store of a replaced key. */
+  Path newCarriedOfFormerKey(long nowMillis) throws IOException {
+    return newest(CARRIED_KEY, nowMillis);
+  }
+
+  static boolean isOfFormerKey(Path carried) {
+    return String.valueOf(carried.getFileName()).startsWith(CARRIED_KEY);
   }
 
   /** Returns a name that sorts after all others, even if the clock has gone back. */

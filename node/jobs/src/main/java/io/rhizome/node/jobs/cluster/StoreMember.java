@@ -2,6 +2,7 @@
 package io.rhizome.node.jobs.cluster;
 
 import io.rhizome.gossip.Backoff;
+import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.Site;
@@ -13,9 +14,11 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +29,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Ignite refuses a node whose history has diverged from the cluster's. The node then opens its
  * store in isolation, exports the results for a later import, sets the store aside and starts
- * empty. An unreadable store is also set aside; the other nodes have its jobs.
+ * empty. The store of a replaced key takes the same way, because Ignite cannot rename a node. An
+ * unreadable store is also set aside; the other nodes have its jobs.
  */
 final class StoreMember implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(StoreMember.class);
@@ -107,7 +111,8 @@ final class StoreMember implements AutoCloseable {
   }
 
   private SitePlan plan() {
-    return new SitePlan(node.name(), files::revision, node.gone().toNanos(), nanoTime.getAsLong());
+    return new SitePlan(
+        node.name(), files::revision, node.revoked(), node.gone().toNanos(), nanoTime.getAsLong());
   }
 
   Current current() {
@@ -146,6 +151,14 @@ final class StoreMember implements AutoCloseable {
 
   private void executePlan(@Nullable Cluster now, Collection<SitePeer> neighbours)
       throws IOException {
+    Optional<String> formerName = now == null ? files.formerName(node.name()) : Optional.empty();
+    if (formerName.isPresent()) {
+      if (checkDisk()) {
+        log.info("jobs: this node has a new key; its results move to a new store");
+        salvage(formerName.get());
+      }
+      return;
+    }
     Optional<ClusterStatus> status = Optional.ofNullable(now).map(Cluster::status);
     Action action = plan.next(nanoTime.getAsLong(), neighbours, status);
     if (now == null) {
@@ -174,7 +187,8 @@ final class StoreMember implements AutoCloseable {
   private void publishState(Cluster now, Collection<SitePeer> neighbours) throws IOException {
     ClusterStatus status = now.status();
     if (!status.active()) {
-      boolean canMeet = neighbours.size() + 1 >= Site.quorum(status.counted().size());
+      boolean canMeet =
+          neighbours.size() + 1 >= Site.quorum(status.without(node.revoked()).counted().size());
       current =
           new Current(
               canMeet ? Stage.STARTING : Stage.BLOCKED,
@@ -199,40 +213,58 @@ final class StoreMember implements AutoCloseable {
                 + " docs/reference/upgrading.md");
       }
     }
+    if (store != null && importPending && status.group().writes()) {
+      // A new store is handed out afterwards, so that no finished job is seen without its results.
+      current =
+          new Current(
+              current.stage(),
+              current.store(),
+              site(status),
+              Optional.of(status),
+              JobException.STARTING);
+      importPending = !importResults(now, store);
+    }
     Stage stage = store == null ? Stage.STARTING : Stage.SERVING;
     current = new Current(stage, store, site(status), Optional.of(status), JobException.STARTING);
-    if (store != null && importPending && status.group().writes()) {
-      importPending = !importResults(store);
-    }
   }
 
   private Site site(ClusterStatus status) {
     return new Site(generation.get(), status.present(), status.counted());
   }
 
-  private void startCluster() throws IOException {
+  /**
+   * Pauses unless the disk is writable. The probe is instant; a failed Ignite start takes seconds.
+   */
+  private boolean checkDisk() {
     Optional<String> fault = files.probe();
-    if (fault.isPresent()) {
-      // The probe is instant, whereas a failed Ignite start costs seconds of CPU.
-      pause("the job store cannot be written: " + fault.get(), Stage.BLOCKED, PAUSE_NANOS.first());
+    fault.ifPresent(
+        reason ->
+            pause(
+                "the job store cannot be written: " + reason, Stage.BLOCKED, PAUSE_NANOS.first()));
+    return fault.isEmpty();
+  }
+
+  private void startCluster() throws IOException {
+    if (!checkDisk()) {
       return;
     }
     if (files.isRebuildRequested()) {
       if (files.isFounded()) {
         log.info("jobs: the store is rebuilt, as the file 'rebuild' requests");
-        salvage();
+        salvage(node.name());
+      } else {
+        files.clearRebuildRequest();
       }
-      files.clearRebuildRequest();
       return;
     }
     generation.incrementAndGet();
     try {
-      cluster = startAtCurrentHost(false);
+      cluster = startAtCurrentHost(node.name(), false);
     } catch (RuntimeException e) {
       if (StartFailure.of(e) == StartFailure.DIVERGED) {
         log.warn("jobs: this node's store diverged from the site's while they were disconnected");
-        salvage();
-      } else if (StartFailure.of(e) == StartFailure.UNREADABLE && ++unreadable == MAX_UNREADABLE) {
+        salvage(node.name());
+      } else if (StartFailure.of(e) == StartFailure.UNREADABLE && ++unreadable >= MAX_UNREADABLE) {
         log.warn("jobs: the store is damaged: {}", StartFailure.reason(e));
         setAside(false);
       } else {
@@ -241,25 +273,43 @@ final class StoreMember implements AutoCloseable {
     }
   }
 
-  private Cluster startAtCurrentHost(boolean alone) {
+  private Cluster startAtCurrentHost(String name, boolean alone) {
     host = node.host().get();
-    return starter.start(node.withHost(host), files.ignite(), alone);
+    return starter.start(node.withName(name).withHost(host), files.ignite(), alone);
   }
 
-  /** Opens the store in isolation and exports its results. */
-  private void salvage() throws IOException {
+  /** Exports the results and sets the store aside. If the export may work later, only pauses. */
+  private void salvage(String name) throws IOException {
     boolean exported = false;
-    try (Cluster alone = startAtCurrentHost(true)) {
-      alone.activate();
-      alone.acceptLosses();
-      Site site = site(alone.status());
-      ResultMigration.write(alone.store(() -> site), files.newCarried(System.currentTimeMillis()));
+    try {
+      export(name);
       exported = true;
     } catch (RuntimeException | JobException e) {
+      if (StartFailure.isOfMachine(e)
+          || files.probe().isPresent()
+          || ++unreadable < MAX_UNREADABLE) {
+        pause("the job store cannot export its results: " + StartFailure.reason(e));
+        return;
+      }
       log.warn(
           "jobs: cannot export the store's results; they will be recomputed: {}", e.getMessage());
     }
     setAside(exported);
+  }
+
+  /** Opens the store of this name in isolation, and exports its results. */
+  private void export(String name) throws IOException, JobException {
+    try (Cluster alone = startAtCurrentHost(name, true)) {
+      alone.activate();
+      alone.acceptLosses();
+      Site site = site(alone.status());
+      long nowMillis = System.currentTimeMillis();
+      ResultMigration.write(
+          alone.store(() -> site),
+          name.equals(node.name())
+              ? files.newCarried(nowMillis)
+              : files.newCarriedOfFormerKey(nowMillis));
+    }
   }
 
   /**
@@ -327,16 +377,21 @@ final class StoreMember implements AutoCloseable {
   }
 
   /** Imports exported results. Returns false if the import must be retried. */
-  private boolean importResults(JobStore store) throws IOException {
+  private boolean importResults(Cluster now, JobStore store) throws IOException {
+    boolean alone = store.site().all().equals(Set.of(node.name()));
     for (Path file : files.carried()) {
       try {
-        ResultMigration.Added added = ResultMigration.add(file, store);
+        // The site may have deleted jobs while this node was stopped for its new key.
+        Predicate<Job> deleted =
+            !alone && StoreFiles.isOfFormerKey(file) ? node.expired() : job -> false;
+        ResultMigration.Added added = ResultMigration.add(file, store, deleted);
         log.info("jobs: added the results of {} slices from before", added.slices());
         if (!added.left().isEmpty()) {
           log.warn(
               "jobs: results of {} are discarded: the site has different jobs with these ids",
               added.left());
         }
+        now.checkpoint();
         Files.delete(file);
       } catch (JobException e) {
         log.info("jobs: results from before are added later: {}", e.getMessage());

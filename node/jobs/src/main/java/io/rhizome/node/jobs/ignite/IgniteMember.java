@@ -14,6 +14,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.apache.ignite.Ignite;
+import org.apache.ignite.IgniteCheckedException;
 import org.apache.ignite.Ignition;
 import org.apache.ignite.cluster.BaselineNode;
 import org.apache.ignite.cluster.ClusterNode;
@@ -128,6 +129,15 @@ public final class IgniteMember implements Cluster {
   @Override
   public void acceptLosses() {
     ignite.resetLostPartitions(ignite.cacheNames());
+  }
+
+  @Override
+  public void checkpoint() {
+    try {
+      ((IgniteEx) ignite).context().cache().context().database().waitForCheckpoint("import");
+    } catch (IgniteCheckedException e) {
+      throw new IllegalStateException(e.getMessage(), e);
+    }
   }
 
   @Override

@@ -4,7 +4,10 @@ package io.rhizome.node.jobs.ignite;
 import io.rhizome.node.jobs.cluster.SiteNode;
 import io.rhizome.node.jobs.cluster.SitePeer;
 import io.rhizome.node.jobs.cluster.StartFailure;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -109,10 +112,21 @@ final class SiteSettings {
   private static TcpDiscoverySpi discovery(SiteNode node, boolean alone) {
     TcpDiscoverySpi discovery = new TcpDiscoverySpi();
     discovery.setLocalAddress(node.host().get());
-    discovery.setLocalPort(node.discoveryPort());
+    // Peers that start meanwhile would join a member at the usual port.
+    int port = alone ? freePort(node.host().get()) : node.discoveryPort();
+    discovery.setLocalPort(port);
     discovery.setLocalPortRange(0);
-    discovery.setIpFinder(new Others(node, alone));
+    discovery.setIpFinder(new Others(node, port, alone));
     return discovery;
+  }
+
+  private static int freePort(String host) {
+    try (ServerSocket any = new ServerSocket()) {
+      any.bind(new InetSocketAddress(host, 0));
+      return any.getLocalPort();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static TcpCommunicationSpi communication(SiteNode node) {
@@ -149,10 +163,12 @@ final class SiteSettings {
   /** Supplies the peers' addresses from the mesh. */
   private static final class Others extends TcpDiscoveryIpFinderAdapter {
     private final SiteNode node;
+    private final int port;
     private final boolean alone;
 
-    Others(SiteNode node, boolean alone) {
+    Others(SiteNode node, int port, boolean alone) {
       this.node = node;
+      this.port = port;
       this.alone = alone;
       setShared(false);
     }
@@ -160,7 +176,7 @@ final class SiteSettings {
     @Override
     public Collection<InetSocketAddress> getRegisteredAddresses() {
       List<InetSocketAddress> all = new ArrayList<>();
-      all.add(new InetSocketAddress(node.host().get(), node.discoveryPort()));
+      all.add(new InetSocketAddress(node.host().get(), port));
       if (!alone) {
         for (SitePeer neighbour : node.neighbours().get()) {
           neighbour.said().map(SitePeer.Part::store).map(Others::lookedUp).ifPresent(all::add);

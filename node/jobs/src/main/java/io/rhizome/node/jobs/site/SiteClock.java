@@ -67,7 +67,7 @@ public final class SiteClock {
   }
 
   /** True if a job has expired by the time of day, as far as that is known. */
-  boolean isPast(Job job) {
+  public boolean isPast(Job job) {
     return isPossible(job.submittedMillis()) && job.expiresMillis() <= millis();
   }
 

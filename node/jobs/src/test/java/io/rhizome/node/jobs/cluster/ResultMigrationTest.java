@@ -3,6 +3,7 @@ package io.rhizome.node.jobs.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.jobs.Bill;
 import io.rhizome.node.jobs.ItemResult;
 import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
@@ -12,6 +13,7 @@ import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.Slice;
 import io.rhizome.node.jobs.SliceChange;
 import io.rhizome.node.jobs.SliceState;
+import io.rhizome.node.jobs.Usage;
 import io.rhizome.node.jobs.site.MemoryJobStore;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -48,7 +50,7 @@ final class ResultMigrationTest {
   private ResultMigration.Added carry() throws Exception {
     Path file = directory.resolve("carried-1");
     ResultMigration.write(from, file);
-    return ResultMigration.add(file, to);
+    return ResultMigration.add(file, to, job -> false);
   }
 
   @Test
@@ -84,5 +86,30 @@ final class ResultMigrationTest {
     assertThat(to.jobs()).containsExactly(JobStore.Entry.of(other), JobStore.Entry.of(SECOND));
     assertThat(to.results(other.slice(0))).isEmpty();
     assertThat(to.results(SECOND.slice(0))).isEqualTo(results(SECOND));
+  }
+
+  @Test
+  void anInterruptedImportCanBeRepeatedAndKeepsTheRoundAndTheBill() throws Exception {
+    done(FIRST);
+    from.cancel(FIRST, false);
+    from.addToBill(FIRST, Bill.NONE.plus("plant", Usage.ofRuns(1, 2, 3, 4, 5)));
+    to.change(FIRST.slice(0), SliceChange.claim("carried", SliceState.NEW));
+
+    assertThat(carry()).isEqualTo(carry());
+
+    assertThat(to.jobs()).isEqualTo(from.jobs());
+    assertThat(to.bills(List.of(FIRST))).isEqualTo(from.bills(List.of(FIRST)));
+    assertThat(to.slices(FIRST).get(0).phase()).isEqualTo(SliceState.Phase.DONE);
+  }
+
+  @Test
+  void bringsBackNoFailureThatARetryHasDeleted() throws Exception {
+    from.add(FIRST);
+    from.storeResults(
+        FIRST.slice(0), List.of(new ItemResult(0, ItemResult.Kind.ERROR, new byte[1])));
+    to.add(new JobStore.Entry(FIRST, false, 1));
+
+    assertThat(carry().slices()).isOne();
+    assertThat(to.results(FIRST.slice(0))).isEmpty();
   }
 }

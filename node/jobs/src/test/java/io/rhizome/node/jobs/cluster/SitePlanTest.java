@@ -40,7 +40,7 @@ final class SitePlanTest {
   }
 
   private static SitePlan plan(String self, boolean founded) {
-    return new SitePlan(self, () -> founded ? 3 : 0, GONE, 0);
+    return new SitePlan(self, () -> founded ? 3 : 0, name -> false, GONE, 0);
   }
 
   private static Kind kind(Action action) {

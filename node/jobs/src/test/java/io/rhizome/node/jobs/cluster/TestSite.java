@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.cluster;
 
+import io.rhizome.node.jobs.Job;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobStore;
 import io.rhizome.node.jobs.ignite.IgniteMember;
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,6 +33,10 @@ import org.awaitility.Awaitility;
 final class TestSite implements AutoCloseable {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
+  /** The jobs that have expired by the time of day. */
+  final Set<Job> expired = ConcurrentHashMap.newKeySet();
+
+  private final Set<String> revoked = ConcurrentHashMap.newKeySet();
   private final Path directory;
   private final Duration gone;
   private final Map<String, IgniteSite> running = new ConcurrentSkipListMap<>();
@@ -111,7 +117,9 @@ final class TestSite implements AutoCloseable {
           neighbours,
           null,
           false,
-          gone);
+          gone,
+          revoked::contains,
+          expired::contains);
     }
   }
 
@@ -132,6 +140,13 @@ final class TestSite implements AutoCloseable {
     if (site != null) {
       site.close();
     }
+  }
+
+  /** Stops and revokes a node, and gives its files to a node of another name. */
+  void replaceKey(String name, String next) throws IOException {
+    stop(name);
+    revoked.add(name);
+    Files.move(directory.resolve(name), directory.resolve(next));
   }
 
   /** Hides a node from discovery in both directions. Existing connections stay. */

@@ -38,6 +38,7 @@ final class VirtualSite {
   /** The nodes that report as release 0.3 does. */
   final Set<String> old = new TreeSet<>();
 
+  final Set<String> revoked = new TreeSet<>();
   final MemoryJobStore store = new MemoryJobStore();
   int starts;
   boolean rebalancing;
@@ -74,7 +75,9 @@ final class VirtualSite {
               () -> neighbours(name),
               null,
               false,
-              GONE);
+              GONE,
+              revoked::contains,
+              job -> false);
       nodes.put(name, new IgniteSite(node, () -> Member::new, () -> nowNanos, (delay, task) -> {}));
     }
   }
@@ -248,5 +251,8 @@ final class VirtualSite {
 
     @Override
     public void acceptLosses() {}
+
+    @Override
+    public void checkpoint() {}
   }
 }

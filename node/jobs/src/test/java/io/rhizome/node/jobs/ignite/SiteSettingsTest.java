@@ -16,7 +16,17 @@ final class SiteSettingsTest {
     Path directory = Path.of("jobs");
     SiteNode node =
         new SiteNode(
-            "a", directory, () -> "127.0.0.1", 1, 2, List::of, null, forced, Duration.ofMinutes(5));
+            "a",
+            directory,
+            () -> "127.0.0.1",
+            1,
+            2,
+            List::of,
+            null,
+            forced,
+            Duration.ofMinutes(5),
+            name -> false,
+            job -> false);
     return SiteSettings.of(node, directory, false, failure -> {});
   }
 
