@@ -11,6 +11,7 @@ import io.rhizome.node.executor.tasks.Classifier;
 import io.rhizome.node.executor.tasks.ImageSteps;
 import io.rhizome.node.executor.tasks.ModelCalls;
 import io.rhizome.node.executor.tasks.ModelTask;
+import io.rhizome.node.executor.tasks.PaddingSample;
 import io.rhizome.node.executor.tasks.RowCost;
 import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.store.Datatype;
@@ -129,6 +130,10 @@ final class DeclaredSteps implements AutoCloseable {
   /** Returns minimal encoded inputs for the warm-up, or an empty list if the model accepts none. */
   List<Tensor> example() {
     return task == null ? List.of() : task.example();
+  }
+
+  List<PaddingSample> paddingSamples() {
+    return task == null ? List.of() : task.paddingSamples();
   }
 
   /**

@@ -245,6 +245,7 @@ public final class LocalExecutor implements Executor {
         long taken = memory.usedBytes(device) - before;
         Optional<Batching> known = trials.batching(id, manifest, device);
         resident.setBatching(known.isPresent() ? known.get() : BatchTrial.decide(resident, clocks));
+        resident.setIgnoresPadding(PaddingTrial.passes(resident));
         trials.add(id, manifest, device, taken, resident.batching());
       }
       good = true;

@@ -26,6 +26,11 @@ final class RequestCalls implements ModelCalls {
   }
 
   @Override
+  public boolean ignoresPadding() {
+    return resident.ignoresPadding();
+  }
+
+  @Override
   public void requireWanted() throws InferenceException {
     stop.check();
   }

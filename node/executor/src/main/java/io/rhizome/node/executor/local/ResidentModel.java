@@ -26,6 +26,7 @@ final class ResidentModel {
   private final Device device;
   private final WorkingMemory memory;
   private volatile Batching batching = Batching.off("the node passes each request on as it is");
+  private volatile boolean ignoresPadding;
   private final AtomicInteger references = new AtomicInteger(1);
   private final CompletableFuture<Void> idle = new CompletableFuture<>();
 
@@ -70,6 +71,15 @@ final class ResidentModel {
 
   void setBatching(Batching batching) {
     this.batching = batching;
+  }
+
+  /** Returns whether the model has passed its {@link PaddingTrial}. */
+  boolean ignoresPadding() {
+    return ignoresPadding;
+  }
+
+  void setIgnoresPadding(boolean ignoresPadding) {
+    this.ignoresPadding = ignoresPadding;
   }
 
   /** Acquires a reference. Returns false if the model is retired and idle. */

@@ -22,6 +22,13 @@ public interface ModelCalls {
     return true;
   }
 
+  /**
+   * Returns true if padding was shown to change no answer, so that unequal texts may share a call.
+   */
+  default boolean ignoresPadding() {
+    return false;
+  }
+
   /** Fails if the request is cancelled or its deadline has passed. Call it between slow steps. */
   default void requireWanted() throws InferenceException {}
 }

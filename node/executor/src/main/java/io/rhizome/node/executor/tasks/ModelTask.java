@@ -29,6 +29,11 @@ public interface ModelTask extends AutoCloseable {
   /** Returns minimal valid inputs for the warm-up. */
   List<Tensor> example();
 
+  /** Returns inputs that test whether padding changes an answer; none if the task never pads. */
+  default List<PaddingSample> paddingSamples() {
+    return List.of();
+  }
+
   /**
    * Returns a request's cost class, or empty if it must run alone. Requests of one class cost no
    * more batched than separately.

@@ -105,6 +105,12 @@ final class QuestionAnswering implements ModelTask {
           "input 'question': %s%d tokens including special tokens, at most %d are allowed"
               .formatted(question.whole() ? "" : "over ", around, length - overlap - 1));
     }
+    if (!question.whole()) {
+      throw new InferenceException(
+          Code.INVALID_ARGUMENT,
+          "input 'question': over %d characters: send a shorter one"
+              .formatted(question.text().length()));
+    }
     if (!text.whole() || whole.count() - around > MAX_TEXT_TOKENS) {
       throw new InferenceException(
           Code.INVALID_ARGUMENT,
@@ -192,6 +198,11 @@ final class QuestionAnswering implements ModelTask {
   @Override
   public List<Tensor> example() {
     return List.of(TextTokenizer.example(QUESTION), TextTokenizer.example(TextTokenizer.TEXT));
+  }
+
+  @Override
+  public List<PaddingSample> paddingSamples() {
+    return tokenizer.paddingSamples();
   }
 
   @Override

@@ -216,6 +216,11 @@ final class SentenceEmbedding implements ModelTask {
   }
 
   @Override
+  public List<PaddingSample> paddingSamples() {
+    return tokenizer.paddingSamples();
+  }
+
+  @Override
   public void close() {
     tokenizer.close();
   }

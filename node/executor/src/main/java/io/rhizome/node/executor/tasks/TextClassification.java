@@ -64,6 +64,11 @@ final class TextClassification implements ModelTask {
   }
 
   @Override
+  public List<PaddingSample> paddingSamples() {
+    return tokenizer.paddingSamples();
+  }
+
+  @Override
   public void close() {
     tokenizer.close();
   }

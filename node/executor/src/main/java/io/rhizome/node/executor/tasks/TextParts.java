@@ -8,7 +8,8 @@ import java.util.List;
 
 /**
  * Runs a request's tokenized texts in order, a part at a time. Only one part's tokens and model
- * outputs are in memory. Each part is padded to its own longest row. Not thread-safe.
+ * outputs are in memory. Rows of unequal length share a part, padded to the longest, only if that
+ * changes no answer. Not thread-safe.
  */
 final class TextParts {
   /**
@@ -41,13 +42,19 @@ final class TextParts {
   void add(Row row) throws InferenceException {
     model.requireWanted();
     int tokens = row.tokens().count();
-    boolean mayShare = model.hasIndependentRows() && (tokens == longest || tokenizer.mayPad());
+    boolean mayShare =
+        model.hasIndependentRows() && (tokens == longest || mayPad(Math.min(tokens, longest)));
     boolean mismatched = !rows.isEmpty() && !mayShare;
     if (mismatched || rows.size() >= tokenizer.rowsPerCall(Math.max(longest, tokens))) {
       flush();
     }
     rows.add(row);
     longest = Math.max(longest, tokens);
+  }
+
+  /** A row without tokens is not padded, because a model would then attend to the padding. */
+  private boolean mayPad(int tokens) {
+    return tokenizer.hasFixedShape() || (tokens > 0 && model.ignoresPadding());
   }
 
   /** Runs the rows that have not run yet. There must be at least one. */

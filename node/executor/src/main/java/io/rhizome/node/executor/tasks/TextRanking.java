@@ -96,6 +96,11 @@ final class TextRanking implements ModelTask {
   }
 
   @Override
+  public List<PaddingSample> paddingSamples() {
+    return tokenizer.paddingSamples();
+  }
+
+  @Override
   public void close() {
     tokenizer.close();
   }

@@ -58,6 +58,11 @@ final class TextRegression implements ModelTask {
   }
 
   @Override
+  public List<PaddingSample> paddingSamples() {
+    return tokenizer.paddingSamples();
+  }
+
+  @Override
   public void close() {
     tokenizer.close();
   }

@@ -20,7 +20,9 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.SplittableRandom;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -64,6 +66,14 @@ final class TextTokenizer implements AutoCloseable {
    */
   private static final int BUCKET_BYTES = 32;
 
+  /** The lengths of the texts that test padding. Models that pool pairs treat odd ones apart. */
+  private static final List<Integer> SAMPLE_WORDS = List.of(1, 2, 7, 24);
+
+  private static final int PADDED_SAMPLE_TOKENS = 48;
+
+  /** Those texts have token ids below this one. The words of BERT begin at about 2,000. */
+  private static final int SAMPLE_IDS = 4_096;
+
   /** The span of a special token. */
   private static final CharSpan EMPTY_SPAN = new CharSpan(0, 0);
 
@@ -71,7 +81,7 @@ final class TextTokenizer implements AutoCloseable {
   private final List<TensorSpec> inputs;
   private final Tokens.Layout layout;
   private final boolean truncatesLeft;
-  private final boolean mayPad;
+  private final boolean masksPadding;
   private final int limit;
   private final int heads;
 
@@ -96,13 +106,11 @@ final class TextTokenizer implements AutoCloseable {
     TokenizerFile file = new TokenizerFile(files);
     this.layout =
         new Tokens.Layout(
-            config.path("pad_token_id").asLong(0),
+            file.paddingId(config.path("pad_token_id").asLong(0)),
             TokenLimit.firstPosition(files.config()),
             file.givesTokenTypes());
     this.truncatesLeft = file.truncatesLeft();
-    this.mayPad =
-        !inputs.get(0).shape().equals(List.of(-1L, -1L))
-            || (Tokens.hasMask(inputs) && !padsLeft(files, file));
+    this.masksPadding = Tokens.hasMask(inputs) && !padsLeft(files, file);
     this.limit = (int) Math.min(TokenLimit.of(files), declared == -1 ? Long.MAX_VALUE : declared);
     this.heads =
         config.path("num_attention_heads").asInt(config.path("n_heads").asInt(DEFAULT_HEADS));
@@ -149,12 +157,33 @@ final class TextTokenizer implements AutoCloseable {
     return limit;
   }
 
+  /** Returns whether the model declares its rows or its length, and so decides the padding. */
+  boolean hasFixedShape() {
+    return !inputs.get(0).shape().equals(List.of(-1L, -1L));
+  }
+
   /**
-   * Returns whether texts of different lengths may share a call. Padding follows the text, so it
-   * would change the answers of a model that has no mask or expects it on the left.
+   * Implements {@link ModelTask#paddingSamples} with random words of the vocabulary. Padding
+   * follows the text, so a model that has no mask or expects padding on the left is not tried.
    */
-  boolean mayPad() {
-    return mayPad;
+  List<PaddingSample> paddingSamples() {
+    long[] words =
+        LongStream.range(0, SAMPLE_IDS)
+            .filter(id -> !tokenizer.decode(new long[] {id}, true).isBlank())
+            .toArray();
+    if (hasFixedShape() || !masksPadding || words.length == 0) {
+      return List.of();
+    }
+    // All nodes try the same texts.
+    SplittableRandom random = new SplittableRandom(1);
+    int longest = Math.min(limit, PADDED_SAMPLE_TOKENS);
+    List<PaddingSample> samples = new ArrayList<>();
+    for (int count : SAMPLE_WORDS) {
+      long[] ids = random.ints(count, 0, words.length).mapToLong(i -> words[i]).toArray();
+      List<Tokens> text = List.of(encode(tokenizer.decode(ids, true)).truncate(longest - 1, false));
+      samples.add(new PaddingSample(tensors(text), Tokens.tensors(text, inputs, longest, layout)));
+    }
+    return samples;
   }
 
   /**
@@ -243,7 +272,8 @@ final class TextTokenizer implements AutoCloseable {
 
   /** The model's inputs for a batch. */
   List<Tensor> tensors(List<Tokens> batch) {
-    return Tokens.tensors(batch, inputs, layout);
+    int longest = batch.stream().mapToInt(Tokens::count).max().orElse(0);
+    return Tokens.tensors(batch, inputs, longest, layout);
   }
 
   /** Reads the side of a text that truncation keeps. */

@@ -149,6 +149,11 @@ final class TokenClassification implements ModelTask {
   }
 
   @Override
+  public List<PaddingSample> paddingSamples() {
+    return tokenizer.paddingSamples();
+  }
+
+  @Override
   public void close() {
     tokenizer.close();
   }

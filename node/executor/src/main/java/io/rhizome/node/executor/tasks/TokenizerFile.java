@@ -109,6 +109,18 @@ final class TokenizerFile {
     return isLeft("padding");
   }
 
+  /** Returns the id of the token that the tokenizer pads with, if it names one. */
+  long paddingId(long otherwise) {
+    JsonNode named = with("pad_token").get("pad_token");
+    JsonNode content = named.isObject() ? named.path("content") : named;
+    for (JsonNode token : fields.path("added_tokens")) {
+      if (token.path("content").equals(content)) {
+        return token.path("id").asLong();
+      }
+    }
+    return fields.path("padding").path("pad_id").asLong(otherwise);
+  }
+
   private boolean isLeft(String step) {
     String key = step + "_side";
     return with(key).has(key)

@@ -127,11 +127,11 @@ record Tokens(List<Token> all) {
   }
 
   /**
-   * The model's inputs for a batch: padded to the longest of its texts, or to the length that the
+   * The model's inputs for a batch: padded to {@code longest} tokens, or to the length that the
    * model declares.
    */
-  static List<Tensor> tensors(List<Tokens> batch, List<TensorSpec> inputs, Layout layout) {
-    int longest = batch.stream().mapToInt(Tokens::count).max().orElse(0);
+  static List<Tensor> tensors(
+      List<Tokens> batch, List<TensorSpec> inputs, int longest, Layout layout) {
     return inputs.stream().map(input -> tensor(batch, input, longest, layout)).toList();
   }
 

@@ -221,6 +221,30 @@ class TextSettingsTest {
   }
 
   @Test
+  void fillsAFixedLengthWithTheTokenizersPaddingToken() throws Exception {
+    embed(
+        embedder("input_ids:INT64[-1,5]", HIDDEN)
+            .with("tokenizer_config.json", "{'pad_token':'[UNK]'}"),
+        "cat");
+
+    assertThat(longs(calls.get(0).get(0))).containsExactly(2, 6, 3, 1, 1);
+  }
+
+  @Test
+  void refusesAQuestionThatItDidNotReadToItsEnd() throws Exception {
+    ModelTask task =
+        repository(
+                TOKENS,
+                "start_logits:FP32[-1,-1] end_logits:FP32[-1,-1]",
+                "{'architectures':['BertForQuestionAnswering']}")
+            .push();
+    Tensor question = texts("question", " ".repeat(60_000) + "where");
+
+    assertThatThrownBy(() -> score(task, new float[0], question, texts("text", "cat")))
+        .hasMessageContainingAll("input 'question'", "send a shorter one");
+  }
+
+  @Test
   void givesADecoderItsPositionsAndNoPadding() throws Exception {
     TestRepository repository =
         embedder(TOKENS + " position_ids:INT64[-1,-1]", HIDDEN)
