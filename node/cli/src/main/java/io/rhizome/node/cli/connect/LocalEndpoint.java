@@ -6,12 +6,14 @@ import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.cors.CorsService;
 import io.rhizome.client.entry.EntryDriver;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.ports.rest.ContentGuard;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import java.io.IOException;
@@ -51,7 +53,7 @@ final class LocalEndpoint implements AutoCloseable {
   private LocalEndpoint(
       InetSocketAddress address, PageGuard guard, EntryDriver<EntryConnection> entries) {
     this.entries = entries;
-    server =
+    ServerBuilder builder =
         Server.builder()
             .http(address)
             .disableServerHeader()
@@ -74,8 +76,9 @@ final class LocalEndpoint implements AutoCloseable {
                       ? next.serve(ctx, request)
                       : LocalErrors.response(
                           ctx, new ServingError(ErrorCode.FORBIDDEN, objection.get()));
-                })
-            .build();
+                });
+    // An entry of an earlier release does not guard its answers.
+    server = ContentGuard.addTo(builder).build();
   }
 
   /** Starts the endpoint, and blocks until it listens. */

@@ -14,6 +14,7 @@ import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpResponseWriter;
 import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.ServiceRequestContext;
@@ -109,6 +110,9 @@ final class RoamingTest {
     }
     if (request.contentUtf8().contains("talker")) {
       return chat(ctx, request);
+    }
+    if (request.path().endsWith(".js")) {
+      return HttpResponse.of(HttpStatus.OK, MediaType.JAVASCRIPT_UTF_8, "run()");
     }
     if (request.path().equals("/endless")) {
       var unused = ctx.log().whenComplete().thenRun(() -> cancelled.set(true));
@@ -324,5 +328,15 @@ final class RoamingTest {
     try (RhizomeClient restarted = remembering.connect()) {
       assertThat(restarted.infer("digits", EMPTY).getId()).isEqualTo("b");
     }
+  }
+
+  @Test
+  void passesOnNoScriptButTheConsoles() {
+    AggregatedHttpResponse answer = client.get("/v1/responses/a.js");
+
+    assertThat(answer.contentUtf8()).isEqualTo("run()");
+    assertThat(answer.contentType()).isEqualTo(MediaType.PLAIN_TEXT_UTF_8);
+    assertThat(answer.headers().get("content-security-policy")).startsWith("sandbox");
+    assertThat(client.get("/console/main.js").contentType()).isEqualTo(MediaType.JAVASCRIPT_UTF_8);
   }
 }

@@ -31,6 +31,8 @@ final class ConsoleFiles {
   private static final ClassLoader LOADER = ConsoleFiles.class.getClassLoader();
   private static final Pattern OWN_FILE = Pattern.compile("(/[a-z-]+){1,2}\\.(js|css|svg)");
 
+  private static final Pattern OWN_PATH =
+      Pattern.compile("/(docs|console" + OWN_FILE.pattern() + ")?");
   private static final HttpHeaders HEADERS =
       HttpHeaders.builder()
           .add(
@@ -68,6 +70,11 @@ final class ConsoleFiles {
                 ctx.path().endsWith("/")
                     ? HttpResponse.ofRedirect("../docs")
                     : serve("console/docs/index.html", ctx, request));
+  }
+
+  /** Returns whether a path is that of a page or a file of the console. */
+  static boolean isOwnPath(String path) {
+    return OWN_PATH.matcher(path).matches();
   }
 
   /** Serves the console's HTML page. */

@@ -188,7 +188,7 @@ public final class RestServer implements AutoCloseable {
     builder.decorator(
         (delegate, ctx, request) ->
             draining.get() ? rejectDraining(ctx) : delegate.serve(ctx, request));
-    Server server = builder.build();
+    Server server = ContentGuard.addTo(builder).build();
     try {
       server.start().join();
     } catch (CompletionException e) {

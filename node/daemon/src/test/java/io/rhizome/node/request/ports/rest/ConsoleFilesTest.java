@@ -53,4 +53,35 @@ class ConsoleFilesTest {
       assertThat(NODE.get("/console/" + path).statusCode()).as(path).isIn(400, 404);
     }
   }
+
+  @Test
+  void letsBrowsersRunOnlyTheConsolesOwnFiles() throws Exception {
+    for (String path :
+        List.of(
+            "/docs",
+            "/console/main.js",
+            "/console/lib/htm.js",
+            "/console/style/base.css",
+            "/console/icon.svg")) {
+      var headers = NODE.get(path).headers();
+      assertThat(headers.firstValue("Content-Security-Policy").orElseThrow())
+          .as(path)
+          .doesNotContain("sandbox");
+      assertThat(headers.firstValue("Content-Type").orElseThrow())
+          .as(path)
+          .doesNotContain("text/plain");
+    }
+    for (String path :
+        List.of(
+            "/v1/models",
+            "/v1/jobs/a/results",
+            "/admin/v1/pipelines",
+            "/metrics",
+            "/absent",
+            "/console/a")) {
+      assertThat(NODE.get(path).headers().allValues("Content-Security-Policy"))
+          .as(path)
+          .containsExactly("sandbox; default-src 'none'");
+    }
+  }
 }

@@ -344,4 +344,41 @@ class EngineEndpointTest {
     assertThat(jobs.statusCode()).isEqualTo(404);
     assertThat(RestFixture.json(jobs).get("error").asText()).contains("no such path");
   }
+
+  @Test
+  void givesBrowsersAnEnginesPagesAndScriptsAsPlainText() throws Exception {
+    for (String type :
+        List.of(
+            "text/html",
+            "TEXT/JavaScript; charset=utf-8",
+            "application/x-ecmascript",
+            "text/css",
+            "image/svg+xml",
+            "multipart/x-mixed-replace; boundary=b",
+            "application/json; a=b, text/javascript")) {
+      assertThat(typeAtClient(CHAT, type)).as(type).startsWith("text/plain");
+      assertThat(typeAtClient(INFER, type)).as(type).startsWith("text/plain");
+    }
+  }
+
+  @Test
+  void keepsTheTypesOfData() throws Exception {
+    for (String type :
+        List.of("application/json", "audio/mpeg", "text/vtt", "multipart/mixed; boundary=xml")) {
+      assertThat(typeAtClient(CHAT, type)).isEqualTo(type);
+    }
+  }
+
+  private String typeAtClient(String path, String typeAtEngine) throws Exception {
+    var answer = post(path, "{\"model\":\"llama3.2-3b\"}");
+    ScriptedEngines.Call call = node.engines.next();
+    call.begin(200, typeAtEngine);
+    call.send("content");
+    call.reply.onCompleted();
+
+    HttpResponse<byte[]> response = answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
+    assertThat(text(response)).isEqualTo("content");
+    assertThat(response.headers().allValues("x-content-type-options")).containsExactly("nosniff");
+    return response.headers().firstValue("content-type").orElseThrow();
+  }
 }
