@@ -81,7 +81,12 @@ final class AttachedEngine {
       return report.state() == EngineState.READY
           ? listed.keySet().stream().filter(name -> !models.containsKey(name)).toList()
           : List.of();
-    }
+}
+
+/** The reason why the engine does not serve all its models; empty if it does. */
+String fault() {
+ return stuck().isEmpty() ? report.problem() : "it answers probes, but makes no progress with " + EngineOutages.join(stuck());
+}
   }
 
   private volatile Known known;

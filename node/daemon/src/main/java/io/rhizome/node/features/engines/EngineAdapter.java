@@ -11,7 +11,6 @@ import io.rhizome.node.core.engines.RequestBody;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.ResponseOrigin;
 import io.rhizome.node.core.engines.StreamHandle;
-import io.rhizome.node.features.engines.EngineRegistry.Offer;
 import io.rhizome.node.features.engines.continuation.ContinuedCall;
 import io.rhizome.node.features.engines.continuation.ContinuingEngine;
 import io.rhizome.node.features.engines.tenants.StoredResponses;

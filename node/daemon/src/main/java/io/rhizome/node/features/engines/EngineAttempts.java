@@ -9,7 +9,6 @@ import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
-import io.rhizome.node.features.engines.EngineRegistry.Offer;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.request.serving.reply.Continuation;
 import io.rhizome.node.request.serving.reply.StreamReply;

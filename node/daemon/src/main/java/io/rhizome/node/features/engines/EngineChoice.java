@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines;
 
-import io.rhizome.node.features.engines.EngineRegistry.Offer;
 import io.rhizome.scheduler.Prefill;
 import io.rhizome.scheduler.prompts.CacheReport;
 import io.rhizome.scheduler.prompts.Prompt;

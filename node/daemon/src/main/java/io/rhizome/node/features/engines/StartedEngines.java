@@ -5,7 +5,6 @@ import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.ModelOrigin;
 import io.rhizome.node.core.engines.Weights;
 import io.rhizome.node.executor.ModelServer;
-import io.rhizome.node.features.engines.EngineRegistry.Offer;
 import io.rhizome.scheduler.Load;
 import io.rhizome.store.Digest;
 import java.util.Map;

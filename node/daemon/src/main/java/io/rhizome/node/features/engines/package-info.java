@@ -4,7 +4,10 @@
  * Start reading at {@link io.rhizome.node.features.engines.EngineRegistry}, which implements the
  * port in {@code core.engines}.
  *
- * <p>A chat at its engine: {@code EngineRegistry}, with {@code EngineChoice} -> {@code
+ * <p>A new engine: {@code EngineValidator} for an operator's, or {@code EngineDiscovery} for a
+ * found one -> {@code EngineStore} -> {@code EngineAdvertiser}.
+ *
+ * <p>A chat at its engine: {@code EngineRouter}, with {@code EngineChoice} -> {@code
  * EngineAttempts} -> {@code AttachedEngine} -> {@code EngineQueue} -> {@code Admission}, limited by
  * {@code EngineSlots}; once admitted, {@code EngineHttp} -> {@code EngineConnections} -> {@code
  * EngineConnection} -> {@code EngineResponseReader}.

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.engines;
+
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.core.engines.DeferredCall;
+import io.rhizome.node.core.engines.EngineFailure;
+import io.rhizome.node.core.engines.EngineListener;
+import io.rhizome.node.core.engines.EnginePaths;
+import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.core.engines.ModelOrigin;
+import io.rhizome.node.core.engines.Requester;
+import io.rhizome.node.core.engines.ResponseOrigin;
+import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.features.engines.tenants.TenantIsolation;
+import io.rhizome.text.Excerpt;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+
+/**
+ * Sends each request to the engine that may take it and answers soonest. Thread-safe; does not
+ * block.
+ */
+final class EngineRouter {
+  private final EngineOffers offers;
+  private final EngineWeights weights;
+  private final EngineAdvertiser advertiser;
+  private final EngineHosts hosts;
+  private final TenantIsolation isolation;
+  private final ParserThreads threads;
+  private final Supplier<MembershipView> membership;
+  private final Runnable onSend;
+
+  EngineRouter(
+      EngineOffers offers,
+      EngineWeights weights,
+      EngineAdvertiser advertiser,
+      EngineHosts hosts,
+      TenantIsolation isolation,
+      ParserThreads threads,
+      Supplier<MembershipView> membership,
+      Runnable onSend) {
+    this.offers = offers;
+    this.weights = weights;
+    this.advertiser = advertiser;
+    this.hosts = hosts;
+    this.isolation = isolation;
+    this.threads = threads;
+    this.membership = membership;
+    this.onSend = onSend;
+  }
+
+  StreamHandle call(
+      String model, EngineRequest request, Requester requester, EngineListener reply) {
+    List<Offer> allowed = new ArrayList<>();
+    EngineFailure refusal = EngineFailure.noEngine(model);
+    for (Offer offer : offers.of(model)) {
+      Optional<String> objection =
+          objectionToSite(offer, requester).or(() -> objectionToWeights(model, offer, request));
+      if (objection.isEmpty()) {
+        allowed.add(offer);
+      } else {
+        refusal = new EngineFailure(EngineFailure.Kind.REFUSED, objection.get(), 0);
+      }
+    }
+    if (allowed.isEmpty()) {
+      return refusal.report(reply);
+    }
+    return callAsTenant(model, allowed, request, requester, reply);
+  }
+
+  /** Edits a request for its tenant and sends it, off the event loops if its body is large. */
+  StreamHandle callAsTenant(
+      String model,
+      List<Offer> candidates,
+      EngineRequest request,
+      Requester requester,
+      EngineListener reply) {
+    Supplier<StreamHandle> start =
+        () ->
+            isolation.call(
+                request,
+                requester,
+                reply,
+                (edited, answer) -> send(model, candidates, edited, requester, answer));
+    DeferredCall call = new DeferredCall();
+    try {
+      threads.execute(request.isLarge(), () -> call.set(start.get()));
+    } catch (RejectedExecutionException e) {
+      return EngineFailure.noMemory().report(reply);
+    }
+    return call;
+  }
+
+  private Optional<String> objectionToWeights(String model, Offer offer, EngineRequest request) {
+    return EnginePaths.embeds(request)
+        ? weights
+            .inPlaceOf(model, offer.model().origin())
+            .map(
+                chosen ->
+                    "embeddings of '%s' stay with the weights %s, and the engine has %s; `rhizome status` says more"
+                        .formatted(model, chosen, offer.model().weights()))
+        : Optional.empty();
+  }
+
+  private Optional<String> objectionToSite(Offer offer, Requester requester) {
+    ModelOrigin origin = offer.model().origin();
+    if (origin.isRemote()) {
+      return requester
+          .objectionToSite("")
+          .map(rule -> rule + ", because the engine forwards this model to " + origin.remoteHost());
+    }
+    AttachedEngine engine = offer.engine();
+    String site = engine.settings.site();
+    if (!site.isEmpty()) {
+      return requester
+          .objectionToSite(site)
+          .map(rule -> "the engine's site '" + site + "': " + rule);
+    }
+    // The router has checked the location of this node.
+    return hosts.isOnThisMachine(engine.settings.address())
+        ? Optional.empty()
+        : requester
+            .objectionToSite("")
+            .map(rule -> rule + ", because " + EngineValidator.SITE_UNKNOWN);
+  }
+
+  private StreamHandle send(
+      String model,
+      List<Offer> candidates,
+      EngineRequest request,
+      Requester requester,
+      EngineListener reply) {
+    onSend.run();
+    List<Offer> open =
+        candidates.stream()
+            .filter(offer -> EnginePaths.allows(request, offer.engine().settings.scope().paths()))
+            .toList();
+    if (open.isEmpty()) {
+      String why =
+          "engines get only inference requests, not %s; an operator allows a further path with `rhizome engine add --path`"
+              .formatted(Excerpt.of(request.method() + " " + request.path()));
+      return new EngineFailure(EngineFailure.Kind.UNSUITABLE, why, 0).report(reply);
+    }
+    ResponseOrigin named = ResponseOrigin.inRequest(request).orElse(null);
+    if (named != null) {
+      List<Offer> keeping =
+          open.stream()
+              .filter(offer -> origin(offer, model).engine().equals(named.engine()))
+              .toList();
+      if (keeping.isEmpty() && !request.insists() && isAtPeer(named, model)) {
+        return EngineFailure.declined(
+                "this node", model, "another node's engine keeps the response")
+            .report(reply);
+      }
+      open = keeping.isEmpty() ? open : keeping;
+    }
+    EngineChoice choice = new EngineChoice(open, requester.prompt());
+    // The needs choose among engines, so the body is not read for the only one.
+    boolean mayDecline = !request.insists() && offers.isServedByPeer(model);
+    RequestNeeds needs =
+        EnginePaths.runsModel(request) && (mayDecline || open.size() > 1)
+            ? RequestNeeds.of(request.body())
+            : RequestNeeds.NONE;
+    // The needs are an estimate, and some engines shorten a prompt. So they only set the order.
+    List<Offer> ordered =
+        choice.ordered().stream()
+            .sorted(Comparator.comparing(offer -> !needs.objection(offer.model()).isEmpty()))
+            .toList();
+    Offer first = ordered.get(0);
+    String objection = needs.objection(first.model());
+    if (!objection.isEmpty() && mayDecline) {
+      return EngineFailure.declined("the engine", model, objection).report(reply);
+    }
+    EngineAttempts attempts =
+        new EngineAttempts(
+            ordered,
+            choice::onAnswered,
+            request,
+            requester,
+            new EngineAdapter(threads, offer -> origin(offer, model)),
+            reply);
+    attempts.start();
+    return attempts;
+  }
+
+  private ResponseOrigin origin(Offer offer, String model) {
+    MembershipView members = membership.get();
+    return ResponseOrigin.of(
+        members.self(), advertiser.residency(offer.engine(), model, offer.model(), members), model);
+  }
+
+  private boolean isAtPeer(ResponseOrigin origin, String model) {
+    MembershipView members = membership.get();
+    return members.members().values().stream()
+        .anyMatch(member -> !member.id().equals(members.self()) && origin.isAt(member, model));
+  }
+}
