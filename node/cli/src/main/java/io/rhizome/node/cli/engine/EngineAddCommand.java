@@ -90,24 +90,32 @@ final class EngineAddCommand implements Callable<Integer> {
             .setKey(keyFile == null ? "" : ApiKeyFile.read("--key-file", keyFile))
             .build();
     try (NodeClient client = target.connect()) {
-      List<AttachedEngine> before =
-          client
-              .engines(operator)
-              .listEngines(ListEnginesRequest.getDefaultInstance())
-              .getEnginesList();
+      List<AttachedEngine> before = list(client, operator);
       AttachedEngine engine = client.engines(operator).attachEngine(request).getEngine();
       if (engine.getOnlyCount() != only.size()) {
         throw new IOException(
             "%s runs a release without --only and now offers all models of %s; upgrade it and repeat this command, or detach the engine with `rhizome engine rm`"
                 .formatted(client.address(), engine.getUrl()));
       }
+      // The node may have had the engine under another spelling of its address.
+      List<String> urls = list(client, operator).stream().map(AttachedEngine::getUrl).toList();
       before.stream()
-          .filter(earlier -> earlier.getUrl().equals(engine.getUrl()))
+          .filter(
+              earlier ->
+                  earlier.getUrl().equals(engine.getUrl()) || !urls.contains(earlier.getUrl()))
           .flatMap(earlier -> dropped(earlier, engine).stream())
           .forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
       spec.commandLine().getOut().println(describe(engine, client.address()));
       return 0;
     }
+  }
+
+  private static List<AttachedEngine> list(NodeClient client, Identity operator)
+      throws StatusException {
+    return client
+        .engines(operator)
+        .listEngines(ListEnginesRequest.getDefaultInstance())
+        .getEnginesList();
   }
 
   /** Returns a warning if a repeated command left out limits or paths that the engine had. */

@@ -27,7 +27,7 @@ public final class EngineFile {
   private static final JsonMapper JSON =
       JsonMapper.builder().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
 
-  private static final StateFormat<List<EngineSettings>> ENGINES =
+  private static final StateFormat<Content> ENGINES =
       StateFormat.reported(
               new StateFormat.Codec<>(EngineFile::encode, EngineFile::decode),
               "attach its engines again with `rhizome engine add URL --on "
@@ -35,9 +35,17 @@ public final class EngineFile {
                   + "`")
           .secret();
 
-  private final StateFile<List<EngineSettings>> file;
+  private final StateDirectory state;
+  private final StateFile<Content> file;
 
-  private record Entries(long format, List<Entry> engines) {}
+  /**
+   * The decisions of operators.
+   *
+   * @param manualPorts the loopback ports that the search skips
+   */
+  record Content(List<EngineSettings> engines, List<Integer> manualPorts) {}
+
+  private record Entries(long format, List<Entry> engines, List<Integer> manualPorts) {}
 
   private record Entry(
       String url,
@@ -58,33 +66,42 @@ public final class EngineFile {
   }
 
   EngineFile(StateDirectory state) {
+    this.state = state;
     this.file = state.file("engines.json", ENGINES);
   }
 
   /** Returns the URLs of the engines that are attached to a node. */
   public static List<String> urlsIn(StateDirectory state) {
     return new EngineFile(state)
-        .read().stream().map(engine -> engine.address().toString()).toList();
+        .read().engines().stream().map(engine -> engine.address().toString()).toList();
   }
 
   /** Returns the engines of the last run. */
-  List<EngineSettings> read() {
-    return file.read().orElse(List.of());
+  Content read() {
+    return file.read().orElse(new Content(List.of(), List.of()));
   }
 
-  void write(List<EngineSettings> engines) throws IOException {
-    file.write(engines);
+  /** Returns whether {@link #read} found that the file is lost. */
+  boolean isLost() {
+    return state.lostFiles().stream().anyMatch(lost -> lost.file().equals(file.path()));
   }
 
-  private static List<EngineSettings> decode(byte[] content) throws IOException {
+  void write(Content content) throws IOException {
+    file.write(content);
+  }
+
+  private static Content decode(byte[] content) throws IOException {
     JsonNode root = JSON.readTree(content);
     NewerFormatException.refuseAbove(FORMAT, root.path("format").asLong());
-    return JSON.treeToValue(root, Entries.class).engines().stream().map(Entry::settings).toList();
+    Entries entries = JSON.treeToValue(root, Entries.class);
+    return new Content(
+        entries.engines().stream().map(Entry::settings).toList(),
+        List.copyOf(requireNonNullElse(entries.manualPorts(), List.of())));
   }
 
-  private static byte[] encode(List<EngineSettings> engines) throws IOException {
+  private static byte[] encode(Content content) throws IOException {
     List<Entry> entries =
-        engines.stream()
+        content.engines().stream()
             .map(
                 engine ->
                     new Entry(
@@ -95,6 +112,7 @@ public final class EngineFile {
                         engine.scope().only(),
                         engine.scope().paths()))
             .toList();
-    return JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(new Entries(FORMAT, entries));
+    return JSON.writerWithDefaultPrettyPrinter()
+        .writeValueAsBytes(new Entries(FORMAT, entries, content.manualPorts()));
   }
 }

@@ -9,6 +9,7 @@ import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.base.config.EngineEntry;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.core.discovery.SystemInterfaces;
 import io.rhizome.node.core.engines.AttachedEngines;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
@@ -22,6 +23,7 @@ import io.rhizome.scheduler.Load;
 import io.rhizome.store.Digest;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
@@ -84,7 +86,7 @@ private final EngineStatuses statuses;
       LongSupplier clock) {}
 
 private EngineRegistry(List<EngineEntry> entries, EngineFile file, Dependencies ports) {
-EngineHosts hosts = new EngineHosts(ports.machine());
+EngineHosts hosts = new EngineHosts(ports.machine(), new SystemInterfaces()::all, InetAddress::getAllByName);
 this.ports = ports;
     this.gpuYield = new GpuYield(ports.clock().getAsLong());
     this.http = new EngineHttp(ports.threads().loops(), ports.threads().blocking());
@@ -132,13 +134,13 @@ onAttached();
 return statuses.status(engine);
 }
 
-  /** Attaches the engines at those of these loopback ports that have none yet. Blocks. */
+  /** Attaches the engines at these loopback ports, unless an operator has decided about them. Blocks. */
   void search(List<Integer> loopbackPorts) {
 discovery.search(loopbackPorts, this::onAttached); }
 
 private void onAttached() { advertiser.advertise(); onUse.run(); }
 
-  /** Detaches an engine; requests that it has go on. Blocks on disk. */
+  /** Detaches an engine durably; requests that it has go on. Blocks. */
   public void detach(String url) throws EngineException, IOException {
 store.remove(EngineValidator.parse(url)); advertiser.advertise(); }
 

@@ -6,97 +6,100 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The engines of this node: those of its settings, those that operators attached, and those that it found. Thread-safe. Changes block; reads take no lock. */
+/** The engines of this node: those of its settings, those that operators attached, and those that it found. Thread-safe. The synchronized methods block; the others take no lock. */
 final class EngineStore {
 private final EngineFile file;
 private final EngineHosts hosts;
 private final List<EngineSettings> configured;
-  private volatile List<AttachedEngine> engines = List.of();
+private volatile List<AttachedEngine> engines = List.of();
 
-  /** The engines that the search found. They are not stored, because each start searches again. */
-  private final Set<AttachedEngine> found = new HashSet<>();
+/** The engines that the search found. They are not stored, because each start searches again. */
+private final Set<AttachedEngine> found = new HashSet<>();
 
+/** The ports of this machine at which an operator has ever attached or detached an engine. The search skips them, because it would offer all models of that engine. */
+private final SortedSet<Integer> manualPorts = new TreeSet<>();
+
+/** True if the file was lost, so that any port may have been a manual one. */
+private final boolean manualPortsLost;
 
 EngineStore(List<EngineEntry> entries, EngineFile file, EngineHosts hosts, Function<EngineSettings, AttachedEngine> newEngine) {
 this.file = file; this.hosts = hosts;
-    this.configured = entries.stream().map(EngineSettings::of).toList();
-    configured.forEach(settings -> engines = with(newEngine.apply(settings)));
-    file.read().forEach(settings -> engines = with(newEngine.apply(settings)));
-  }
-
+this.configured = entries.stream().map(EngineSettings::of).toList();
+EngineFile.Content stored = file.read();
+this.manualPortsLost = file.isLost();
+manualPorts.addAll(stored.manualPorts());
+Stream.concat(configured.stream().filter(settings -> !includes(stored.engines(), settings.address())), stored.engines().stream())
+  .forEach(settings -> engines = with(engines, newEngine.apply(settings)));
+}
 
 List<AttachedEngine> engines() { return engines; }
 
 boolean isConfigured(AttachedEngine engine) { return configured.contains(engine.settings); }
 
-/** Stores an operator's engine. */
+/** Stores an operator's engine, in place of the same one under any spelling of its address. */
 synchronized void add(AttachedEngine engine) throws IOException {
-      // The operator may have called a found engine by another name, such as localhost.
-      replaceEngines(
-          with(engine).stream()
-              .filter(
-                  other -> !found.contains(other) || !isAt(engine, other.settings.address().port()))
-              .toList());
-    }
-
-
-/** Adds an engine that the search found, unless its port has got another meanwhile. */
-synchronized boolean addFound(AttachedEngine engine) {
-if (!hasNoEngineAt(engine.settings.address().port())) { return false; }
-found.add(engine); engines = with(engine); return true;
+EngineAddress address = engine.settings.address();
+replaceEngines(with(without(address), engine), address);
 }
 
+/** Removes an engine under all spellings of its address, until an operator adds it again. */
 synchronized void remove(EngineAddress address) throws EngineException, IOException {
-      if (configured.stream().anyMatch(settings -> settings.address().equals(address))) {
-        throw new EngineException(
-            address + " is in the setting 'engines': remove it there and restart the node");
-      }
-      if (found.stream()
-          .anyMatch(
-              engine ->
-                  engine.settings.address().equals(address) && engine.known().fault().isEmpty())) {
-        throw new EngineException(
-            address
-                + " would be found again: remove its port from the setting 'engineSearch.ports' and restart the node, or attach it with --only to offer fewer models");
-      }
-      List<AttachedEngine> others = without(address);
-      if (others.size() == engines.size()) {
-        throw new EngineException(
-            "no engine is attached here as %s; `rhizome engine ls` lists them".formatted(address));
-      }
-      replaceEngines(others);
-    }
+if (includes(configured, address)) {
+ throw new EngineException(address + " is in the setting 'engines': remove it there and restart the node");
+}
+List<AttachedEngine> others = without(address);
+if (others.size() == engines.size()) {
+ throw new EngineException("no engine is attached here as %s; `rhizome engine ls` lists them".formatted(address));
+}
+replaceEngines(others, address);
+}
 
-  boolean hasNoEngineAt(int port) {
-    return engines.stream().noneMatch(engine -> isAt(engine, port));
-  }
+/** Returns those of the loopback ports at which the search may attach an engine. */
+synchronized List<Integer> searchable(List<Integer> ports) {
+if (manualPortsLost) { manualPorts.addAll(ports); }
+return ports.stream().filter(port -> !manualPorts.contains(port) && addressesAt(port).noneMatch(hosts::isOnThisMachine)).toList();
+}
 
-  private boolean isAt(AttachedEngine engine, int port) {
-    return hosts.isOnThisMachine(engine.settings.address()) && engine.settings.address().port() == port;
-  }
+/** Adds an engine that the search found, unless an operator has decided about its port. */
+synchronized boolean addFound(AttachedEngine engine) {
+int port = engine.settings.address().port();
+// The file of an earlier release has engines, but no manual ports.
+if (addressesAt(port).anyMatch(hosts::leadsToThisMachine)) { manualPorts.add(port); }
+if (manualPorts.contains(port)) { return false; }
+found.add(engine); engines = with(engines, engine); return true;
+}
 
-  /** Returns the engines with this one, in place of one with the same address. */
-  private List<AttachedEngine> with(AttachedEngine engine) {
-    return Stream.concat(without(engine.settings.address()).stream(), Stream.of(engine)).toList();
-  }
+private Stream<EngineAddress> addressesAt(int port) {
+return engines.stream().map(engine -> engine.settings.address()).filter(address -> address.port() == port);
+}
 
-  private List<AttachedEngine> without(EngineAddress address) {
-    return engines.stream().filter(engine -> !engine.settings.address().equals(address)).toList();
-  }
+private boolean includes(List<EngineSettings> all, EngineAddress address) {
+return all.stream().anyMatch(settings -> hosts.isSameEngine(settings.address(), address));
+}
 
-  /** Writes the list first, so that a change that cannot be stored has no effect. */
-  private void replaceEngines(List<AttachedEngine> next) throws IOException {
-    file.write(
-        next.stream()
-            .filter(engine -> !found.contains(engine))
-            .map(engine -> engine.settings)
-            .filter(settings -> !configured.contains(settings))
-            .toList());
-    found.retainAll(next);
-    engines = next;
-  }
+private static List<AttachedEngine> with(List<AttachedEngine> others, AttachedEngine engine) {
+EngineAddress address = engine.settings.address();
+return Stream.concat(others.stream().filter(other -> !other.settings.address().equals(address)), Stream.of(engine)).toList();
+}
 
+private List<AttachedEngine> without(EngineAddress address) {
+return engines.stream().filter(engine -> !hosts.isSameEngine(engine.settings.address(), address)).toList();
+}
+
+/** Writes the file first, so that a change that cannot be stored has no effect. */
+private void replaceEngines(List<AttachedEngine> wanted, EngineAddress changed) throws IOException {
+SortedSet<Integer> ports = new TreeSet<>(manualPorts);
+if (hosts.leadsToThisMachine(changed)) { ports.add(changed.port()); }
+List<AttachedEngine> next = wanted.stream().filter(engine -> !found.contains(engine) || !ports.contains(engine.settings.address().port())).toList();
+List<EngineSettings> stored = next.stream().filter(engine -> !found.contains(engine) && !isConfigured(engine)).map(engine -> engine.settings).toList();
+file.write(new EngineFile.Content(stored, List.copyOf(ports)));
+manualPorts.addAll(ports);
+found.retainAll(next);
+engines = next;
+}
 }

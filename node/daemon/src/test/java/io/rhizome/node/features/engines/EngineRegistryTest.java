@@ -112,8 +112,57 @@ class EngineRegistryTest {
 
     assertThat(engines.urls()).containsExactly(url, other);
     assertThat(engines().urls()).containsExactly(other);
-    assertThatThrownBy(() -> engines.detach(url)).hasMessageContaining("engineSearch.ports");
-  }
+    }
+
+@Test
+void aDetachedEngineStaysDetachedUntilItIsAddedAgain() throws Exception {
+for (String addedAs : List.of("", "127.0.0.1", "localhost", "[::ffff:127.0.0.1]")) {
+EngineRegistry engines = engines();
+EngineAddress address = engine("one").address();
+List<Integer> ports = List.of(address.port());
+engines.search(ports);
+if (!addedAs.isEmpty()) {
+engines.attach("http://" + addedAs + ":" + address.port(), Map.of(), "", "", EngineScope.DEFAULT);
+}
+assertThat(engines.urls()).as(addedAs).hasSize(1);
+
+engines.detach("http://LOCALHOST:" + address.port() + "/v1/");
+engines.search(ports);
+EngineRegistry restarted = engines();
+restarted.search(ports);
+
+assertThat(engines.models()).as(addedAs).isEmpty();
+assertThat(restarted.urls()).as(addedAs).isEmpty();
+restarted.attach(address.toString(), Map.of(), "", "", EngineScope.DEFAULT);
+assertThat(ask(restarted, "hi")).isEqualTo("chunk one");
+restarted.detach(address.toString());
+}}
+
+@Test
+void aLimitReplacesTheEngineUnderItsOtherSpelling() throws Exception {
+list = "{\"data\":[{\"id\":\"shared\"},{\"id\":\"hidden\"}]}";
+EngineRegistry engines = engines();
+int port = attach(engines, engine("one")).address().port();
+
+engines.attach("http://localhost:" + port, Map.of(), "", "", new EngineScope(List.of("shared"), List.of()));
+
+assertThat(engines.models()).extracting(Residency::model).containsExactly("shared");
+}
+
+@Test
+void searchesNoMoreOnceTheRecordOfDetachedEnginesIsLost() throws Exception {
+List<Integer> ports = List.of(engine("detached").address().port());
+Files.writeString(dir.resolve("engines.json"), "damaged");
+EngineRegistry engines = engines();
+
+engines.search(ports);
+String added = attach(engines, engine("added")).address().toString();
+EngineRegistry restarted = engines();
+restarted.search(ports);
+
+assertThat(engines.urls()).containsExactly(added);
+assertThat(restarted.urls()).containsExactly(added);
+}
 
   @Test
   void asksForQuickTicksFromTheFirstRequestAfterAPauseUntilTheNextPause() throws Exception {
