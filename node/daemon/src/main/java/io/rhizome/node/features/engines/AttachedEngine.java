@@ -81,12 +81,14 @@ final class AttachedEngine {
       return report.state() == EngineState.READY
           ? listed.keySet().stream().filter(name -> !models.containsKey(name)).toList()
           : List.of();
-}
+    }
 
-/** The reason why the engine does not serve all its models; empty if it does. */
-String fault() {
- return stuck().isEmpty() ? report.problem() : "it answers probes, but makes no progress with " + EngineOutages.join(stuck());
-}
+    /** The reason why the engine does not serve all its models; empty if it does. */
+    String fault() {
+      return stuck().isEmpty()
+          ? report.problem()
+          : "it answers probes, but makes no progress with " + EngineOutages.join(stuck());
+    }
   }
 
   private volatile Known known;
@@ -112,6 +114,7 @@ String fault() {
   void tick(Runnable onChange, Predicate<String> servedElsewhere) {
     tickQueues();
     watchProgress(onChange, servedElsewhere);
+    giveUpIfStopped();
     boolean thorough;
     synchronized (this) {
       if (!health.startProbe(clock.getAsLong())) {
@@ -124,6 +127,9 @@ String fault() {
             .inspect(thorough)
             .thenAccept(
                 found -> {
+                  if (found.equals(EngineReport.PORT_CLOSED)) {
+                    queues.values().forEach(EngineQueue::onPortClosed);
+                  }
                   if (applyReport(found)) {
                     onChange.run();
                   }
@@ -232,6 +238,22 @@ String fault() {
         queue.giveUpWaiting();
       }
     }
+  }
+
+  private void giveUpIfStopped() {
+    boolean down;
+    synchronized (this) {
+      if (running == 0 || health.mayBeDraining(clock.getAsLong())) {
+        return;
+      }
+      down = health.isDown();
+    }
+    queues.values().forEach(queue -> queue.giveUpIfStopped(down));
+  }
+
+  /** True if no request runs at the engine or waits for it. */
+  boolean isIdle() {
+    return queues.values().stream().allMatch(EngineQueue::isIdle);
   }
 
   /** Frees the slots of requests whose clients have stalled. */

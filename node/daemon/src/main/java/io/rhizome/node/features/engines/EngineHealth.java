@@ -25,6 +25,12 @@ final class EngineHealth {
   /** Probes are thorough once requests have got no byte for this long. */
   static final long QUIET_NANOS = 3_000_000_000L;
 
+  /**
+   * An engine that fails its probes may have stopped after this long without a byte. It is the time
+   * that Kubernetes gives a server to finish its requests.
+   */
+  static final long DRAIN_NANOS = 30_000_000_000L;
+
   /** A tick may come this much too early for its probe, which must not wait a second then. */
   private static final long NEAR_NANOS = 100_000_000L;
 
@@ -61,6 +67,19 @@ final class EngineHealth {
   boolean hasAbandonedRequests(long nowNanos) {
     return report.state() == EngineState.SILENT
         || (report.state() == EngineState.UNREACHABLE && nowNanos - progressNanos >= QUIET_NANOS);
+  }
+
+  /** Returns whether the engine fails its probes. A proxy may still answer in its place. */
+  boolean isDown() {
+    return switch (report.state()) {
+      case SILENT, UNREACHABLE, UNSUPPORTED -> true;
+      default -> false;
+    };
+  }
+
+  /** Returns whether the engine is down, but may still be finishing its requests. */
+  boolean mayBeDraining(long nowNanos) {
+    return isDown() && nowNanos - progressNanos < DRAIN_NANOS;
   }
 
   /** An idle engine got a request. */

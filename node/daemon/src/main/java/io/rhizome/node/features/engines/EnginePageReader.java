@@ -85,7 +85,9 @@ final class EnginePageReader implements EngineConnection.Receiver {
     if (cause instanceof ConnectTimeoutException) {
       return "its machine does not answer";
     }
-    return cause instanceof ConnectException ? "nothing listens there" : String.valueOf(cause);
+    return cause instanceof ConnectException
+        ? EngineReport.PORT_CLOSED.problem()
+        : String.valueOf(cause);
   }
 
   @Override

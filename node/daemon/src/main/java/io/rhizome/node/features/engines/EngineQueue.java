@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +56,17 @@ final class EngineQueue {
 
   /** The requests that wait or have a slot, the oldest first. */
   private final Set<Run> runs = new LinkedHashSet<>();
+
+  /** The requests at the engine, also those that have lost their slot. */
+  private final Set<Run> atEngine = new LinkedHashSet<>();
+
+  /**
+   * The requests that were at the engine when it closed its port. A new process may open the port
+   * while the old one still holds them, so only their own bytes show that they live.
+   */
+  private final Set<Run> draining = new LinkedHashSet<>();
+
+  private long drainProgressNanos;
 
   /** Carries out decisions in order. A send that fails at once does not recurse into the next. */
   private final SerialContext decisions =
@@ -104,7 +116,7 @@ final class EngineQueue {
   }
 
   synchronized boolean isIdle() {
-    return runs.isEmpty();
+    return runs.isEmpty() && atEngine.isEmpty();
   }
 
   /**
@@ -123,7 +135,7 @@ final class EngineQueue {
       long now = clock.getAsLong();
       if (progress.needsReview(now)) {
         List<Run> running = runs.stream().filter(run -> run.sent != null).toList();
-        boolean loading = !loaded || running.stream().anyMatch(run -> !run.begun && !run.timed);
+        boolean loading = !loaded || running.stream().anyMatch(Run::mayLoadModel);
         progress.review(now, running.stream().map(run -> run.work).toList(), loading);
       }
       stuck = progress.isStuck();
@@ -145,9 +157,60 @@ final class EngineQueue {
     List<Run> stuck = new ArrayList<>();
     synchronized (this) {
       // The newest go first, or they would be sent in place of the older ones.
-      runs.stream().filter(run -> !run.begun || run.demand > 0).forEach(run -> stuck.add(0, run));
+      Stream.concat(atEngine.stream(), runs.stream())
+          .distinct()
+          .filter(Run::waitsForEngine)
+          .forEach(run -> stuck.add(0, run));
     }
     stuck.forEach(Run::giveUp);
+  }
+
+  /** The engine refuses new connections. */
+  synchronized void onPortClosed() {
+    if (draining.addAll(atEngine)) {
+      drainProgressNanos = clock.getAsLong();
+    }
+  }
+
+  /**
+   * Fails the requests that the engine will never finish. They may have no other engine to go to,
+   * so this takes more evidence than a move does.
+   *
+   * @param down whether the engine fails its probes, and has had its time to drain
+   */
+  void giveUpIfStopped(boolean down) {
+    if (hasStopped(down)) {
+      giveUpWaiting();
+    } else {
+      abandoned().forEach(Run::giveUp);
+    }
+  }
+
+  private synchronized boolean hasStopped(boolean down) {
+    if (!down && !progress.isStuck()) {
+      return false;
+    }
+    long now = clock.getAsLong();
+    List<Run> silent = atEngine.stream().filter(Run::waitsForEngine).toList();
+    if (silent.isEmpty() || !silent.stream().allMatch(run -> run.isSilent(now))) {
+      return false;
+    }
+    if (!down) {
+      // A request without an answer may be queued behind work that the node does not see.
+      return silent.stream().anyMatch(Run::expectsToken);
+    }
+    return silent.stream().allMatch(Run::expectsToken)
+        || progress.outlasts(
+            now,
+            silent.stream().map(run -> run.work).toList(),
+            silent.stream().anyMatch(Run::mayLoadModel));
+  }
+
+  private synchronized List<Run> abandoned() {
+    long now = clock.getAsLong();
+    return now - drainProgressNanos < EngineHealth.DRAIN_NANOS
+        ? List.of()
+        : draining.stream().filter(run -> run.isSilent(now)).toList();
   }
 
   /** Takes the slots from requests whose clients have stalled. Call it a few times a second. */
@@ -192,10 +255,14 @@ final class EngineQueue {
     private boolean begun;
     private long begunNanos;
 
-    /** The chunks that the client is ready to take, and the time at which it took the last. */
+    /** The chunks that the client is ready to take. */
     private long demand;
 
+    private long chunksPassed;
+
+    /** The time since which the request has waited, for the engine or for its client. */
     private long progressNanos;
+
     private volatile boolean givenUp;
 
     Run(
@@ -219,6 +286,8 @@ final class EngineQueue {
 
     private void start() {
       sentNanos = clock.getAsLong();
+      progressNanos = sentNanos;
+      atEngine.add(this);
       if (runs.stream().allMatch(run -> run.sent == null)) {
         progress.onFirstRequest(sentNanos);
       }
@@ -262,6 +331,23 @@ final class EngineQueue {
       schedule(admission.onEnd(now, ticket, measured && complete ? now - sentNanos : -1));
     }
 
+    private boolean waitsForEngine() {
+      return !begun || demand > 0;
+    }
+
+    private boolean isSilent(long nowNanos) {
+      return waitsForEngine() && nowNanos - progressNanos >= EngineHealth.DRAIN_NANOS;
+    }
+
+    /** True between two tokens of a stream. Some engines send one chunk before the prefill. */
+    private boolean expectsToken() {
+      return chunksPassed > 1 && work.tokens() == 0;
+    }
+
+    private boolean mayLoadModel() {
+      return !begun && !timed;
+    }
+
     private void giveUp() {
       givenUp = true;
       cancel();
@@ -270,6 +356,9 @@ final class EngineQueue {
     @Override
     public void request(int chunks) {
       synchronized (EngineQueue.this) {
+        if (!waitsForEngine() && chunks > 0) {
+          progressNanos = clock.getAsLong();
+        }
         demand += chunks;
       }
       call.request(chunks);
@@ -319,6 +408,10 @@ final class EngineQueue {
         demand--;
         progressNanos = clock.getAsLong();
         progress.onBytes(progressNanos);
+        chunksPassed++;
+        if (draining.contains(this)) {
+          drainProgressNanos = progressNanos;
+        }
       }
       reply.onChunk(bytes);
     }
@@ -343,6 +436,8 @@ final class EngineQueue {
 
     private void end(boolean complete) {
       synchronized (EngineQueue.this) {
+        atEngine.remove(this);
+        draining.remove(this);
         leave(complete);
       }
       decisions.drain();

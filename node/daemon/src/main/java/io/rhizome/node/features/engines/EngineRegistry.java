@@ -36,20 +36,21 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The engines of this node, as the rest of the node sees them. Connects the parts that store, search for, validate, advertise and route to engines, and gives them their ticks.
+ * The engines of this node, as the rest of the node sees them. Connects the parts that store,
+ * search for, validate, advertise and route to engines, and gives them their ticks.
  */
 public final class EngineRegistry implements AttachedEngines, AutoCloseable {
-private final Dependencies ports;
-private final EngineHttp http;
-private final StartedEngines started;
-private final EngineStore store;
-private final EngineDiscovery discovery;
-private final EngineValidator validator;
-private final EngineOffers offers;
-private final EngineWeights weights;
-private final EngineAdvertiser advertiser;
-private final EngineRouter router;
-private final EngineStatuses statuses;
+  private final Dependencies ports;
+  private final EngineHttp http;
+  private final StartedEngines started;
+  private final EngineStore store;
+  private final EngineDiscovery discovery;
+  private final EngineValidator validator;
+  private final EngineOffers offers;
+  private final EngineWeights weights;
+  private final EngineAdvertiser advertiser;
+  private final EngineRouter router;
+  private final EngineStatuses statuses;
   private final GpuYield gpuYield;
   private volatile boolean yielding;
 
@@ -85,20 +86,31 @@ private final EngineStatuses statuses;
       Supplier<Bytes> meshKey,
       LongSupplier clock) {}
 
-private EngineRegistry(List<EngineEntry> entries, EngineFile file, Dependencies ports) {
-EngineHosts hosts = new EngineHosts(ports.machine(), new SystemInterfaces()::all, InetAddress::getAllByName);
-this.ports = ports;
+  private EngineRegistry(List<EngineEntry> entries, EngineFile file, Dependencies ports) {
+    EngineHosts hosts =
+        new EngineHosts(ports.machine(), new SystemInterfaces()::all, InetAddress::getAllByName);
+    this.ports = ports;
     this.gpuYield = new GpuYield(ports.clock().getAsLong());
     this.http = new EngineHttp(ports.threads().loops(), ports.threads().blocking());
     this.started = new StartedEngines(http, ports.clock());
-this.store = new EngineStore(entries, file, hosts, this::newEngine);
-this.discovery = new EngineDiscovery(store, http, this::newEngine);
-this.validator = new EngineValidator(hosts, ports.hasLocationRules());
-this.offers = new EngineOffers(store, ports.membership(), this::yieldsGpu);
-this.weights = new EngineWeights(store, ports.membership(), ports.absent());
-this.advertiser = new EngineAdvertiser(store, offers, weights, hosts, ports.membership(), ports.advertise());
-this.router = new EngineRouter(offers, weights, advertiser, hosts, new TenantIsolation(ports.meshKey()), ports.threads(), ports.membership(), this::noteUse);
-this.statuses = new EngineStatuses(store, offers, advertiser, validator, ports.membership());
+    this.store = new EngineStore(entries, file, hosts, this::newEngine);
+    this.discovery = new EngineDiscovery(store, http, this::newEngine);
+    this.validator = new EngineValidator(hosts, ports.hasLocationRules());
+    this.offers = new EngineOffers(store, ports.membership(), this::yieldsGpu);
+    this.weights = new EngineWeights(store, ports.membership(), ports.absent());
+    this.advertiser =
+        new EngineAdvertiser(store, offers, weights, hosts, ports.membership(), ports.advertise());
+    this.router =
+        new EngineRouter(
+            offers,
+            weights,
+            advertiser,
+            hosts,
+            new TenantIsolation(ports.meshKey()),
+            ports.threads(),
+            ports.membership(),
+            this::noteUse);
+    this.statuses = new EngineStatuses(store, offers, advertiser, validator, ports.membership());
   }
 
   /**
@@ -125,24 +137,33 @@ this.statuses = new EngineStatuses(store, offers, advertiser, validator, ports.m
   public EngineStatus attach(
       String url, Map<String, String> names, String site, String key, EngineScope scope)
       throws EngineException, IOException {
-EngineAddress address = EngineValidator.parse(url);
+    EngineAddress address = EngineValidator.parse(url);
     AttachedEngine engine =
         newEngine(new EngineSettings(address, new TreeMap<>(names), site, key, scope));
-validator.validate(engine);
-store.add(engine);
-onAttached();
-return statuses.status(engine);
-}
+    validator.validate(engine);
+    store.add(engine);
+    onAttached();
+    return statuses.status(engine);
+  }
 
-  /** Attaches the engines at these loopback ports, unless an operator has decided about them. Blocks. */
+  /**
+   * Attaches the engines at these loopback ports, unless an operator has decided about them.
+   * Blocks.
+   */
   void search(List<Integer> loopbackPorts) {
-discovery.search(loopbackPorts, this::onAttached); }
+    discovery.search(loopbackPorts, this::onAttached);
+  }
 
-private void onAttached() { advertiser.advertise(); onUse.run(); }
+  private void onAttached() {
+    advertiser.advertise();
+    onUse.run();
+  }
 
   /** Detaches an engine durably; requests that it has go on. Blocks. */
   public void detach(String url) throws EngineException, IOException {
-store.remove(EngineValidator.parse(url)); advertiser.advertise(); }
+    store.remove(EngineValidator.parse(url));
+    advertiser.advertise();
+  }
 
   /** The attached engines, for operators. */
   public List<EngineStatus> list() {
@@ -155,11 +176,13 @@ store.remove(EngineValidator.parse(url)); advertiser.advertise(); }
 
   /** Returns the engines that are down, or stuck on a model. */
   List<EngineOutages.Fault> faults() {
-return statuses.faults(); }
+    return statuses.faults();
+  }
 
   /** Returns a problem for each name under which engines have different weights. */
   List<Problem> weightsProblems() {
-return weights.problems(advertiser.models()); }
+    return weights.problems(advertiser.models());
+  }
 
   @Override
   public SortedSet<NodeId> embedders(String model) {
@@ -194,7 +217,10 @@ return weights.problems(advertiser.models()); }
 
   /** True if there is no engine and no GPU, so that {@link #tick} only follows the membership. */
   public boolean isUnused() {
-    return store.engines().isEmpty() && started.isEmpty() && !usedBefore && ports.gpus().get().isEmpty();
+    return store.watched().isEmpty()
+        && started.isEmpty()
+        && !usedBefore
+        && ports.gpus().get().isEmpty();
   }
 
   /**
@@ -205,7 +231,7 @@ return weights.problems(advertiser.models()); }
     usedBefore = used;
     used = false;
     started.tick();
-    for (AttachedEngine engine : store.engines()) {
+    for (AttachedEngine engine : store.watched()) {
       engine.tick(advertiser::advertise, model -> offers.isServedBesides(engine, model));
     }
     boolean before = yielding;
@@ -214,7 +240,7 @@ return weights.problems(advertiser.models()); }
     int running = store.engines().stream().mapToInt(AttachedEngine::running).sum();
     boolean ownWork = busyPercent > 0 && ports.ownGpuWork().getAsBoolean();
     yielding = gpuYield.update(ports.clock().getAsLong(), busyPercent, running, ownWork);
-if (yielding != before || advertiser.isStale()) {
+    if (yielding != before || advertiser.isStale()) {
       advertiser.advertise();
     }
   }
@@ -239,16 +265,19 @@ if (yielding != before || advertiser.isStale()) {
 
   @Override
   public List<String> ownNames(String model) {
-return advertiser.ownNames(model); }
+    return advertiser.ownNames(model);
+  }
 
   @Override
   public List<EngineModelInfo> details() {
-return advertiser.details(); }
+    return advertiser.details();
+  }
 
   @Override
   public StreamHandle call(
       String model, EngineRequest request, Requester requester, EngineListener reply) {
-return router.call(model, request, requester, reply); }
+    return router.call(model, request, requester, reply);
+  }
 
   @Override
   public StreamHandle callServer(
@@ -259,8 +288,9 @@ return router.call(model, request, requester, reply); }
       EngineRequest request,
       Requester requester,
       EngineListener reply) {
-Offer offer = started.offer(model, manifest, server, instance);
-return router.callAsTenant(model, List.of(offer), request, requester, reply); }
+    Offer offer = started.offer(model, manifest, server, instance);
+    return router.callAsTenant(model, List.of(offer), request, requester, reply);
+  }
 
   @Override
   public void close() {

@@ -25,6 +25,10 @@ record EngineReport(
   static final EngineReport ASLEEP =
       notReady(EngineState.SILENT, "it sleeps, is paused, or fails its own health check");
 
+  /** The engine's machine refuses connections, so its server has ended or is about to. */
+  static final EngineReport PORT_CLOSED =
+      notReady(EngineState.UNREACHABLE, "nothing listens there");
+
   EngineReport {
     models = List.copyOf(models);
     details = Map.copyOf(details);

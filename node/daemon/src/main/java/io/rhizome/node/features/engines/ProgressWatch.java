@@ -106,6 +106,18 @@ final class ProgressWatch {
    * @param loading whether the engine may have to load the model for them, or for a test
    */
   void review(long nowNanos, List<SilentWork> running, boolean loading) {
+    if (!outlasts(nowNanos, running, loading)) {
+      return;
+    }
+    if (!running.isEmpty()) {
+      leaveWell(nowNanos, State.STUCK, running.get(0));
+    } else if (state == State.DOUBTED) {
+      state = State.STUCK;
+    }
+  }
+
+  /** Returns whether the silence has outlasted this work. See {@link #review}. */
+  boolean outlasts(long nowNanos, List<SilentWork> running, boolean loading) {
     long nanosPerByte =
         slowestNanosPerByte < 0
             ? MAX_NANOS_PER_BYTE
@@ -119,15 +131,8 @@ final class ProgressWatch {
             - (loading ? LOAD_NANOS : 0)
             - running.stream().mapToLong(SilentWork::promptBytes).sum() * nanosPerByte;
     // The bodies are read last, which keeps large ones from being read at all.
-    if (excessNanos < 0
-        || excessNanos < running.stream().mapToLong(SilentWork::tokens).sum() * SECOND) {
-      return;
-    }
-    if (!running.isEmpty()) {
-      leaveWell(nowNanos, State.STUCK, running.get(0));
-    } else if (state == State.DOUBTED) {
-      state = State.STUCK;
-    }
+    return excessNanos >= 0
+        && excessNanos >= running.stream().mapToLong(SilentWork::tokens).sum() * SECOND;
   }
 
   boolean isStuck() {

@@ -13,11 +13,13 @@ import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.scheduler.Priority;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -25,6 +27,8 @@ import org.junit.jupiter.api.Test;
 class EngineQueueTest {
   private static final long SECOND = 1_000_000_000L;
   private static final EngineModel ONE_SLOT = new EngineModel("m", true, 0, true, true, 1);
+
+  private static final byte[] STREAMED = "{\"stream\":true}".getBytes(StandardCharsets.UTF_8);
 
   private long nowNanos;
   private final EngineQueue queue = new EngineQueue("the engine", () -> nowNanos);
@@ -41,7 +45,7 @@ class EngineQueueTest {
       call =
           queue.offer(
               ONE_SLOT,
-              new EngineRequest("POST", "/v1/completions", Map.of(), new byte[0]),
+              new EngineRequest("POST", "/v1/completions", Map.of(), STREAMED),
               requester,
               this::onSent,
               reply);
@@ -55,6 +59,18 @@ class EngineQueueTest {
 
     EngineListener engine() {
       return Objects.requireNonNull(engine, "the request was not sent");
+    }
+
+    void stream(int chunks, int wanted) {
+      call.request(wanted);
+      engine().onHead(200, Map.of());
+      for (int i = 0; i < chunks; i++) {
+        engine().onChunk(new byte[1]);
+      }
+    }
+
+    boolean isGivenUp() {
+      return reply.events.contains("BROKEN the engine does not answer");
     }
 
     void answer() {
@@ -177,5 +193,78 @@ class EngineQueueTest {
     stalled.engine().onCompleted();
     assertThat(sent).hasSize(2);
     assertThat(stalled.reply.events).endsWith("completed");
+  }
+
+  private void pass(int seconds, boolean down) {
+    nowNanos += seconds * SECOND;
+    queue.tick();
+    var unused = queue.watchProgress(true, embeds -> new CompletableFuture<>());
+    queue.giveUpIfStopped(down);
+  }
+
+  @Test
+  void givesARequestHalfAMinuteAfterThePortHasClosedEvenIfItOpensAgain() {
+    List<Client> clients = offer(2, "a", STANDARD);
+    pass(50, false);
+    queue.onPortClosed();
+    pass(29, true);
+    queue.onPortClosed();
+    assertThat(clients).noneMatch(Client::isGivenUp);
+
+    pass(1, false);
+    pass(60, false);
+
+    assertThat(clients).extracting(Client::isGivenUp).containsExactly(true, false);
+  }
+
+  @Test
+  void doesNotBlameTheEngineForThePauseOfAClient() {
+    Client client = offer("a", STANDARD);
+    client.stream(2, 2);
+    queue.onPortClosed();
+    pass(100, true);
+    client.call.request(1);
+    pass(29, true);
+    assertThat(client.isGivenUp()).isFalse();
+
+    pass(1, true);
+
+    assertThat(client.isGivenUp()).isTrue();
+    assertThat(queue.isIdle()).isTrue();
+  }
+
+  @Test
+  void endsAStreamAndThoseBehindItIfTheEngineFreezesBetweenTokens() {
+    List<Client> clients = offer(3, "a", STANDARD);
+    clients.get(0).stream(2, 10);
+
+    pass(30, true);
+
+    assertThat(clients).allMatch(Client::isGivenUp);
+  }
+
+  @Test
+  void waitsForThePrefillOfAnEngineThatAnswersNoProbes() {
+    Client client = offer("a", STANDARD);
+    client.stream(1, 10);
+    pass(89, true);
+    assertThat(client.isGivenUp()).isFalse();
+
+    pass(2, true);
+
+    assertThat(client.isGivenUp()).isTrue();
+  }
+
+  @Test
+  void waitsForAnEngineThatAnswersProbesUnlessItIsStuckBetweenTokens() {
+    Client client = offer("a", STANDARD);
+    pass(500, false);
+    client.stream(2, 10);
+    pass(89, false);
+    assertThat(client.isGivenUp()).isFalse();
+
+    pass(2, false);
+
+    assertThat(client.isGivenUp()).isTrue();
   }
 }

@@ -37,6 +37,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -112,57 +114,64 @@ class EngineRegistryTest {
 
     assertThat(engines.urls()).containsExactly(url, other);
     assertThat(engines().urls()).containsExactly(other);
+  }
+
+  @Test
+  void aDetachedEngineStaysDetachedUntilItIsAddedAgain() throws Exception {
+    for (String addedAs : List.of("", "127.0.0.1", "localhost", "[::ffff:127.0.0.1]")) {
+      EngineRegistry engines = engines();
+      EngineAddress address = engine("one").address();
+      List<Integer> ports = List.of(address.port());
+      engines.search(ports);
+      if (!addedAs.isEmpty()) {
+        engines.attach(
+            "http://" + addedAs + ":" + address.port(), Map.of(), "", "", EngineScope.DEFAULT);
+      }
+      assertThat(engines.urls()).as(addedAs).hasSize(1);
+
+      engines.detach("http://LOCALHOST:" + address.port() + "/v1/");
+      engines.search(ports);
+      EngineRegistry restarted = engines();
+      restarted.search(ports);
+
+      assertThat(engines.models()).as(addedAs).isEmpty();
+      assertThat(restarted.urls()).as(addedAs).isEmpty();
+      restarted.attach(address.toString(), Map.of(), "", "", EngineScope.DEFAULT);
+      assertThat(ask(restarted, "hi")).isEqualTo("chunk one");
+      restarted.detach(address.toString());
     }
+  }
 
-@Test
-void aDetachedEngineStaysDetachedUntilItIsAddedAgain() throws Exception {
-for (String addedAs : List.of("", "127.0.0.1", "localhost", "[::ffff:127.0.0.1]")) {
-EngineRegistry engines = engines();
-EngineAddress address = engine("one").address();
-List<Integer> ports = List.of(address.port());
-engines.search(ports);
-if (!addedAs.isEmpty()) {
-engines.attach("http://" + addedAs + ":" + address.port(), Map.of(), "", "", EngineScope.DEFAULT);
-}
-assertThat(engines.urls()).as(addedAs).hasSize(1);
+  @Test
+  void aLimitReplacesTheEngineUnderItsOtherSpelling() throws Exception {
+    list = "{\"data\":[{\"id\":\"shared\"},{\"id\":\"hidden\"}]}";
+    EngineRegistry engines = engines();
+    int port = attach(engines, engine("one")).address().port();
 
-engines.detach("http://LOCALHOST:" + address.port() + "/v1/");
-engines.search(ports);
-EngineRegistry restarted = engines();
-restarted.search(ports);
+    engines.attach(
+        "http://localhost:" + port,
+        Map.of(),
+        "",
+        "",
+        new EngineScope(List.of("shared"), List.of()));
 
-assertThat(engines.models()).as(addedAs).isEmpty();
-assertThat(restarted.urls()).as(addedAs).isEmpty();
-restarted.attach(address.toString(), Map.of(), "", "", EngineScope.DEFAULT);
-assertThat(ask(restarted, "hi")).isEqualTo("chunk one");
-restarted.detach(address.toString());
-}}
+    assertThat(engines.models()).extracting(Residency::model).containsExactly("shared");
+  }
 
-@Test
-void aLimitReplacesTheEngineUnderItsOtherSpelling() throws Exception {
-list = "{\"data\":[{\"id\":\"shared\"},{\"id\":\"hidden\"}]}";
-EngineRegistry engines = engines();
-int port = attach(engines, engine("one")).address().port();
+  @Test
+  void searchesNoMoreOnceTheRecordOfDetachedEnginesIsLost() throws Exception {
+    List<Integer> ports = List.of(engine("detached").address().port());
+    Files.writeString(dir.resolve("engines.json"), "damaged");
+    EngineRegistry engines = engines();
 
-engines.attach("http://localhost:" + port, Map.of(), "", "", new EngineScope(List.of("shared"), List.of()));
+    engines.search(ports);
+    String added = attach(engines, engine("added")).address().toString();
+    EngineRegistry restarted = engines();
+    restarted.search(ports);
 
-assertThat(engines.models()).extracting(Residency::model).containsExactly("shared");
-}
-
-@Test
-void searchesNoMoreOnceTheRecordOfDetachedEnginesIsLost() throws Exception {
-List<Integer> ports = List.of(engine("detached").address().port());
-Files.writeString(dir.resolve("engines.json"), "damaged");
-EngineRegistry engines = engines();
-
-engines.search(ports);
-String added = attach(engines, engine("added")).address().toString();
-EngineRegistry restarted = engines();
-restarted.search(ports);
-
-assertThat(engines.urls()).containsExactly(added);
-assertThat(restarted.urls()).containsExactly(added);
-}
+    assertThat(engines.urls()).containsExactly(added);
+    assertThat(restarted.urls()).containsExactly(added);
+  }
 
   @Test
   void asksForQuickTicksFromTheFirstRequestAfterAPauseUntilTheNextPause() throws Exception {
@@ -680,5 +689,43 @@ assertThat(restarted.urls()).containsExactly(added);
     SortedMap<NodeId, Member> members = new TreeMap<>();
     members.put(LOWER, new Member(LOWER, Member.Status.ALIVE, 1, state, 0));
     return new MembershipView(SELF, 2, members);
+  }
+
+  @Test
+  void letsTheOnlyEngineDrainAndEndsItsStreamOnceItIsSilentEvenIfDetached() throws Exception {
+    BlockingQueue<String> tokens = new LinkedBlockingQueue<>(List.of("one"));
+    ScriptedServer server =
+        new ScriptedServer(
+            (out, self) -> {
+              boolean streams = self.current().startsWith("POST");
+              write(out, streams ? ScriptedServer.STREAM_HEAD : answer("200 OK", list));
+              while (streams) {
+                write(out, ScriptedServer.chunk(tokens.take()));
+              }
+            });
+    open.add(server);
+    EngineRegistry engines = engines();
+    attach(engines, server);
+    RecordedReply reply = new RecordedReply();
+    byte[] body = "{\"model\":\"llama3.2-3b\"}".getBytes(StandardCharsets.UTF_8);
+    EngineRequest request = new EngineRequest("POST", "/v1/completions", Map.of(), body);
+    engines.call("llama3.2-3b", request, FakeRequester.ANONYMOUS, reply).request(10);
+    assertThat(reply.next()).startsWith("head 200");
+    assertThat(reply.next()).isEqualTo("chunk one");
+
+    server.closePort();
+    engines.tick();
+    await().until(() -> !engines.faults().isEmpty());
+    for (int i = 0; i < 5; i++) {
+      nowNanos.addAndGet(EngineHealth.DRAIN_NANOS - 1);
+      engines.tick();
+      tokens.add("more");
+      assertThat(reply.next()).isEqualTo("chunk more");
+    }
+
+    engines.detach(server.address().toString());
+    nowNanos.addAndGet(EngineHealth.DRAIN_NANOS);
+    engines.tick();
+    assertThat(reply.next()).isEqualTo("BROKEN the engine does not answer");
   }
 }

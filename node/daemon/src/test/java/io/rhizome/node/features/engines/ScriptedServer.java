@@ -125,11 +125,16 @@ final class ScriptedServer implements AutoCloseable {
         .formatted(status, body.getBytes(StandardCharsets.UTF_8).length, body);
   }
 
-  @Override
-  public void close() throws IOException {
+  /** Closes the port, and leaves the connections open, as vLLM 0.32 does on SIGTERM. */
+  void closePort() throws IOException {
     socket.close();
     // The port takes connections until the blocked accept has returned.
     accepting.join();
+  }
+
+  @Override
+  public void close() throws IOException {
+    closePort();
     threads.shutdownNow();
   }
 }
