@@ -10,17 +10,21 @@ import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.admission.Admission;
 import io.rhizome.scheduler.admission.EnginePace;
 import io.rhizome.scheduler.admission.EngineSlots;
 import io.rhizome.scheduler.admission.Ticket;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -240,6 +244,7 @@ final class EngineQueue {
   /** A request that waits for the engine or runs there. The lock of the queue guards its state. */
   private final class Run implements StreamHandle, EngineListener {
     private final Ticket<Run> ticket;
+    private final Priority priority;
     private final SilentWork work;
     private final Function<EngineListener, StreamHandle> send;
     private final EngineListener reply;
@@ -278,6 +283,7 @@ final class EngineQueue {
               requester.priority(),
               requester.deadlineNanos(),
               this);
+      this.priority = requester.priority();
       this.work = work;
       this.timed = model.loaded();
       this.send = send;
@@ -398,8 +404,16 @@ final class EngineQueue {
           schedule(admission.onLimitChanged(begunNanos));
         }
       }
-      reply.onHead(status, headers);
+      reply.onHead(status, timed && priority == Priority.BATCH ? withTime(headers) : headers);
       decisions.drain();
+    }
+
+    private Map<String, String> withTime(Map<String, String> headers) {
+      Map<String, String> all = new HashMap<>(headers);
+      all.put(
+          StreamReply.ENGINE_MICROS,
+          Long.toString(TimeUnit.NANOSECONDS.toMicros(begunNanos - sentNanos)));
+      return all;
     }
 
     @Override

@@ -111,6 +111,14 @@ class EngineQueueTest {
   }
 
   @Test
+  void tellsAnItemOfAJobItsTimeAtTheEngineWithoutItsWait() {
+    List<Client> items = offer(2, "a", BATCH);
+    items.forEach(Client::answer);
+
+    assertThat(items.get(1).reply.headers).containsEntry("rhizome-engine-micros", "1000000");
+  }
+
+  @Test
   void aFullQueueRejectsTheTenantThatFilledItAndTakesAnother() {
     List<Client> flood = offer(EngineQueue.CAPACITY + 2, "a", INTERACTIVE);
 

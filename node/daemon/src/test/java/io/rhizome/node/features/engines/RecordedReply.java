@@ -19,8 +19,11 @@ final class RecordedReply implements EngineListener {
   /** The threads on which chunks arrived. */
   final Set<Thread> chunkThreads = ConcurrentHashMap.newKeySet();
 
+  volatile Map<String, String> headers = Map.of();
+
   @Override
   public void onHead(int status, Map<String, String> headers) {
+    this.headers = headers;
     events.add("head " + status + " " + headers.get("content-type"));
   }
 
