@@ -116,7 +116,7 @@ final class JobSubmitCommand implements Callable<Integer> {
   @Option(
       names = "--dry-run",
       description =
-          "Submit nothing, but show each site's cost and end. Runs up to three items to measure them.")
+          "Submit nothing, but show each site's cost and end. Runs up to eight items to measure them.")
   boolean dryRun;
 
   @Option(names = "--wait", description = "Wait for the job to end, like job watch.")
