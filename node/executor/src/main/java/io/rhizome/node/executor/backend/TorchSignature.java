@@ -117,6 +117,7 @@ public record TorchSignature(List<String> arguments, List<String> results) {
   /**
    * Binds by name if the declared names are the file's first names in any order. Otherwise binds by
    * position, and fails with {@code UNLOADABLE} if the file has one of the names at another place.
+   * Names that only count, such as {@code x1, x2} for {@code x0, x1}, contradict nothing.
    */
   private static int[] bind(String what, List<TensorSpec> declared, List<String> names)
       throws InferenceException {
@@ -125,8 +126,10 @@ public record TorchSignature(List<String> arguments, List<String> results) {
     if (IntStream.of(byName).filter(at -> at >= 0 && at < count).distinct().count() == count) {
       return byName;
     }
+    boolean renumbered =
+        countsUp(declared.stream().map(TensorSpec::name).toList()) && countsUp(names);
     for (int i = 0; i < count; i++) {
-      if (byName[i] >= 0 && byName[i] != i) {
+      if (!renumbered && byName[i] >= 0 && byName[i] != i) {
         throw new InferenceException(
             Code.UNLOADABLE,
             "%s '%s' is declared as number %d, but is number %d of the file's %s; push the model with these names in --%s, and skip none"
@@ -134,6 +137,17 @@ public record TorchSignature(List<String> arguments, List<String> results) {
       }
     }
     return IntStream.range(0, count).toArray();
+  }
+
+  /** True for {@code x0, x1}, for {@code x1, x2}, and for TorchScript's own {@code x, x0}. */
+  private static boolean countsUp(List<String> names) {
+    if (names.size() < 2) {
+      return false;
+    }
+    String stem = names.get(0).replaceFirst("[01]$", "");
+    String number = names.get(0).substring(stem.length());
+    int first = number.isEmpty() ? -1 : Integer.parseInt(number);
+    return IntStream.range(1, names.size()).allMatch(i -> names.get(i).equals(stem + (first + i)));
   }
 
   /** Ignores case unless a name matches exactly. Returns -1 if none matches. */

@@ -89,6 +89,16 @@ class TorchSignatureTest {
     assertThatThrownBy(() -> run(inputs, 1, 2, outputs)).hasMessageContaining(message);
   }
 
+  @ParameterizedTest
+  @CsvSource({"input, input0, input0 input1, 0", "x0, x1, x1 x2, 0", "x0, x1, x1 x0, 1"})
+  void acceptsNamesThatCountFromAnotherNumber(
+      String first, String second, String declared, int position) throws Exception {
+    Manifest manifest = manifest("pytorch", "bill.pt", specs(declared), specs("y"));
+
+    assertThat(new TorchSignature(List.of(first, second), List.of()).bindInputs(manifest.inputs()))
+        .containsExactly(position, 1 - position);
+  }
+
   @Test
   void survivesDamagedSourceCode() throws Exception {
     for (int seed = 0; seed < 200; seed++) {
