@@ -20,9 +20,13 @@ public final class StopSignal {
     return new StopSignal(() -> false);
   }
 
+  public boolean isRaised() {
+    return unwanted.getAsBoolean();
+  }
+
   /** Fails with {@code CANCELLED} if the signal is raised. */
   public void check() throws InferenceException {
-    if (unwanted.getAsBoolean()) {
+    if (isRaised()) {
       throw new InferenceException(Code.CANCELLED, "stopped while it ran");
     }
   }
@@ -38,7 +42,7 @@ public final class StopSignal {
 
   /** Aborts the current native call if the signal is raised. */
   public synchronized void abortIfRaised() {
-    if (abort != null && unwanted.getAsBoolean()) {
+    if (abort != null && isRaised()) {
       abort.run();
     }
   }

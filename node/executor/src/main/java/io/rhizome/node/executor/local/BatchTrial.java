@@ -29,6 +29,9 @@ final class BatchTrial {
 
   private static final long BUDGET_NANOS = 2_000_000_000L;
 
+  /** A model's loop may never end for a random input, and all loads share one thread. */
+  private static final long ROW_TRIAL_LIMIT_NANOS = 120_000_000_000L;
+
   /** Sizes for variable dimensions after the first: one for images, one for sequences. */
   private static final long IMAGE_SIZE = 224;
 
@@ -53,7 +56,8 @@ final class BatchTrial {
       return Batching.off(NO_GAIN);
     }
     try {
-      new RowTrial(resident, work).run(rows, BatchTrial::typicalSize);
+      new RowTrial(resident, work, clocks.stopAfter(ROW_TRIAL_LIMIT_NANOS))
+          .run(rows, BatchTrial::typicalSize);
     } catch (RowTrial.NotShownException e) {
       return Batching.off(String.valueOf(e.getMessage()));
     } catch (InferenceException | RuntimeException | OutOfMemoryError e) {

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
+import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.devices.Device;
 import java.lang.management.ManagementFactory;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
@@ -19,5 +22,14 @@ record ExecutorClocks(LongSupplier elapsed, LongSupplier threadCpu) {
   /** Returns the clock for a model's own work. On the CPU it leaves out other work on the cores. */
   LongSupplier workOn(Device device) {
     return device.isGpu() ? elapsed : threadCpu;
+  }
+
+  /** Returns a signal that is raised after that time, and then aborts the current native call. */
+  StopSignal stopAfter(long nanos) {
+    long start = elapsed.getAsLong();
+    StopSignal stop = new StopSignal(() -> elapsed.getAsLong() - start >= nanos);
+    CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run)
+        .execute(stop::abortIfRaised);
+    return stop;
   }
 }

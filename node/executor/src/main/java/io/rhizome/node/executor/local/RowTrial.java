@@ -79,6 +79,7 @@ final class RowTrial {
 
   private final ResidentModel resident;
   private final LongSupplier work;
+  private final StopSignal stop;
   private final long startNanos;
   private final SplittableRandom random = new SplittableRandom(SEED);
 
@@ -101,10 +102,12 @@ final class RowTrial {
    * Prepares one trial of a model whose inputs are numbers, and whose tensors take any batch size.
    *
    * @param work the clock of the model's work, in nanoseconds
+   * @param stop ends the trial, also in the middle of a call
    */
-  RowTrial(ResidentModel resident, LongSupplier work) {
+  RowTrial(ResidentModel resident, LongSupplier work, StopSignal stop) {
     this.resident = resident;
     this.work = work;
+    this.stop = stop;
     this.startNanos = work.getAsLong();
   }
 
@@ -212,11 +215,14 @@ final class RowTrial {
 
   private Optional<Sample> runAlone(List<Tensor> inputs) throws NotShownException {
     if (spentNanos() > BUDGET_NANOS) {
-      throw new NotShownException("the model is too slow to compare rows joined and alone");
+      throw tooSlow();
     }
     try {
-      return Optional.of(new Sample(inputs, resident.call(inputs, StopSignal.never())));
+      return Optional.of(new Sample(inputs, resident.call(inputs, stop)));
     } catch (InferenceException refusal) {
+      if (stop.isRaised()) {
+        throw tooSlow();
+      }
       return Optional.empty();
     }
   }
@@ -225,7 +231,7 @@ final class RowTrial {
   private List<List<Tensor>> runJoined(Sample first, Sample second)
       throws NotShownException, InferenceException {
     List<List<Tensor>> requests = List.of(first.inputs(), second.inputs());
-    List<Tensor> outputs = resident.call(BatchRows.join(requests), StopSignal.never());
+    List<Tensor> outputs = resident.call(BatchRows.join(requests), stop);
     List<List<Tensor>> answers = BatchRows.split(outputs, requests);
     for (int i = 0; i < outputs.size(); i++) {
       double allowed = Rounding.allowedIn(outputs.get(i), resident.device());
@@ -279,6 +285,10 @@ final class RowTrial {
     if (!accepted) {
       throw refused();
     }
+  }
+
+  private static NotShownException tooSlow() {
+    return new NotShownException("the model is too slow to compare rows joined and alone");
   }
 
   private static NotShownException refused() {

@@ -17,6 +17,7 @@ import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.RecordingListener;
+import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
 import io.rhizome.node.executor.backend.Backend;
@@ -53,6 +54,7 @@ class ExactBatchingTest {
   private final AtomicInteger calls = new AtomicInteger();
   private final LocalExecutor executor = clocks.start(new ExecutorConfig(2, 100), new FlatRate());
   private volatile LoadedModel direct = inputs -> inputs;
+  private volatile StopSignal latestStop = StopSignal.never();
 
   /** Runs {@link #direct}. All calls take equally long, so the largest batch is the fastest. */
   private final class FlatRate implements Backend {
@@ -63,10 +65,19 @@ class ExactBatchingTest {
 
     @Override
     public LoadedModel load(Manifest manifest, Path directory, Device device) {
-      return inputs -> {
-        calls.incrementAndGet();
-        clocks.compute(1_000_000);
-        return direct.run(inputs);
+      return new LoadedModel() {
+        @Override
+        public List<Tensor> run(List<Tensor> inputs) throws InferenceException {
+          return run(inputs, StopSignal.never());
+        }
+
+        @Override
+        public List<Tensor> run(List<Tensor> inputs, StopSignal stop) throws InferenceException {
+          calls.incrementAndGet();
+          clocks.compute(1_000_000);
+          latestStop = stop;
+          return direct.run(inputs);
+        }
       };
     }
   }
@@ -173,6 +184,21 @@ class ExactBatchingTest {
         };
 
     assertThat(load(identity(Map.of())).describe()).startsWith(verdict);
+  }
+
+  @Test
+  void stopsATrialCallThatDoesNotEnd() throws Exception {
+    direct =
+        inputs -> {
+          if (floats(inputs.get(0))[0] < 0) {
+            clocks.compute(3_600_000_000_000L);
+            latestStop.check();
+            throw new IllegalStateException("the call still runs after an hour");
+          }
+          return inputs;
+        };
+
+    assertThat(load(identity(Map.of())).describe()).startsWith("off: the model is too slow");
   }
 
   @Test
