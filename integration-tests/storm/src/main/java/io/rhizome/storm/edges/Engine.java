@@ -131,6 +131,9 @@ public final class Engine {
     if (given > 0 && !rest.isEmpty()) {
       continued.add(prompt);
       rest.set(0, " " + rest.get(0));
+    } else if (given == TOKENS) {
+      // The begun answer lacks only the space after its last word.
+      rest.add(" ");
     }
     sendLater(context, out, format, 1 + given, rest.iterator());
     return out;

@@ -114,6 +114,7 @@ final class Seam {
       case TEXT -> addText(event);
       case CLOSING, LAST -> addClosing(event);
       case ERROR, ABORT -> {
+        sentSpace = "";
         begunStops.clear();
         out.append(event.raw());
       }
@@ -183,6 +184,8 @@ final class Seam {
 
   private void addClosing(TextEvent event) {
     String text = fit(event.text());
+    // An end before the client's white space is the end of another text.
+    spaceDiffers |= ending == null && !sentSpace.isEmpty();
     begunStops.clear();
     if (event.json().isEmpty()) {
       out.append(event.raw());

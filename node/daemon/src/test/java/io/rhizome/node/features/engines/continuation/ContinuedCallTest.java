@@ -278,6 +278,18 @@ data: {'type':'message_stop'}
   }
 
   @Test
+  void takesNoEndThatComesBeforeTheClientsWhiteSpace() {
+    for (List<String> written : List.of(List.<String>of(), List.of("\\n"))) {
+      failure = "";
+      pieces = written;
+      breakAfter(CHAT, HI, "if:", "\\n  ");
+
+      assertThat(failure).endsWith("after white space");
+      assertThat(stream).doesNotContain("finish_reason");
+    }
+  }
+
+  @Test
   void forbidsOllamaToCutThePromptForTheBegunAnswer() {
     ollama = true;
     contextFull = true;
