@@ -165,9 +165,9 @@ final class Retirement {
       // A store that hangs must not stop a retirement with --force.
       return List.of(NodeChoice.name(node) + " did not list its jobs in time; see its log");
     }
-    if (stored.isEmpty() && JobLosses.sitePeers(node, all).isEmpty()) {
+    if (stored.isEmpty() && JobLosses.sitePeers(node, all).stream().noneMatch(NodeChoice::isUp)) {
       warnings.accept(
-          "warning: %s is its site's last node, and cannot be asked for its jobs; any jobs and their results go with it"
+          "warning: %s cannot be asked for its jobs, and no other node of its site is up; jobs and results that only it has go with it"
               .formatted(NodeChoice.name(node)));
     }
     return stored.map(jobs -> JobLosses.describe(jobs, node, nodes())).orElse(List.of());
