@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.access;
 
 import com.google.protobuf.ByteString;
+import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.config.DirectoryLock;
@@ -35,6 +36,7 @@ import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.PolicyStatusResponse;
 import io.rhizome.v1.ProposeRequest;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -83,8 +85,7 @@ public final class ReplaceKeyCommand implements Callable<Integer> {
           file.load()
               .orElseThrow(
                   () -> new ConfigException(dir + ": the node has not been in a mesh yet; run it"));
-      PolicyStatusResponse status =
-          client.policyStatus().policyStatus(PolicyStatusRequest.getDefaultInstance());
+      PolicyStatusResponse status = askAnotherNode(client);
       List<NodeId> voters = otherVoters(status, old.nodeId());
       // Reused across attempts, because the mesh may already have committed this key.
       Identity next = Identity.loadOrCreate(nextFile, seal);
@@ -115,6 +116,20 @@ public final class ReplaceKeyCommand implements Callable<Integer> {
       return 0;
     } finally {
       lock.close();
+    }
+  }
+
+  /** The usual advice for an unreachable node is to start it, but this one must stay stopped. */
+  private static PolicyStatusResponse askAnotherNode(NodeClient client) {
+    try {
+      return client.policyStatus().policyStatus(PolicyStatusRequest.getDefaultInstance());
+    } catch (StatusRuntimeException e) {
+      if (!(e.getCause() instanceof ConnectException refused)) {
+        throw e;
+      }
+      throw new ConfigException(
+          "no node answers (%s); leave this node stopped, and name another running one with --node. The only voter of a mesh cannot replace its key"
+              .formatted(refused.getMessage()));
     }
   }
 
