@@ -35,7 +35,7 @@ final class VoterDiskScenario implements Scenario {
     String second = createKey(mesh, "second");
     mesh.node(1).disk().fill();
     assertThat(mesh.tryToOperate(1, "key", "create", "more").toString())
-        .contains("ended with 1", "but not added to");
+        .contains("ended with 1", "but not created");
     deleteKey(mesh, "first", first);
 
     mesh.kill(1);

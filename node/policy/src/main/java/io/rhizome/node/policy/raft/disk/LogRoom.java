@@ -40,7 +40,7 @@ public record LogRoom(Path directory, Reserve reserve) {
   public void requireForAddition() throws IOException {
     require(
         ADDITION_BYTES,
-        "make room; until then, policy can be changed and deleted, but not added to");
+        "make room; until then, keys and documents can be changed or deleted, but not created");
   }
 
   private void require(long bytes, String remedy) throws IOException {
