@@ -14,7 +14,8 @@ public final class Version {
   private Version() {}
 
   private static String read() {
-    try (InputStream in = Objects.requireNonNull(Version.class.getResourceAsStream("/rhizome-version.txt"))) {
+    try (InputStream in =
+        Objects.requireNonNull(Version.class.getResourceAsStream("/rhizome-version.txt"))) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
