@@ -563,7 +563,6 @@
           <forkCount>${test.forks}</forkCount>
           <!-- The output of each class goes to target/surefire-reports. Failures are printed. -->
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
-          <printSummary>false</printSummary>
           <runOrder>alphabetical</runOrder>
           <argLine>${test.jvm.quick} ${test.jvm.flags}</argLine>
           <trimStackTrace>false</trimStackTrace>
