@@ -107,7 +107,10 @@ class ModelFetcherTest {
     assertThat(failure(models.load("digits", 2, progress::add)))
         .hasMessageContaining("sent wrong bytes");
 
-    assertThat(source.asked).containsSubsequence("chunk at 0 from 1", "verified chunk at 0 from 1");
+    // Both chunks are wrong, and either may be checked first.
+    assertThat(List.of("chunk at 0 from 1", "chunk at 3 from 1"))
+        .anySatisfy(
+            chunk -> assertThat(source.asked).containsSubsequence(chunk, "verified " + chunk));
   }
 
   @Test
