@@ -23,7 +23,6 @@ import io.rhizome.node.core.mesh.relay.Relays;
 import io.rhizome.node.core.resources.KnownRules;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.admin.AdminFeature;
 import io.rhizome.node.features.alerts.AlertsFeature;
 import io.rhizome.node.features.batch.JobsFeature;
@@ -136,7 +135,7 @@ public final class Node implements AutoCloseable {
                 cluster.channels.links()));
     gossip = cluster.startGossip(streams);
     requests = new ServingWiring(cluster, policy, models, gossip, features);
-    addFeatures(context());
+    addFeatures(sharedParts());
     ApiWiring ports = new ApiWiring(cluster, policy, requests, features, this::isReady);
     relays =
         shutdown.add(
@@ -171,7 +170,7 @@ public final class Node implements AutoCloseable {
   /**
    * Creates the features in the order of their start. Policy and models come before their users.
    */
-  private void addFeatures(FeatureContext node) throws IOException {
+  private void addFeatures(SharedParts node) throws IOException {
     PolicyFeature quorum = add(policy.feature());
     add(new MembersFeature(node, cluster.sightingsFile));
     SitesFeature sites = add(new SitesFeature(node));
@@ -203,7 +202,7 @@ public final class Node implements AutoCloseable {
     return feature;
   }
 
-  private FeatureContext context() {
+  private SharedParts sharedParts() {
     NodeStatus status =
         new NodeStatus(
             cluster.id,
@@ -215,7 +214,7 @@ public final class Node implements AutoCloseable {
             this::problems,
             () -> isReady() ? httpUrl() : "",
             cluster.runtime::nanos);
-    return new FeatureContext(
+    return new SharedParts(
         config,
         cluster.state,
         shutdown,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -9,7 +10,9 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsid
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.type;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
+import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -17,6 +20,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
 import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
@@ -117,7 +121,7 @@ class ArchitectureTest {
           .and()
           .areTopLevelClasses()
           .should()
-          .haveNameMatching(".*[.](Node|[A-Za-z]+Wiring|package-info)");
+          .haveNameMatching(".*[.](Node|SharedParts|[A-Za-z]+Wiring|package-info)");
 
   @ArchTest
   static final ArchRule hasNoCyclesBetweenPackages =
@@ -174,7 +178,7 @@ class ArchitectureTest {
           .that()
           .resideOutsideOfPackage("io.rhizome.node.features.rollout")
           .and()
-          .doNotHaveSimpleName("Node")
+          .doNotBelongToAnyOf(Node.class, SharedParts.class)
           .should()
           .dependOnClassesThat()
           .resideInAPackage("io.rhizome.node.features.rollout");
@@ -263,12 +267,23 @@ class ArchitectureTest {
           .accessTargetWhere(uses(NodeRuntime.class.getName(), "system|<init>"));
 
   @ArchTest
+  static final ArchRule givesFeaturesOnlyThePartsThatTheyUse =
+      methods()
+          .that()
+          .areDeclaredInClassesThat()
+          .areInterfaces()
+          .and()
+          .areDeclaredInClassesThat()
+          .areAssignableTo(FeatureContext.class)
+          .and()
+          .areNotDeclaredIn(FeatureContext.class)
+          .should(be(describe("used", (JavaMethod part) -> !part.getAccessesToSelf().isEmpty())));
+
+  @ArchTest
   static final ArchRule givesFeaturesTheirStateFilesThroughTheContext =
       noClasses()
           .that()
           .resideInAPackage("io.rhizome.node.features..")
-          .and()
-          .doNotBelongToAnyOf(FeatureContext.class)
           .should()
           .accessTargetWhere(uses(NodeConfig.class.getName(), "data"));
 

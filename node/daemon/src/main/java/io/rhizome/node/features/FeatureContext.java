@@ -1,140 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features;
 
-import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.base.events.EventSink;
-import io.rhizome.node.base.outbound.OutboundHttp;
-import io.rhizome.node.base.problem.Problem;
-import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ShutdownSequence;
-import io.rhizome.node.base.secret.NodeSecrets;
-import io.rhizome.node.core.access.Access;
-import io.rhizome.node.core.cluster.Membership;
-import io.rhizome.node.core.cluster.NodeAdvertisement;
-import io.rhizome.node.core.identity.MeshTls;
-import io.rhizome.node.core.identity.OperatorProofs;
-import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
-import io.rhizome.node.core.members.KnownMembers;
-import io.rhizome.node.core.mesh.LinkProfiles;
-import io.rhizome.node.core.mesh.MeshChannels;
-import io.rhizome.node.core.mesh.PeerCalls;
-import io.rhizome.node.core.mesh.link.LinkTraffic;
-import io.rhizome.node.core.models.Models;
-import io.rhizome.node.executor.local.LocalExecutor;
-import io.rhizome.node.policy.PolicyStore;
-import io.rhizome.node.request.api.ServedModels;
-import io.rhizome.node.request.ingress.Ingress;
-import io.rhizome.node.request.routing.PolicyRouting;
-import io.rhizome.node.request.serving.Forwarder;
-import io.rhizome.node.request.serving.Serving;
-import io.rhizome.node.request.serving.names.ModelNames;
-import io.rhizome.store.state.StateDirectory;
-import io.rhizome.v1.StatusResponse;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.Executor;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The shared parts of a node that features build on. A feature that needs another feature takes it
- * as a further argument.
- *
- * @param state keeps the files that are replaced as a whole
- * @param shutdown closes what a feature adds to it, in reverse order
- * @param runtime the clocks, randomness, timers and threads
- * @param blocking the shared threads for short tasks that block
- * @param members all admitted nodes, also the absent ones that {@code membership} has forgotten
- * @param peers makes unary calls to peers; streams use {@code channels}
- * @param outbound makes HTTP requests that leave the mesh
- * @param proofs issues this node's challenges and verifies the proofs of operators
- * @param workers the number of requests that the executor runs at once
- * @param status the node's current status, with the problems of all features
- * @param problems the faults that this node sees now
- * @param events records events in the history of the mesh
- * @param secrets the secrets that policy may name
+ * What every feature gets from its node. Each feature extends this interface by the further parts
+ * that it uses, under the names that {@code SharedParts} gives and describes. A feature that needs
+ * another feature takes it as an argument of its constructor.
  */
-public record FeatureContext(
-    NodeConfig config,
-    StateDirectory state,
-    ShutdownSequence shutdown,
-    NodeRuntime runtime,
-    EventLoops loops,
-    Executor blocking,
-    NodeId id,
-    NodeAdvertisement advertisement,
-    Membership membership,
-    KnownMembers members,
-    PolicyEnrolledMembers enrolled,
-    MeshTls tls,
-    MeshChannels channels,
-    PeerCalls peers,
-    OutboundHttp outbound,
-    LinkTraffic traffic,
-    PolicyStore policy,
-    Access access,
-    OperatorProofs proofs,
-    PolicyRouting routing,
-    LocalExecutor executor,
-    int workers,
-    Models models,
-    Serving serving,
-    Forwarder forwarder,
-    ServedModels served,
-    Ingress ingress,
-    Supplier<StatusResponse> status,
-    Supplier<List<Problem>> problems,
-    EventSink events,
-    NodeSecrets secrets) {
+public interface FeatureContext {
+  NodeId id();
 
-  /** The node's directory, which holds all state that outlives a restart. */
-  public Path stateDirectory() {
-    return config.data();
-  }
+  /** The clocks, randomness, timers and threads. */
+  NodeRuntime runtime();
 
-  /**
-   * Returns the path of a feature's logs or queues, without creating it. Other files go through
-   * {@link #state}.
-   */
-  public Path statePath(String name) {
-    return stateDirectory().resolve(name);
-  }
+  /** Closes what a feature adds to it, in reverse order. */
+  ShutdownSequence shutdown();
 
   /**
    * Repeats a task until the node stops; see {@link NodeRuntime#every}. Call it during the start.
    */
-  public void every(Duration period, Runnable task) {
-    shutdown.add(runtime.every(period, task));
-  }
-
-  /** What is known of the links to peers. */
-  public LinkProfiles links() {
-    return channels.links();
-  }
-
-  /**
-   * Like {@link #peers}, for calls that carry samples of requests between the nodes of a site. If
-   * their link is broken, the detour stays within the peer's residency zone and security level.
-   */
-  public PeerCalls peersForSamples() {
-    return peers.restrictRelays(peer -> relay -> objectionToSamples(peer, relay));
-  }
-
-  private @Nullable String objectionToSamples(NodeId peer, Member relay) {
-    Member member = membership.get().members().get(peer);
-    boolean inSite =
-        member != null && member.state().labels().getOrDefault("site", "").equals(traffic.site());
-    return member != null && inSite && !routing.mayCarry(member, relay)
-        ? "a site's samples stay within its residencyZone and securityLevel"
-        : null;
-  }
-
-  /** Resolves the model names that clients use. */
-  public ModelNames names() {
-    return served.names();
+  default void every(Duration period, Runnable task) {
+    shutdown().add(runtime().every(period, task));
   }
 }

@@ -4,7 +4,6 @@ package io.rhizome.node.features.admin;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.overview.OverviewFeature;
 import io.rhizome.node.features.placement.PlacementFeature;
 import io.rhizome.node.request.api.NamedModels;
@@ -16,10 +15,10 @@ import java.util.List;
 
 /** Offers the operator's commands for this node over gRPC and REST. */
 public final class AdminFeature implements Feature {
-  private final FeatureContext node;
+  private final AdminContext node;
   private final AdminService service;
 
-  public AdminFeature(FeatureContext node, PlacementFeature placement, OverviewFeature overview) {
+  public AdminFeature(AdminContext node, PlacementFeature placement, OverviewFeature overview) {
     this.node = node;
     String region = node.advertisement().labels().getOrDefault("region", "");
     service =

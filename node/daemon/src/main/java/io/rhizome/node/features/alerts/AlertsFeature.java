@@ -15,7 +15,6 @@ import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.alerts.rules.AlertOwners;
 import io.rhizome.node.features.alerts.rules.AlertPolicy;
 import io.rhizome.node.features.alerts.rules.AlertReceiver;
@@ -42,7 +41,7 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
   /** An owner that stays silent for this long counts as one that has delivered nothing. */
   private static final Duration PEER_LIMIT = Duration.ofSeconds(6);
 
-  private final FeatureContext node;
+  private final AlertsContext node;
   private final MeshReports reports;
   private final String nodeName;
   private final ReceiverClient client;
@@ -53,7 +52,7 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
   private volatile List<Problem> failingReceivers = List.of();
   private boolean hasPolicy;
 
-  public AlertsFeature(FeatureContext node, DiagnosisFeature diagnosis, MeshReports reports) {
+  public AlertsFeature(AlertsContext node, DiagnosisFeature diagnosis, MeshReports reports) {
     this.node = node;
     this.reports = reports;
     nodeName = diagnosis.nodeName();

@@ -11,7 +11,6 @@ import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.RelayRule;
 import io.rhizome.node.core.resources.Places;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.placement.JobCopies;
 import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.jobs.Job;
@@ -89,8 +88,7 @@ public final class JobsFeature implements Feature {
   /**
    * Loads the journal. Nothing runs before {@link #start}. Peers reach its store at {@code host}.
    */
-  public JobsFeature(
-      FeatureContext node, Supplier<String> host, SitesFeature sites, JobCopies copies)
+  public JobsFeature(JobsContext node, Supplier<String> host, SitesFeature sites, JobCopies copies)
       throws IOException {
     NodeConfig config = node.config();
     SortedMap<String, String> labels = node.advertisement().labels();
@@ -238,7 +236,7 @@ public final class JobsFeature implements Feature {
   }
 
   /** Allows the relays that every job of this site may pass, whatever its route is. */
-  private static RelayRule relaysOfSite(FeatureContext node) {
+  private static RelayRule relaysOfSite(JobsContext node) {
     return relay -> {
       Member self = node.membership().get().members().get(node.id());
       return self != null && node.routing().mayCarry(self, relay)
@@ -289,7 +287,7 @@ public final class JobsFeature implements Feature {
     return problems;
   }
 
-  private static Problem summaryProblem(FeatureContext node, String fault) {
+  private static Problem summaryProblem(JobsContext node, String fault) {
     String name = node.advertisement().labels().getOrDefault("name", node.id().shortName());
     return ProblemKind.DISK_FULL.of(
         name + " jobs",

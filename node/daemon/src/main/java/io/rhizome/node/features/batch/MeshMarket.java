@@ -7,7 +7,6 @@ import io.rhizome.mesh.v1.GetQuoteResponse;
 import io.rhizome.mesh.v1.JobQuoteServiceGrpc;
 import io.rhizome.node.core.members.KnownMember;
 import io.rhizome.node.core.mesh.PeerCalls;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.placement.JobCopies;
 import io.rhizome.node.features.sites.SiteAccounts;
 import io.rhizome.node.jobs.Job;
@@ -42,7 +41,7 @@ final class MeshMarket implements Market {
   /** The time for which a survey is reused, since each item and each claim reads one. */
   private static final long SURVEY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  private final FeatureContext node;
+  private final JobsContext node;
   private final String home;
   private final SiteAccounts accounts;
   private final EligibleSites eligible;
@@ -61,7 +60,7 @@ final class MeshMarket implements Market {
    * @param items runs items without measuring them
    */
   MeshMarket(
-      FeatureContext node,
+      JobsContext node,
       String home,
       SiteAccounts accounts,
       EligibleSites eligible,

@@ -9,7 +9,6 @@ import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.models.versions.VersionManifests;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.store.Digest;
 import java.time.Duration;
 import java.util.HashMap;
@@ -33,11 +32,11 @@ public final class ConflictsFeature implements Feature {
   /** The rounds between two attempts to replace a copy. */
   private static final int RETRY_ROUNDS = 15;
 
-  private final FeatureContext node;
+  private final ConflictsContext node;
   private final RoundDriver thread;
   private volatile List<Problem> problems = List.of();
 
-  public ConflictsFeature(FeatureContext node) {
+  public ConflictsFeature(ConflictsContext node) {
     this.node = node;
     thread = node.shutdown().add(node.runtime().rounds("conflicts", new ConflictRounds()));
     node.models()

@@ -7,7 +7,6 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.runtime.ClockReading;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.policy.ExpiryClock;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
@@ -31,12 +30,12 @@ public final class ConsoleFeature extends ConsoleServiceGrpc.ConsoleServiceImplB
     implements Feature {
   private static final int MAX_SEALED_BYTES = 2 << 10;
 
-  private final FeatureContext node;
+  private final ConsoleContext node;
   private final IntSupplier httpPort;
   private final WaitingSignIns signIns;
 
   /** Creates the feature. {@code httpPort} is read only once the node is ready. */
-  public ConsoleFeature(FeatureContext node, IntSupplier httpPort) {
+  public ConsoleFeature(ConsoleContext node, IntSupplier httpPort) {
     this.node = node;
     this.httpPort = httpPort;
     signIns = new WaitingSignIns(() -> ClockReading.of(node.runtime()));

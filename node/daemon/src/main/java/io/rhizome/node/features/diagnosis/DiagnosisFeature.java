@@ -7,7 +7,6 @@ import io.rhizome.node.base.problem.Observation;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.overview.OverviewFeature;
 import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.reports.MeshReports;
@@ -35,7 +34,7 @@ public final class DiagnosisFeature implements Feature {
 
   private final long startedNanos;
   private final ProblemTimer timer = new ProblemTimer();
-  private final FeatureContext node;
+  private final DiagnosisContext node;
   private final SitesFeature sites;
   private final MeshReports reports;
   private final Object scrapeLock = new Object();
@@ -43,7 +42,7 @@ public final class DiagnosisFeature implements Feature {
   private @Nullable CompletableFuture<ReportAnswer> scraped;
   private long scrapedNanos;
 
-  public DiagnosisFeature(FeatureContext node, SitesFeature sites, OverviewFeature overview) {
+  public DiagnosisFeature(DiagnosisContext node, SitesFeature sites, OverviewFeature overview) {
     this.node = node;
     this.sites = sites;
     startedNanos = node.runtime().nanos();

@@ -10,7 +10,6 @@ import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.reports.drift.DriftDetector;
 import io.rhizome.node.request.ports.grpc.PublicService;
@@ -39,7 +38,7 @@ public final class DriftFeature implements Feature {
   private final DriftSampler sampler;
   private final DriftService service;
 
-  public DriftFeature(FeatureContext node, MeshReports reports) throws IOException {
+  public DriftFeature(DriftContext node, MeshReports reports) throws IOException {
     runtime = node.runtime();
     keeper = node.shutdown().add(new DriftKeeper(node, reports));
     sampler = new DriftSampler(node, keeper.thread);

@@ -9,7 +9,6 @@ import io.rhizome.mesh.v1.DetectorStates;
 import io.rhizome.mesh.v1.DriftPeerServiceGrpc;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.mesh.PeerCalls;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
@@ -47,7 +46,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
 
   final RoundDriver thread;
   private final Semaphore waitingMinutes = new Semaphore(MAX_WAITING_MINUTES);
-  private final FeatureContext node;
+  private final DriftContext node;
   private final MeshReports reports;
   private final String site;
   private final SiteDrift drift;
@@ -55,7 +54,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
   private final Set<DriftSubject> unsaved = new LinkedHashSet<>();
   private volatile List<DriftStatus> statuses = List.of();
 
-  DriftKeeper(FeatureContext node, MeshReports reports) throws IOException {
+  DriftKeeper(DriftContext node, MeshReports reports) throws IOException {
     this.node = node;
     this.reports = reports;
     thread = node.runtime().rounds("drift", this);

@@ -2,7 +2,6 @@
 package io.rhizome.node.features.drift;
 
 import io.rhizome.node.executor.steps.ImageTraits;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.drift.features.EngineFeatures;
 import io.rhizome.node.features.drift.features.TensorFeatures;
 import io.rhizome.node.protocol.MalformedException;
@@ -37,14 +36,14 @@ final class DriftSampler implements TrafficSampler {
   private final SampleBudget budget;
   private final Semaphore room = new Semaphore(MAX_WAITING_BYTES);
   private final SampleOutbox outbox = new SampleOutbox();
-  private final FeatureContext node;
+  private final DriftContext node;
   private final Executor thread;
 
   private interface Reading {
     void run() throws IOException, MalformedException;
   }
 
-  DriftSampler(FeatureContext node, Executor thread) {
+  DriftSampler(DriftContext node, Executor thread) {
     this.node = node;
     this.thread = thread;
     budget = new SampleBudget(node.runtime().nanos());

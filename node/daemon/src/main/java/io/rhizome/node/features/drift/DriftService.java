@@ -9,7 +9,6 @@ import io.rhizome.mesh.v1.DatedReferenceChange;
 import io.rhizome.mesh.v1.DriftPeerServiceGrpc;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.mesh.PeerCalls;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
@@ -40,11 +39,11 @@ final class DriftService extends DriftServiceGrpc.DriftServiceImplBase {
           .allow(Permission.OBSERVE, DriftServiceGrpc.getListDriftMethod())
           .largeRequests(MAX_CHANGE_BYTES, DriftServiceGrpc.getSetReferenceMethod());
 
-  private final FeatureContext node;
+  private final DriftContext node;
   private final MeshReports reports;
   private final DriftKeeper keeper;
 
-  DriftService(FeatureContext node, MeshReports reports, DriftKeeper keeper) {
+  DriftService(DriftContext node, MeshReports reports, DriftKeeper keeper) {
     this.node = node;
     this.reports = reports;
     this.keeper = keeper;

@@ -5,7 +5,6 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
 import java.time.Duration;
@@ -20,11 +19,11 @@ import java.util.stream.Stream;
 public final class EnginesFeature implements Feature {
   private static final Duration INTERVAL = Duration.ofSeconds(2);
 
-  private final FeatureContext node;
+  private final EnginesContext node;
   private final EngineRegistry engines;
   private volatile List<Problem> outages = List.of();
 
-  public EnginesFeature(FeatureContext node, EngineRegistry engines) {
+  public EnginesFeature(EnginesContext node, EngineRegistry engines) {
     this.node = node;
     this.engines = engines;
   }

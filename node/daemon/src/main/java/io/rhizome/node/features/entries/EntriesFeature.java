@@ -10,7 +10,6 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.request.ports.grpc.AccessGuard;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.PublicService;
@@ -28,7 +27,7 @@ import java.util.function.IntSupplier;
 public final class EntriesFeature extends EntryServiceGrpc.EntryServiceImplBase implements Feature {
   private static final int MAX_UNLISTED_IDS = 64;
 
-  private final FeatureContext node;
+  private final EntriesContext node;
   private final IntSupplier httpPort;
   private final BooleanSupplier ready;
 
@@ -38,7 +37,7 @@ public final class EntriesFeature extends EntryServiceGrpc.EntryServiceImplBase 
    * @param httpPort the bound HTTP port; read only once the node is ready
    * @param ready whether clients should use this node
    */
-  public EntriesFeature(FeatureContext node, IntSupplier httpPort, BooleanSupplier ready) {
+  public EntriesFeature(EntriesContext node, IntSupplier httpPort, BooleanSupplier ready) {
     this.node = node;
     this.httpPort = httpPort;
     this.ready = ready;

@@ -6,7 +6,6 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.core.access.Caller;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
@@ -19,13 +18,13 @@ import java.util.TreeSet;
 
 /** What the routes of a caller's models mean for a client that changes between entries. */
 final class TenantRoutes {
-  private final FeatureContext node;
+  private final EntriesContext node;
   private final SortedSet<String> unrepeatable = new TreeSet<>();
 
   /** The rules that let requests pass this node. */
   private final Set<RouteRules> satisfiedHere = new HashSet<>();
 
-  TenantRoutes(FeatureContext node, Caller caller, MembershipView view) {
+  TenantRoutes(EntriesContext node, Caller caller, MembershipView view) {
     this.node = node;
     Place here = view.member(view.self()).map(this::place).orElse(Place.UNKNOWN);
     Set<String> names = node.names().aliases();

@@ -4,7 +4,6 @@ package io.rhizome.node.features.frigate;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +13,7 @@ public final class FrigateFeature implements Feature {
   private final @Nullable ZmqPort port;
 
   /** Binds the port, so that a taken one stops the node's start. */
-  public FrigateFeature(FeatureContext node) {
+  public FrigateFeature(FrigateContext node) {
     failures = new FrigateFailures(node.runtime()::nanos);
     NodeConfig.Frigate config = node.config().frigate();
     if (config.port() == 0) {

@@ -7,7 +7,6 @@ import io.rhizome.node.base.secret.NodeSecrets;
 import io.rhizome.node.core.access.ClientCredentials;
 import io.rhizome.node.core.access.PortAuthenticator;
 import io.rhizome.node.core.resources.PipelineSpec;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.pipelines.steps.Finding;
 import io.rhizome.node.features.pipelines.steps.IngressCalls;
 import io.rhizome.node.features.pipelines.steps.StepInput;
@@ -37,7 +36,7 @@ final class IngressDetector implements FrigateProtocol.Detector {
   private final List<PipelineSpec.Step> steps;
   private final long timeoutNanos;
 
-  IngressDetector(FeatureContext node) {
+  IngressDetector(FrigateContext node) {
     NodeConfig config = node.config();
     calls =
         new IngressCalls.Dependencies(

@@ -8,7 +8,6 @@ import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.runtime.Version;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.reports.Minutes;
@@ -25,7 +24,7 @@ import java.util.stream.Stream;
 
 /** Rolls up this node's reports and events with those of its peers, and answers for the mesh. */
 public final class OverviewFeature implements Feature {
-  private final FeatureContext node;
+  private final OverviewContext node;
   private final PendingEvents events;
   private final Path directory;
   private final ReportingNode self;
@@ -37,7 +36,7 @@ public final class OverviewFeature implements Feature {
   private final MeshOverview overview;
   private Supplier<CompletableFuture<String>> meshMetrics;
 
-  public OverviewFeature(FeatureContext node, SitesFeature sites, PendingEvents events) {
+  public OverviewFeature(OverviewContext node, SitesFeature sites, PendingEvents events) {
     this.node = node;
     this.events = events;
     directory = node.statePath("history");

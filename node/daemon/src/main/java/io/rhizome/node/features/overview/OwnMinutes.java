@@ -2,7 +2,6 @@
 package io.rhizome.node.features.overview;
 
 import io.rhizome.node.base.problem.Problem;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.reports.Latencies;
 import io.rhizome.node.reports.Minutes;
 import io.rhizome.node.reports.ReportOwners;
@@ -33,13 +32,13 @@ final class OwnMinutes {
    */
   private static final int MAX_IDLE_LINKS = 8;
 
-  private final FeatureContext node;
+  private final OverviewContext node;
   private final Supplier<ReportOwners> owners;
   private final List<Consumer<Report.Builder>> contributors = new CopyOnWriteArrayList<>();
   private long openMinute;
   private @Nullable Report lastClosed;
 
-  OwnMinutes(FeatureContext node, Supplier<ReportOwners> owners) {
+  OwnMinutes(OverviewContext node, Supplier<ReportOwners> owners) {
     this.node = node;
     this.owners = owners;
     openMinute = Minutes.of(node.runtime().wallMillis());

@@ -6,7 +6,6 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Relaying;
 import io.rhizome.node.core.members.KnownMember;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
@@ -20,12 +19,12 @@ final class OwnerView implements Supplier<ReportOwners> {
   /** Links change their class without a new version of the membership. */
   private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final FeatureContext node;
+  private final OverviewContext node;
   private volatile @Nullable Latest latest;
 
   private record Latest(long version, long madeNanos, ReportOwners owners) {}
 
-  OwnerView(FeatureContext node) {
+  OwnerView(OverviewContext node) {
     this.node = node;
   }
 

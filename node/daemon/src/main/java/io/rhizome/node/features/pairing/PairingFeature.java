@@ -10,7 +10,6 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.grpc.UnaryReplies;
@@ -32,10 +31,10 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
 
   private static final int MAX_OTHER_SEEDS = 4;
 
-  private final FeatureContext node;
+  private final PairingContext node;
   private final PairingCodes codes;
 
-  public PairingFeature(FeatureContext node) {
+  public PairingFeature(PairingContext node) {
     this.node = node;
     codes = new PairingCodes(node.runtime());
   }

@@ -10,7 +10,6 @@ import io.rhizome.node.core.members.KnownMember;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.node.core.resources.Kind;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.pipelines.sinks.SetAsideQueues;
 import io.rhizome.node.features.pipelines.sinks.SinkQueue;
 import io.rhizome.node.policy.Proof;
@@ -30,10 +29,10 @@ final class BacklogSurvey {
   /** A node counts as silent after this time, which ends before a command's call does. */
   private static final Duration LIMIT = Duration.ofSeconds(7);
 
-  private final FeatureContext node;
+  private final PipelinesContext node;
   private final PipelineDriver driver;
 
-  BacklogSurvey(FeatureContext node, PipelineDriver driver) {
+  BacklogSurvey(PipelinesContext node, PipelineDriver driver) {
     this.node = node;
     this.driver = driver;
   }

@@ -16,7 +16,6 @@ import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.PipelineSpec;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.pipelines.sinks.SetAsideQueues;
 import io.rhizome.node.features.pipelines.steps.CalledPipeline;
 import io.rhizome.node.policy.ParsedResources;
@@ -50,7 +49,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   private static final String KIND = Kind.PIPELINE.text();
   private static final Duration CLAIM_LIMIT = Duration.ofSeconds(2);
 
-  private final FeatureContext node;
+  private final PipelinesContext node;
   private final PipelineSites sites;
   private final RunFactory factory;
   private final SetAsideQueues setAside;
@@ -66,7 +65,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
   /** The end of the time in which this node runs no source, because it hands over its queues. */
   private @Nullable Long heldUntilNanos;
 
-  PipelineDriver(FeatureContext node, PipelineSites sites, Consumer<Sighting> alerts) {
+  PipelineDriver(PipelinesContext node, PipelineSites sites, Consumer<Sighting> alerts) {
     this.node = node;
     this.sites = sites;
     rounds = node.runtime().rounds("pipelines", this);

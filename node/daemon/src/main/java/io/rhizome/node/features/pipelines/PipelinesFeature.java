@@ -6,7 +6,6 @@ import io.rhizome.node.base.events.Sighting;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
@@ -26,7 +25,7 @@ public final class PipelinesFeature implements Feature {
   private final QueueHandover handover;
   private volatile Consumer<Sighting> alerts = seen -> {};
 
-  public PipelinesFeature(FeatureContext node) {
+  public PipelinesFeature(PipelinesContext node) {
     PipelineSites sites = new PipelineSites(node.membership(), node.routing(), node.names());
     driver = node.shutdown().add(new PipelineDriver(node, sites, seen -> alerts.accept(seen)));
     views = new PipelineViews(node.id(), node.peers(), node.blocking(), sites, driver::pipelines);

@@ -12,7 +12,6 @@ import io.rhizome.mesh.v1.QueuedResultsTaken;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.resources.PipelineSpec;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.pipelines.sinks.SinkQueue;
 import io.rhizome.v1.Backlog;
 import io.rhizome.v1.Backlogs;
@@ -45,7 +44,7 @@ final class QueueHandover {
   private static final int BATCH_RESULTS = 1_024;
   private static final long BATCH_BYTES = 256 << 10;
 
-  private final FeatureContext node;
+  private final PipelinesContext node;
   private final PipelineDriver driver;
   private final PipelineSites sites;
   private final PipelineViews views;
@@ -57,7 +56,7 @@ final class QueueHandover {
   private final Map<String, String> obstacles = new HashMap<>();
 
   QueueHandover(
-      FeatureContext node,
+      PipelinesContext node,
       PipelineDriver driver,
       PipelineSites sites,
       PipelineViews views,

@@ -7,7 +7,6 @@ import io.rhizome.node.base.events.Sighting;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.resources.PipelineSpec;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.pipelines.mqtt.Brokers;
 import io.rhizome.node.features.pipelines.mqtt.MessageIds;
 import io.rhizome.node.features.pipelines.mqtt.SessionWatch;
@@ -43,7 +42,7 @@ final class RunFactory {
   /** The inputs of all sources get one part in this many of the heap. */
   private static final int HEAP_PARTS = 8;
 
-  private final FeatureContext node;
+  private final PipelinesContext node;
   private final Outlets outlets;
   private final InputMemory memory;
   private final PipelineSites sites;
@@ -51,7 +50,7 @@ final class RunFactory {
 
   private final Consumer<Sighting> alerts;
 
-  RunFactory(FeatureContext node, Consumer<Sighting> alerts) {
+  RunFactory(PipelinesContext node, Consumer<Sighting> alerts) {
     this.alerts = alerts;
     this.node = node;
     Brokers brokers = node.shutdown().add(new Brokers(node.secrets(), node.runtime()));

@@ -6,7 +6,6 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.request.api.NamedModels;
 import io.rhizome.node.request.ports.grpc.PublicService;
@@ -27,7 +26,7 @@ import java.util.function.Function;
 public final class PlacementFeature implements Feature {
   private static final Duration REPEAT_PERIOD = Duration.ofSeconds(2);
 
-  private final FeatureContext node;
+  private final PlacementContext node;
   private final LivePlacementPolicy rules;
   private final LocalReplicas replicas;
   private final PlacementDriver driver;
@@ -38,7 +37,7 @@ public final class PlacementFeature implements Feature {
   private final JobCopies jobCopies;
   private volatile Function<String, Optional<RolloutVersions>> versions = model -> Optional.empty();
 
-  public PlacementFeature(FeatureContext node, SitesFeature sites) throws IOException {
+  public PlacementFeature(PlacementContext node, SitesFeature sites) throws IOException {
     this.node = node;
     PlacementFacts facts =
         new PlacementFacts(

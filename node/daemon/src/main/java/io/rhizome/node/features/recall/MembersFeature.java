@@ -11,7 +11,6 @@ import io.rhizome.node.core.members.SightingsFile;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -21,13 +20,13 @@ public final class MembersFeature implements Feature {
   private static final Duration PERIOD = Duration.ofSeconds(1);
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
-  private final FeatureContext node;
+  private final MembersContext node;
   private final Sightings sightings;
   private final SightingsFile file;
   private final SightingInquiry inquiry;
 
   /** Creates the feature. The sightings have been restored from {@code file}. */
-  public MembersFeature(FeatureContext node, SightingsFile file) {
+  public MembersFeature(MembersContext node, SightingsFile file) {
     this.node = node;
     this.file = file;
     sightings = node.members().sightings();

@@ -7,7 +7,6 @@ import io.rhizome.node.core.fleet.FleetNode;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.gossip.RareUpdates;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.placement.PlacementFeature;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
@@ -15,10 +14,10 @@ import java.util.List;
 
 /** Moves a model from one version to the next, as the Rollout documents of policy ask. */
 public final class RolloutFeature implements Feature {
-  private final FeatureContext node;
+  private final RolloutContext node;
   private final RolloutDriver driver;
 
-  public RolloutFeature(FeatureContext node, PlacementFeature placement) {
+  public RolloutFeature(RolloutContext node, PlacementFeature placement) {
     this.node = node;
     driver =
         node.shutdown()

@@ -9,7 +9,6 @@ import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.gossip.RareUpdates;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -25,7 +24,7 @@ public final class SitesFeature implements Feature {
   private final MeshChannels channels;
   private final Supplier<MembershipView> membership;
 
-  public SitesFeature(FeatureContext node) {
+  public SitesFeature(SitesContext node) {
     site = node.traffic().site();
     channels = node.channels();
     membership = node.membership();
@@ -64,7 +63,7 @@ public final class SitesFeature implements Feature {
     node.every(SiteMonitor.TICK, () -> classify(node));
   }
 
-  private void classify(FeatureContext node) {
+  private void classify(SitesContext node) {
     probes.tick(node.runtime().nanos(), node.membership().get());
     stalls.tick();
     node.advertisement().setMeasured(LinkProfiles.THIN_LABEL, node.links().thinLabel());

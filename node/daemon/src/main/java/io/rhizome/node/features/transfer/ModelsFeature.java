@@ -7,7 +7,6 @@ import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.features.sites.SitesFeature;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -28,7 +27,7 @@ public final class ModelsFeature implements Feature {
   private final Executor blocking;
   private final Timers timers;
 
-  public ModelsFeature(FeatureContext node, SitesFeature sites) {
+  public ModelsFeature(ModelsContext node, SitesFeature sites) {
     models = node.models();
     nanoClock = node.runtime()::nanos;
     blocking = node.blocking();

@@ -9,7 +9,6 @@ import io.rhizome.node.core.cluster.PortCertificates;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.PeerService;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.text.ConfigException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,12 +27,12 @@ final class Certification {
   /** Covers a home. In a larger mesh, the founder is the likely holder of the CA's key. */
   private static final int MAX_ASKED = 8;
 
-  private final FeatureContext node;
+  private final TrustContext node;
   private final PortCertificates certificates;
   private final CertificateIssuer issuer;
   private final CertificateRequests requests = new CertificateRequests(this::request);
 
-  Certification(FeatureContext node, PortCertificates certificates, Path authority) {
+  Certification(TrustContext node, PortCertificates certificates, Path authority) {
     this.node = node;
     this.certificates = certificates;
     issuer =

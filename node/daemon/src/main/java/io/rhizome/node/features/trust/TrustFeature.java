@@ -10,7 +10,6 @@ import io.rhizome.node.core.cluster.PortCertificates;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.models.download.ModelSource;
 import io.rhizome.node.features.Feature;
-import io.rhizome.node.features.FeatureContext;
 import io.rhizome.store.SignedManifest;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 public final class TrustFeature implements Feature {
   private static final Duration PERIOD = Duration.ofSeconds(2);
 
-  private final FeatureContext node;
+  private final TrustContext node;
   private final PortCertificates certificates;
   private final SignatureRepair repair;
   private final @Nullable Certification certification;
 
-  public TrustFeature(FeatureContext node, ModelSource source, PortCertificates certificates) {
+  public TrustFeature(TrustContext node, ModelSource source, PortCertificates certificates) {
     this.node = node;
     this.certificates = certificates;
     repair =

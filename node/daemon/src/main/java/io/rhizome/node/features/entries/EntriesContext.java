@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.entries;
+
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.core.access.Access;
+import io.rhizome.node.core.cluster.Membership;
+import io.rhizome.node.core.cluster.NodeAdvertisement;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.request.routing.PolicyRouting;
+import io.rhizome.node.request.serving.Serving;
+import io.rhizome.node.request.serving.names.ModelNames;
+
+/** The parts of the node that {@link EntriesFeature} uses. */
+public interface EntriesContext extends FeatureContext {
+  NodeConfig config();
+
+  NodeAdvertisement advertisement();
+
+  Membership membership();
+
+  PolicyEnrolledMembers enrolled();
+
+  Access access();
+
+  PolicyRouting routing();
+
+  Serving serving();
+
+  ModelNames names();
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.sites;
+
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.core.cluster.Membership;
+import io.rhizome.node.core.cluster.NodeAdvertisement;
+import io.rhizome.node.core.mesh.LinkProfiles;
+import io.rhizome.node.core.mesh.MeshChannels;
+import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.node.core.mesh.link.LinkTraffic;
+import io.rhizome.node.executor.local.LocalExecutor;
+import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.request.routing.PolicyRouting;
+import io.rhizome.store.state.StateDirectory;
+import java.nio.file.Path;
+
+/** The parts of the node that {@link SitesFeature} uses. */
+public interface SitesContext extends FeatureContext {
+  NodeConfig config();
+
+  StateDirectory state();
+
+  NodeAdvertisement advertisement();
+
+  Membership membership();
+
+  MeshChannels channels();
+
+  PeerCalls peers();
+
+  LinkTraffic traffic();
+
+  PolicyStore policy();
+
+  PolicyRouting routing();
+
+  LocalExecutor executor();
+
+  Path stateDirectory();
+
+  LinkProfiles links();
+}
