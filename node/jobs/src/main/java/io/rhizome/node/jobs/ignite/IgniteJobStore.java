@@ -27,7 +27,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
-import javax.cache.Cache;
 import javax.cache.CacheException;
 import org.apache.ignite.Ignite;
 import org.apache.ignite.IgniteCache;
@@ -36,6 +35,7 @@ import org.apache.ignite.cache.CacheAtomicityMode;
 import org.apache.ignite.cache.CacheWriteSynchronizationMode;
 import org.apache.ignite.cache.PartitionLossPolicy;
 import org.apache.ignite.cache.affinity.rendezvous.RendezvousAffinityFunction;
+import org.apache.ignite.cache.query.ScanQuery;
 import org.apache.ignite.configuration.CacheConfiguration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -139,7 +139,7 @@ final class IgniteJobStore implements JobStore {
             () -> {
               SortedMap<String, Entry> all = new TreeMap<>();
               Set<JobId> others = new HashSet<>();
-              for (Cache.Entry<String, byte[]> entry : jobs) {
+              for (Map.Entry<String, byte[]> entry : jobs.getAll(jobIds()).entrySet()) {
                 try {
                   all.put(entry.getKey(), JobCodec.decode(entry.getValue()));
                 } catch (IllegalArgumentException e) {
@@ -151,6 +151,21 @@ final class IgniteJobStore implements JobStore {
             });
     listed = new Listed(found, begun);
     return found;
+  }
+
+  /**
+   * Scans each partition alone. A scan of the whole cache asks each node for its primary
+   * partitions, and omits a partition whose primary changes meanwhile. The answers may come from
+   * backups, so the caller reads the values from the primaries.
+   */
+  private SortedSet<String> jobIds() {
+    SortedSet<String> ids = new TreeSet<>();
+    for (int partition = 0; partition < PARTITIONS; partition++) {
+      try (var entries = jobs.query(new ScanQuery<String, byte[]>(partition))) {
+        entries.forEach(entry -> ids.add(entry.getKey()));
+      }
+    }
+    return ids;
   }
 
   private void leaveOut(Set<JobId> others) {

@@ -15,7 +15,11 @@ import io.rhizome.node.jobs.SliceState;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import org.apache.ignite.Ignition;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -128,6 +132,46 @@ final class IgniteSiteTest extends IgniteSiteFixture {
     for (int i = 0; i < values.size(); i++) {
       assertThat(last.results(JOB.slice(i))).isEqualTo(results(JOB.slice(i), values.get(i)));
     }
+  }
+
+  @Test
+  void listsEveryJobWhileNodesJoin() throws Exception {
+    TestSite site = site(Duration.ofHours(1));
+    site.start("a");
+    JobStore store = site.store("a");
+    int count = 64;
+    for (int i = 0; i < count; i++) {
+      JobSpec spec = new JobSpec(new JobId("job-" + i), "lab", "digits", 0, 0, Duration.ofDays(1));
+      store.add(new Job(spec, 1, 1_000));
+    }
+    List<JobStore> stores = new CopyOnWriteArrayList<>(List.of(store));
+    FutureTask<JobStore> joins =
+        new FutureTask<>(
+            () -> {
+              site.start("b");
+              stores.add(site.store("b"));
+              site.counting("b", "a", "b");
+              site.start("c");
+              stores.add(site.store("c"));
+              return site.counting("c", "a", "b", "c");
+            });
+    new Thread(joins).start();
+
+    Set<Integer> sizes = new HashSet<>();
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(5))
+        .pollInterval(Duration.ofMillis(1))
+        .ignoreException(JobException.class)
+        .until(
+            () -> {
+              for (JobStore each : stores) {
+                sizes.add(each.jobs().size());
+              }
+              return joins.isDone();
+            });
+
+    assertThat(joins.get().jobs()).hasSize(count);
+    assertThat(sizes).containsExactly(count);
   }
 
   @Test
