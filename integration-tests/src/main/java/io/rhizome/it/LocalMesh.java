@@ -1,41 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it;
 
+import io.rhizome.it.wan.NodeUplinks;
+import io.rhizome.it.wan.WanLink;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A mesh of node processes on loopback, created by {@code rhizome mesh init} in a temporary
- * directory. Closing it, or exiting the JVM, removes all processes and files.
+ * A {@link RealMesh} on loopback, without TLS or API keys at its public ports.
  *
  * <p>Nodes are numbered from 1, like their names. Not thread-safe, but the clients from {@link
  * #client} are.
  */
-public final class LocalMesh implements AutoCloseable {
+public final class LocalMesh extends RealMesh {
   private static final Duration COMMAND_LIMIT = Duration.ofMinutes(2);
-  private static final Duration READY_LIMIT = Duration.ofMinutes(3);
   private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
 
-  private final Checkout checkout;
   private final Path launcher;
-  private final Path directory;
   private final List<NodeProcess> nodes = new ArrayList<>();
   private final List<PublicPortClient> clients = new ArrayList<>();
-  private final Thread atExit = new Thread(this::destroyAll, "local-mesh-at-exit");
 
   private final PortPlan ports;
   private boolean quickJit;
+  private @Nullable NodeUplinks uplinks;
 
   private LocalMesh(Checkout checkout, Path launcher, PortPlan ports) throws IOException {
+    super(checkout);
     this.ports = ports;
-    this.checkout = checkout;
     this.launcher = launcher;
-    this.directory = Files.createTempDirectory("rhizome-mesh-");
-    Runtime.getRuntime().addShutdownHook(atExit);
+  }
+
+  /** Creates a mesh on free ports, as {@link #create(Checkout, int, List, PortPlan)} does. */
+  public static LocalMesh create(Checkout checkout, int nodes, String... sites)
+      throws IOException, InterruptedException {
+    return create(checkout, nodes, List.of(sites), PortPlan.free(nodes, new Random()));
   }
 
   /**
@@ -76,24 +80,22 @@ public final class LocalMesh implements AutoCloseable {
   public static LocalMesh unpack(Checkout checkout, Path archive, int nodes, PortPlan ports)
       throws IOException, InterruptedException {
     LocalMesh mesh = new LocalMesh(checkout, checkout.launcher(), ports);
-    try {
-      Directories.unpack(archive, mesh.directory);
-      List<String> seeds = new ArrayList<>();
-      for (int i = 1; i <= nodes; i++) {
-        seeds.add("127.0.0.1:" + ports.mesh(i));
-      }
-      for (int i = 1; i <= nodes; i++) {
-        NodeProcess node = mesh.addNode();
-        node.setEnvironment("RHIZOME_API_PORT", Integer.toString(ports.api(i)));
-        node.setEnvironment("RHIZOME_HTTP_PORT", Integer.toString(ports.http(i)));
-        node.setEnvironment("RHIZOME_MESH_PORT", Integer.toString(ports.mesh(i)));
-        node.setEnvironment("RHIZOME_SEEDS", String.join(",", seeds));
-      }
-      return mesh;
-    } catch (Throwable e) {
-      mesh.close();
-      throw e;
-    }
+    return mesh.setUp(
+        () -> {
+          Directories.unpack(archive, mesh.directory());
+          List<String> seeds = new ArrayList<>();
+          for (int i = 1; i <= nodes; i++) {
+            seeds.add("127.0.0.1:" + ports.mesh(i));
+          }
+          for (int i = 1; i <= nodes; i++) {
+            NodeProcess node = mesh.addNode();
+            node.setEnvironment("RHIZOME_API_PORT", Integer.toString(ports.api(i)));
+            node.setEnvironment("RHIZOME_HTTP_PORT", Integer.toString(ports.http(i)));
+            node.setEnvironment("RHIZOME_MESH_PORT", Integer.toString(ports.mesh(i)));
+            node.setEnvironment("RHIZOME_SEEDS", String.join(",", seeds));
+          }
+          return mesh;
+        });
   }
 
   private interface CommandLine {
@@ -109,36 +111,27 @@ public final class LocalMesh implements AutoCloseable {
     words.addAll(List.of("--http-port", String.valueOf(ports.http())));
     words.addAll(List.of("--mesh-port", String.valueOf(ports.mesh())));
     words.addAll(List.of("--port-step", String.valueOf(ports.step())));
-    words.add(directory.toString());
-    try {
-      commandLine.run(words.toArray(String[]::new)).orThrow();
-      for (int i = 1; i <= count; i++) {
-        addNode();
-      }
-      return this;
-    } catch (Throwable e) {
-      close();
-      throw e;
-    }
+    words.add(directory().toString());
+    return setUp(
+        () -> {
+          commandLine.run(words.toArray(String[]::new)).orThrow();
+          for (int i = 1; i <= count; i++) {
+            addNode();
+          }
+          return this;
+        });
   }
 
   private NodeProcess addNode() {
     int i = nodes.size() + 1;
     NodeProcess node =
-        new NodeProcess(launcher, directory.resolve("node-" + i), ports.api(i), ports.http(i));
+        new NodeProcess(launcher, directory().resolve("node-" + i), ports.api(i), ports.http(i));
     if (quickJit) {
       node.useQuickJit();
     }
     nodes.add(node);
     clients.add(new PublicPortClient(ports.api(i)));
     return node;
-  }
-
-  /** Creates a join token through node i. */
-  public String token(int i, String... options) throws IOException, InterruptedException {
-    List<String> words = new ArrayList<>(List.of("token", "create"));
-    words.addAll(List.of(options));
-    return operate(i, words.toArray(String[]::new)).out().trim();
   }
 
   /** Starts an additional node that joins with the token, on the plan's next ports. */
@@ -170,21 +163,6 @@ public final class LocalMesh implements AutoCloseable {
     nodes.forEach(NodeProcess::useQuickJit);
   }
 
-  /** Starts all nodes and waits until they are ready. */
-  public void startAll() throws IOException, InterruptedException {
-    for (NodeProcess node : nodes) {
-      node.start();
-    }
-    awaitReady();
-  }
-
-  /** Waits until all nodes are ready. They must have been started. */
-  public void awaitReady() throws InterruptedException {
-    for (NodeProcess node : nodes) {
-      node.awaitReady(READY_LIMIT);
-    }
-  }
-
   /** Starts a stopped node again, waits until it is ready, and gives it a fresh client. */
   public Duration restart(int i) throws IOException, InterruptedException {
     node(i).start();
@@ -193,14 +171,29 @@ public final class LocalMesh implements AutoCloseable {
     return took;
   }
 
-  /** The directory that holds the roster, the keys and the nodes' own directories. */
-  public Path directory() {
-    return directory;
+  /** Puts each node behind an uplink of its own, from its next start. Needs the test bed. */
+  public NodeUplinks addUplinks(WanLink link) throws IOException, InterruptedException {
+    uplinks = own(NodeUplinks.open(this, ports, link));
+    return uplinks;
   }
 
-  /** The key that admin calls of this mesh are signed with. */
-  public Path operatorKey() {
-    return directory.resolve("operator.key");
+  /** Returns the result of {@link #addUplinks}. */
+  public NodeUplinks uplinks() {
+    return Objects.requireNonNull(uplinks, "this mesh has no network namespaces");
+  }
+
+  public PortPlan ports() {
+    return ports;
+  }
+
+  @Override
+  public List<NodeProcess> processes() {
+    return nodes();
+  }
+
+  @Override
+  protected List<PublicPortClient> clientsToAsk() {
+    return clients;
   }
 
   /** All nodes, in order. */
@@ -226,7 +219,7 @@ public final class LocalMesh implements AutoCloseable {
   public Command rhizome(String... arguments) throws IOException, InterruptedException {
     List<String> words = new ArrayList<>(List.of(launcher.toString()));
     words.addAll(List.of(arguments));
-    return Command.run(directory, COMMAND_LIMIT, words);
+    return Command.run(directory(), COMMAND_LIMIT, words);
   }
 
   /** Runs {@code rhizome} in this JVM, without checking the exit status. */
@@ -239,18 +232,13 @@ public final class LocalMesh implements AutoCloseable {
     return command(asking(i, arguments).toArray(String[]::new));
   }
 
-  /** Runs {@code rhizome} as this mesh's operator against node i; it must succeed. */
-  public Command operate(int i, String... arguments) throws IOException, InterruptedException {
-    return tryToOperate(i, arguments).orThrow();
-  }
-
   /** Like {@link #operate}, but runs the launcher in a separate process, as a user does. */
   public Command operateInOwnProcess(int i, String... arguments)
       throws IOException, InterruptedException {
     return rhizome(operating(i, arguments).toArray(String[]::new)).orThrow();
   }
 
-  /** Like {@link #operate}, but does not check the exit status. */
+  @Override
   public Command tryToOperate(int i, String... arguments) throws IOException, InterruptedException {
     return command(operating(i, arguments).toArray(String[]::new));
   }
@@ -276,96 +264,19 @@ public final class LocalMesh implements AutoCloseable {
     return builder.start();
   }
 
-  /** Pushes the digits model to node i, which holds and serves it from then on. */
-  public void pushDigits(int i) throws IOException, InterruptedException {
-    pushDigits(i, checkout.digitsModel(), Digits.MODEL);
-  }
-
-  /** Pushes the digits model to node i with preprocessing for images. */
-  public void pushImageDigits(int i) throws IOException, InterruptedException {
-    pushDigits(i, checkout.digitsModel(), Digits.MODEL, Digits.steps());
-  }
-
-  /**
-   * Pushes a digits model file to node i under the given name.
-   *
-   * @param options additional options for {@code model push}
-   */
-  public void pushDigits(int i, Path file, String name, String... options)
-      throws IOException, InterruptedException {
-    List<String> words = new ArrayList<>(Digits.pushArguments(file, name));
-    words.addAll(List.of(options));
-    operate(i, words.toArray(String[]::new));
-  }
-
-  /**
-   * Pushes a model without a file to node i: x FP32[-1] in, y FP32[-1] out.
-   *
-   * @param engine {@code echo} or {@code timer}; the model has its name
-   * @param parameters {@code key=value} each
-   */
-  public void pushBuiltIn(int i, String engine, String... parameters)
-      throws IOException, InterruptedException {
-    pushBuiltInAs(i, engine, engine, parameters);
-  }
-
-  /** Like {@link #pushBuiltIn}, with a custom model name. */
-  public void pushBuiltInAs(int i, String name, String engine, String... parameters)
-      throws IOException, InterruptedException {
-    List<String> words = new ArrayList<>(List.of("model", "push"));
-    words.addAll(List.of("--engine", engine, "--name", name));
-    words.addAll(List.of("--input", "x:FP32[-1]", "--output", "y:FP32[-1]"));
-    for (String parameter : parameters) {
-      words.addAll(List.of("--param", parameter));
-    }
-    operate(i, words.toArray(String[]::new));
-  }
-
-  /** Makes node i fetch and load a model that other nodes hold. */
-  public void load(int i, String model) throws IOException, InterruptedException {
-    operate(i, "model", "load", model, "--on", node(i).name());
-  }
-
-  /** Waits until all nodes consider each other usable. */
-  public void awaitMembers() {
-    MeshConvergence.awaitMembers(clients);
-  }
-
-  /** Waits until every node knows of exactly {@code holders} nodes that serve the model. */
-  public void awaitHolders(String model, int holders) {
-    MeshConvergence.awaitHolders(clients, model, holders);
-  }
-
   /** Waits until every node knows that node i serves the model. */
   public void awaitHolder(String model, int i) {
     MeshConvergence.awaitHolder(clients, model, client(i));
   }
 
-  /** Returns the last log lines of all nodes, for failure reports. */
-  public String logTails() {
-    return String.join("\n", nodes.stream().map(NodeProcess::logTail).toList());
-  }
-
-  /** Stops all nodes, gracefully if possible, and deletes all files. */
+  /** Lets the nodes end gracefully if they can. */
   @Override
-  public void close() {
-    Runtime.getRuntime().removeShutdownHook(atExit);
+  protected void stopNodes() throws InterruptedException {
     clients.forEach(PublicPortClient::close);
-    try {
-      List<NodeProcess> running = nodes.stream().filter(NodeProcess::isAlive).toList();
-      running.forEach(NodeProcess::terminate);
-      for (NodeProcess node : running) {
-        node.awaitExit(STOP_LIMIT);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } finally {
-      destroyAll();
+    List<NodeProcess> running = nodes.stream().filter(NodeProcess::isAlive).toList();
+    running.forEach(NodeProcess::terminate);
+    for (NodeProcess node : running) {
+      node.awaitExit(STOP_LIMIT);
     }
-  }
-
-  private void destroyAll() {
-    nodes.forEach(NodeProcess::kill);
-    Directories.delete(directory);
   }
 }

@@ -3,7 +3,7 @@
  * The harness that runs node processes on loopback for tests, the demo and benchmarks.
  *
  * <p>Depends only on the wire protocol: nodes are started by the launcher and used like any client
- * would use them. Start reading at {@link io.rhizome.it.LocalMesh}.
+ * would use them. Start reading at {@link io.rhizome.it.RealMesh}.
  */
 @NullMarked
 package io.rhizome.it;

@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Random;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -60,7 +59,7 @@ final class AccessIT {
 
   @BeforeAll
   void found() throws IOException, InterruptedException {
-    mesh = LocalMesh.create(Checkout.find(), NODES, List.of(), PortPlan.free(NODES, new Random()));
+    mesh = LocalMesh.create(Checkout.find(), NODES);
     mesh.useQuickJit();
     mesh.node(HOLDER).start();
     Path config = mesh.node(SECURE).directory().resolve("rhizome.yaml");

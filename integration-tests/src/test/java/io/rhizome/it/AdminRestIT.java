@@ -27,7 +27,6 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.MatchResult;
@@ -80,9 +79,7 @@ final class AdminRestIT {
   @BeforeAll
   void start() throws Exception {
     engine = MockEngine.start("models=llama3.2:3b", "stepMillis=0");
-    mesh =
-        LocalMesh.create(
-            Checkout.find(), 2, List.of("north", "south"), PortPlan.free(2, new Random()));
+    mesh = LocalMesh.create(Checkout.find(), 2, "north", "south");
     mesh.useQuickJit();
     mesh.node(HOLDER).start("--set", "engines=" + engine.url());
     mesh.node(ENTRY).start();

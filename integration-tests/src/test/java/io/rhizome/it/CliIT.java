@@ -140,7 +140,7 @@ final class CliIT {
 
   @Test
   void aNodeLeavesNothingInTheTemporaryDirectory(@TempDir Path temporary) throws Exception {
-    try (LocalMesh own = LocalMesh.create(CHECKOUT, 1, List.of(), PortPlan.free(1, new Random()))) {
+    try (LocalMesh own = LocalMesh.create(CHECKOUT, 1)) {
       own.node(1)
           .setEnvironment(
               "RHIZOME_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -Djava.io.tmpdir=" + temporary);

@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import java.util.SortedSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -38,7 +37,7 @@ final class ClocksIT {
     }
     Assumptions.assumeTrue(NativeLibrary.isCompilerAvailable(), "there is no C compiler `cc`");
     Checkout checkout = Checkout.find();
-    mesh = LocalMesh.create(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
+    mesh = LocalMesh.create(checkout, NODES);
     policy = new MeshPolicy(mesh);
     mesh.useQuickJit();
     Path library = NativeLibrary.build(checkout, "wallclock", mesh.directory());

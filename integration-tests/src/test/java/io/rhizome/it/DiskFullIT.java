@@ -30,7 +30,7 @@ final class DiskFullIT {
   @BeforeAll
   static void startAHolderAndANodeWithASmallDisk() throws IOException, InterruptedException {
     Checkout checkout = Checkout.find();
-    mesh = LocalMesh.create(checkout, 2, List.of(), PortPlan.free(2, new Random()));
+    mesh = LocalMesh.create(checkout, 2);
     mesh.useQuickJit();
     disk =
         MountedDisk.orSkip(mesh.node(CRAMPED).directory().resolve("models"), "size=" + SMALL, mesh);

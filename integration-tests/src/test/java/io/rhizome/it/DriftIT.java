@@ -7,8 +7,6 @@ import static org.awaitility.Awaitility.await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.Random;
 import java.util.stream.IntStream;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Test;
@@ -35,9 +33,7 @@ final class DriftIT {
     for (int i = 0; i < digits.size(); i++) {
       Files.write(images.resolve(i + ".png"), digits.png(i));
     }
-    try (LocalMesh mesh =
-        LocalMesh.create(
-            Checkout.find(), 2, List.of("shop:eu", "far:eu"), PortPlan.free(2, new Random()))) {
+    try (LocalMesh mesh = LocalMesh.create(Checkout.find(), 2, "shop:eu", "far:eu")) {
       mesh.useQuickJit();
       mesh.startAll();
       mesh.awaitMembers();

@@ -13,7 +13,6 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
@@ -42,7 +41,7 @@ final class EngineQueueIT {
   void start() throws Exception {
     small = MockEngine.start("kind=llama_cpp", "models=small", "slots=2", "stepMillis=10");
     large = MockEngine.start("kind=vllm", "models=large", "slots=256", "stepMillis=10");
-    mesh = LocalMesh.create(Checkout.find(), 1, List.of(), PortPlan.free(1, new Random()));
+    mesh = LocalMesh.create(Checkout.find(), 1);
     mesh.useQuickJit();
     mesh.node(1).start("--set", "engines=" + small.url() + "," + large.url());
     mesh.awaitReady();

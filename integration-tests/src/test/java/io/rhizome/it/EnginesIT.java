@@ -31,7 +31,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -83,7 +82,7 @@ final class EnginesIT {
             "stepMillis=0",
             "contextTokens=" + 2 * ENDLESS));
     engines.add(MockEngine.start("models=" + WORDY, "stepMillis=0", "tokenChars=4000"));
-    mesh = LocalMesh.create(Checkout.find(), NODES, List.of(), PortPlan.free(NODES, new Random()));
+    mesh = LocalMesh.create(Checkout.find(), NODES);
     mesh.useQuickJit();
     Path config = mesh.node(ENTRY).directory().resolve("rhizome.yaml");
     String settings = Files.readString(config);

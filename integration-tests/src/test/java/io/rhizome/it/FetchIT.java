@@ -39,7 +39,7 @@ final class FetchIT {
   static void startTwoHoldersAndTwoOthers() throws IOException, InterruptedException {
     Checkout checkout = Checkout.find();
     digits = Digits.read(checkout.digitsTest());
-    mesh = LocalMesh.create(checkout, 4, List.of(), PortPlan.free(4, new Random()));
+    mesh = LocalMesh.create(checkout, 4);
     mesh.useQuickJit();
     mesh.startAll();
     mesh.awaitMembers();

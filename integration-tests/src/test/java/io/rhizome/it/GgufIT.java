@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
@@ -46,7 +45,7 @@ final class GgufIT {
 
   @BeforeEach
   void start() throws Exception {
-    mesh = LocalMesh.create(Checkout.find(), 2, List.of(), PortPlan.free(2, new Random()));
+    mesh = LocalMesh.create(Checkout.find(), 2);
     mesh.useQuickJit();
     Path program = mesh.directory().resolve("llama-server");
     Files.writeString(

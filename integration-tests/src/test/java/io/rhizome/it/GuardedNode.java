@@ -35,7 +35,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Random;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -100,7 +99,7 @@ final class GuardedNode implements AutoCloseable {
     engine =
         MockEngine.start(
             "models=" + CHAT, "stepMillis=0", "contextTokens=1000000000", "prefillPerSecond=1e12");
-    mesh = LocalMesh.create(Checkout.find(), 1, List.of("here"), PortPlan.free(1, new Random()));
+    mesh = LocalMesh.create(Checkout.find(), 1, "here");
     mesh.useQuickJit();
     arguments.addAll(List.of("--set", "engines=" + engine.url()));
     arguments.addAll(List.of("--set", "api.allowModelControl=true"));

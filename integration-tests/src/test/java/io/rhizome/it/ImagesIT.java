@@ -26,7 +26,6 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import javax.imageio.ImageIO;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -51,7 +50,7 @@ final class ImagesIT {
   @BeforeAll
   static void startAMesh() throws Exception {
     digits = Digits.read(CHECKOUT.digitsTest());
-    mesh = LocalMesh.create(CHECKOUT, NODES, List.of(), PortPlan.free(NODES, new Random()));
+    mesh = LocalMesh.create(CHECKOUT, NODES);
     mesh.useQuickJit();
     for (NodeProcess node : mesh.nodes()) {
       node.start("--set", "request.maxBytes=" + MAX_MESSAGE_BYTES);

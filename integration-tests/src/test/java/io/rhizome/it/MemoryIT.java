@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -39,8 +38,7 @@ final class MemoryIT {
       matches = "true",
       disabledReason = "takes five minutes on an idle machine: mvn -Pnightly verify")
   void aNodeLivesAndAnswersWhateverItsClientsSend() throws Exception {
-    try (LocalMesh mesh =
-        LocalMesh.create(Checkout.find(), 1, List.of(), PortPlan.free(1, new Random()))) {
+    try (LocalMesh mesh = LocalMesh.create(Checkout.find(), 1)) {
       mesh.startAll();
       mesh.pushBuiltIn(1, "echo");
       LargeCalls calls = new LargeCalls(mesh.node(1), mesh.client(1).channel());

@@ -23,7 +23,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
-import java.util.Random;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -55,7 +54,7 @@ final class MetricsIT {
   MetricsIT() throws IOException, InterruptedException {
     collector = new SpanCollector();
     digits = Digits.read(checkout.digitsTest());
-    mesh = LocalMesh.create(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
+    mesh = LocalMesh.create(checkout, NODES);
   }
 
   @BeforeAll

@@ -21,7 +21,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.KeyManagerFactory;
@@ -65,7 +64,7 @@ final class OutboundIT {
     assumeTrue(
         ProgramHost.missingPrograms().isEmpty() && Tinyproxy.isInstalled(),
         () -> "needs tinyproxy and " + ProgramHost.missingPrograms());
-    mesh = keep(LocalMesh.create(Checkout.find(), 1, List.of(), PortPlan.free(1, new Random())));
+    mesh = keep(LocalMesh.create(Checkout.find(), 1));
     ProgramHost host =
         ProgramHost.loopback(Files.createDirectory(mesh.directory().resolve("programs")));
     broker = keep(new Mosquitto(host));

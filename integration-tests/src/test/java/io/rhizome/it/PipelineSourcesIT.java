@@ -16,7 +16,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
-import java.util.Random;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
@@ -80,9 +79,7 @@ final class PipelineSourcesIT {
     assumeTrue(
         ProgramHost.missingPrograms().isEmpty(),
         () -> "not installed: " + ProgramHost.missingPrograms());
-    mesh =
-        keep(
-            LocalMesh.create(Checkout.find(), 2, List.of("plant"), PortPlan.free(2, new Random())));
+    mesh = keep(LocalMesh.create(Checkout.find(), 2, "plant"));
     mesh.useQuickJit();
     ProgramHost host = host("photos");
     // The first frame is noise, which makes a large JPEG image. The second is gray.

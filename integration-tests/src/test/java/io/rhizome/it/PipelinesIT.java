@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -114,10 +113,7 @@ final class PipelinesIT {
     assumeTrue(
         ProgramHost.missingPrograms().isEmpty(),
         () -> "not installed: " + ProgramHost.missingPrograms());
-    mesh =
-        keep(
-            LocalMesh.create(
-                Checkout.find(), 3, List.of("plant", "cloud"), PortPlan.free(3, new Random())));
+    mesh = keep(LocalMesh.create(Checkout.find(), 3, "plant", "cloud"));
     mesh.useQuickJit();
     for (NodeProcess node : mesh.nodes()) {
       node.setEnvironment("RHIZOME_SECRET_CAMERA", RtspCamera.PASSWORD);

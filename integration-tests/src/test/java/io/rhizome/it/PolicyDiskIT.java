@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
-import java.util.Random;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -30,8 +28,7 @@ final class PolicyDiskIT {
 
   @BeforeAll
   static void startThreeVotersOneWithASmallDisk() throws IOException, InterruptedException {
-    mesh =
-        LocalMesh.create(Checkout.find(), VOTERS, List.of(), PortPlan.free(VOTERS, new Random()));
+    mesh = LocalMesh.create(Checkout.find(), VOTERS);
     policy = new MeshPolicy(mesh);
     mesh.useQuickJit();
     disk = MountedDisk.orSkip(mesh.node(CRAMPED).directory().resolve("policy"), "size=24m", mesh);

@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Random;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
@@ -38,7 +37,7 @@ final class PrometheusIT {
       System.out.println("SKIPPED PrometheusIT: " + missing);
     }
     Assumptions.assumeTrue(MonitoringServers.areInstalled(), missing);
-    mesh = LocalMesh.create(checkout, 2, List.of("a", "b"), PortPlan.free(2, new Random()));
+    mesh = LocalMesh.create(checkout, 2, "a", "b");
     mesh.useQuickJit();
     mesh.nodes().forEach(node -> node.setEnvironment("RHIZOME_SECRET_HOOK", SECRET));
     mesh.startAll();

@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -79,7 +78,7 @@ final class RealEnginesIT {
       System.out.println("SKIPPED RealEnginesIT: " + why);
       Assumptions.abort(why);
     }
-    mesh = LocalMesh.create(Checkout.find(), 2, List.of(), PortPlan.free(2, new Random()));
+    mesh = LocalMesh.create(Checkout.find(), 2);
     mesh.useQuickJit();
     ollamaUrl = freeUrl();
     llamaUrl = freeUrl();

@@ -2,8 +2,6 @@
 package io.rhizome.it;
 
 import java.io.IOException;
-import java.util.List;
-import java.util.Random;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
@@ -34,28 +32,20 @@ final class SharedMesh implements ParameterResolver, TestExecutionExceptionHandl
       Checkout checkout = Checkout.find();
       try {
         Digits digits = Digits.read(checkout.digitsTest());
-        LocalMesh mesh =
-            LocalMesh.create(
-                checkout,
-                NODES,
-                List.of("north", "south", "east"),
-                PortPlan.free(NODES, new Random()));
-        try {
-          mesh.useQuickJit();
-          for (NodeProcess node : mesh.nodes()) {
-            node.start("--set", "api.allowModelControl=" + node.equals(mesh.node(CONTROLLED)));
-          }
-          mesh.awaitReady();
-          mesh.awaitMembers();
-          mesh.pushDigits(PUSHED_TO);
-          mesh.load(LOADED_ON, Digits.MODEL);
-          mesh.awaitHolders(Digits.MODEL, 2);
-        } catch (IOException | InterruptedException | RuntimeException e) {
-          System.err.println(mesh.logTails());
-          mesh.close();
-          throw e;
-        }
-        return new Running(mesh, digits);
+        LocalMesh mesh = LocalMesh.create(checkout, NODES, "north", "south", "east");
+        return mesh.setUp(
+            () -> {
+              mesh.useQuickJit();
+              for (NodeProcess node : mesh.nodes()) {
+                node.start("--set", "api.allowModelControl=" + node.equals(mesh.node(CONTROLLED)));
+              }
+              mesh.awaitReady();
+              mesh.awaitMembers();
+              mesh.pushDigits(PUSHED_TO);
+              mesh.load(LOADED_ON, Digits.MODEL);
+              mesh.awaitHolders(Digits.MODEL, 2);
+              return new Running(mesh, digits);
+            });
       } catch (IOException e) {
         throw new IllegalStateException("the shared mesh did not start", e);
       } catch (InterruptedException e) {

@@ -15,7 +15,6 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -45,8 +44,7 @@ final class SinkDiskIT {
     assumeTrue(
         ProgramHost.missingPrograms().isEmpty(),
         () -> "not installed: " + ProgramHost.missingPrograms());
-    LocalMesh mesh =
-        LocalMesh.create(Checkout.find(), 1, List.of(), PortPlan.free(1, new Random()));
+    LocalMesh mesh = LocalMesh.create(Checkout.find(), 1);
     SmallDisk disk = moveNodeToASmallDisk(mesh);
     Path programs = Files.createDirectory(mesh.directory().resolve("programs"));
     try (Mosquitto broker = new Mosquitto(ProgramHost.loopback(programs));

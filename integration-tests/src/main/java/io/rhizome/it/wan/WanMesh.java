@@ -3,12 +3,12 @@ package io.rhizome.it.wan;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
-import io.rhizome.it.Directories;
 import io.rhizome.it.InProcessCli;
-import io.rhizome.it.MeshConvergence;
+import io.rhizome.it.NodeProcess;
 import io.rhizome.it.PublicPortClient;
+import io.rhizome.it.RealMesh;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,71 +19,74 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mesh of node processes on the hosts of a {@link WanBed}, set up as a user would: by {@code
- * rhizome mesh init --hosts} and {@code rhizome join}, with TLS, API keys and the default ports.
- * Closing it, or exiting the JVM, kills the nodes and removes their files.
+ * A {@link RealMesh} on the hosts of a {@link WanBed}, set up as a user would: by {@code rhizome
+ * mesh init --hosts} and {@code rhizome join}, with TLS, API keys and the default ports. Closing it
+ * kills the nodes.
  *
  * <p>Nodes are numbered from 1, like their names, and have their host's site as {@code site} label.
  * They use only the C1 compiler, because several share few cores.
  */
-public final class WanMesh implements AutoCloseable {
+public final class WanMesh extends RealMesh {
   private static final Duration COMMAND_LIMIT = Duration.ofMinutes(10);
 
-  private final Checkout checkout;
-  private final Path directory;
+  private final WanBed bed;
   private final List<WanNode> nodes = new CopyOnWriteArrayList<>();
-  private final Thread atExit = new Thread(this::destroyAll, "wan-mesh-at-exit");
   private @Nullable ApiKeys keys;
 
   private record ApiKeys(String client, String viewer) {}
 
-  private WanMesh(Checkout checkout, Path directory) {
-    this.checkout = checkout;
-    this.directory = directory;
-    Runtime.getRuntime().addShutdownHook(atExit);
+  /** Adds sites and hosts to a bed, and returns the hosts of the founders. */
+  public interface Layout {
+    List<WanHost> addFounders(WanBed bed) throws IOException, InterruptedException;
+  }
+
+  private WanMesh(Checkout checkout, WanBed bed) throws IOException {
+    super(checkout);
+    this.bed = bed;
+  }
+
+  /** Creates a mesh on a bed of its own, which closes with it. Does not start it. */
+  public static WanMesh create(Checkout checkout, Layout layout)
+      throws IOException, InterruptedException {
+    WanBed bed = WanBed.open();
+    WanMesh mesh;
+    try {
+      mesh = create(checkout, layout.addFounders(bed));
+    } catch (Throwable e) {
+      bed.close();
+      throw e;
+    }
+    mesh.own(bed);
+    return mesh;
   }
 
   /** Creates a mesh with a node on each founder, without starting it. The first three are seeds. */
   public static WanMesh create(Checkout checkout, List<WanHost> founders)
       throws IOException, InterruptedException {
-    WanMesh mesh = new WanMesh(checkout, Files.createTempDirectory("rhizome-wan-"));
-    try {
-      String hosts = commaList(founders, WanHost::address);
-      String sites = commaList(founders, host -> host.site().name());
-      List<String> init =
-          List.of(
-              "init",
-              "--no-default-placement",
-              "--hosts",
-              hosts,
-              "--sites",
-              sites,
-              mesh.directory.toString());
-      InProcessCli.get().run(COMMAND_LIMIT, init).orThrow();
-      for (WanHost founder : founders) {
-        mesh.add(founder);
-      }
-      return mesh;
-    } catch (Throwable e) {
-      mesh.close();
-      throw e;
-    }
+    WanMesh mesh = new WanMesh(checkout, founders.get(0).site().bed());
+    return mesh.setUp(
+        () -> {
+          String hosts = commaList(founders, WanHost::address);
+          String sites = commaList(founders, host -> host.site().name());
+          List<String> init =
+              List.of(
+                  "init",
+                  "--no-default-placement",
+                  "--hosts",
+                  hosts,
+                  "--sites",
+                  sites,
+                  mesh.directory().toString());
+          InProcessCli.get().run(COMMAND_LIMIT, init).orThrow();
+          for (WanHost founder : founders) {
+            mesh.add(founder);
+          }
+          return mesh;
+        });
   }
 
   private static String commaList(List<WanHost> hosts, Function<WanHost, String> word) {
     return hosts.stream().map(word).collect(Collectors.joining(","));
-  }
-
-  /** Starts the nodes that are not running, with further arguments of {@code up}, and waits. */
-  public void startAll(String... arguments) throws IOException, InterruptedException {
-    for (WanNode node : nodes) {
-      if (!node.process().isAlive()) {
-        node.process().start(arguments);
-      }
-    }
-    for (WanNode node : nodes) {
-      node.awaitReady();
-    }
   }
 
   /**
@@ -101,8 +104,8 @@ public final class WanMesh implements AutoCloseable {
 
   /** Adds a node whose directory does not exist yet, for a test that makes it join by itself. */
   public synchronized WanNode add(WanHost host) throws IOException {
-    Path home = directory.resolve("node-" + (nodes.size() + 1));
-    WanNode node = new WanNode(this, host, checkout.launcher(), home);
+    Path home = directory().resolve("node-" + (nodes.size() + 1));
+    WanNode node = new WanNode(this, host, checkout().launcher(), home);
     nodes.add(node);
     return node;
   }
@@ -149,27 +152,36 @@ public final class WanMesh implements AutoCloseable {
 
   /** Returns the words that run {@code rhizome}, for {@link WanHost#start}. */
   public List<String> commandLine(String... arguments) {
-    List<String> words = new ArrayList<>(List.of(checkout.launcher().toString()));
+    List<String> words = new ArrayList<>(List.of(checkout().launcher().toString()));
     words.addAll(List.of(arguments));
     return words;
   }
 
-  /** Waits until the running nodes consider each other usable, and know the API keys. */
-  public void awaitMembers() throws IOException, InterruptedException {
-    MeshConvergence.awaitMembers(runningClients());
-  }
-
-  /** Waits until each running node knows of exactly {@code holders} nodes that serve the model. */
-  public void awaitHolders(String model, int holders) throws IOException, InterruptedException {
-    MeshConvergence.awaitHolders(runningClients(), model, holders);
-  }
-
-  private List<PublicPortClient> runningClients() throws IOException, InterruptedException {
+  /** Only running nodes are asked. One that answers knows the API keys. */
+  @Override
+  protected List<PublicPortClient> clientsToAsk() {
     List<PublicPortClient> clients = new ArrayList<>();
-    for (WanNode node : running()) {
-      clients.add(node.client());
+    try {
+      for (WanNode node : running()) {
+        clients.add(node.client());
+      }
+      return clients;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted while the API keys were created", e);
     }
-    return clients;
+  }
+
+  @Override
+  public Command tryToOperate(int i, String... arguments) throws IOException, InterruptedException {
+    return node(i).tryToOperate(arguments);
+  }
+
+  @Override
+  public List<NodeProcess> processes() {
+    return nodes.stream().map(WanNode::process).toList();
   }
 
   private List<WanNode> running() {
@@ -178,10 +190,6 @@ public final class WanMesh implements AutoCloseable {
       throw new IllegalStateException("no node is running\n" + logTails());
     }
     return running;
-  }
-
-  Checkout checkout() {
-    return checkout;
   }
 
   /** All nodes, in order. */
@@ -194,29 +202,21 @@ public final class WanMesh implements AutoCloseable {
     return nodes.get(i - 1);
   }
 
-  /** The directory that holds {@code ca.pem}, the keys and the nodes' own directories. */
-  public Path directory() {
-    return directory;
+  /** Returns the node on a host such as a1. */
+  public WanNode nodeOn(String host) {
+    return nodes.stream()
+        .filter(node -> node.host().name().equals(host))
+        .findFirst()
+        .orElseThrow(() -> new IllegalArgumentException("no node is on host " + host));
   }
 
-  /** The key that admin calls of this mesh are signed with. */
-  public Path operatorKey() {
-    return directory.resolve("operator.key");
-  }
-
-  /** Returns the last log lines of all nodes, for failure reports. */
-  public String logTails() {
-    return nodes.stream().map(node -> node.process().logTail()).collect(Collectors.joining("\n"));
+  /** The network of the nodes. */
+  public WanBed bed() {
+    return bed;
   }
 
   @Override
-  public void close() {
-    Runtime.getRuntime().removeShutdownHook(atExit);
-    destroyAll();
-  }
-
-  private void destroyAll() {
+  protected void stopNodes() {
     nodes.forEach(WanNode::destroy);
-    Directories.delete(directory);
   }
 }

@@ -173,4 +173,8 @@ public final class WanSite {
   public long droppedPackets() {
     return inbound.droppedPackets() + outbound.droppedPackets();
   }
+
+  WanBed bed() {
+    return bed;
+  }
 }

@@ -5,12 +5,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.it.BrowserScripts;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
-import io.rhizome.it.PortPlan;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 
 /** Measures the time until the console has painted the map of a large mesh. */
 record ConsoleBench(Scale scale) implements Benchmark {
@@ -59,8 +57,7 @@ record ConsoleBench(Scale scale) implements Benchmark {
   }
 
   private double[] measure(Checkout checkout) throws IOException, InterruptedException {
-    try (LocalMesh mesh =
-        LocalMesh.create(checkout, 1, List.of(), PortPlan.free(1, new Random()))) {
+    try (LocalMesh mesh = LocalMesh.create(checkout, 1)) {
       mesh.startAll();
       return BrowserScripts.run(
               checkout,

@@ -8,7 +8,6 @@ import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.OperatorKey;
 import io.rhizome.it.PaddedModel;
-import io.rhizome.it.PortPlan;
 import io.rhizome.it.ReportTable;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
@@ -91,7 +90,7 @@ final class FetchBench implements Benchmark {
     double cpuSeconds = 0;
     long bytes = 0;
     double[] answers = new double[models];
-    try (LocalMesh mesh = LocalMesh.create(checkout, 2, List.of(), PortPlan.free(2, new Random()));
+    try (LocalMesh mesh = LocalMesh.create(checkout, 2);
         TlsCopy copy = tls(mesh.directory())) {
       OperatorKey operator = OperatorKey.read(mesh.operatorKey());
       mesh.startAll();

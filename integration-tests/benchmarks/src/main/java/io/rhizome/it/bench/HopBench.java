@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import org.awaitility.Awaitility;
 
 /** Measures the cost of one mesh hop relative to a plain gRPC proxy. */
@@ -85,8 +84,7 @@ final class HopBench implements Benchmark {
   @Override
   public Result run(Checkout checkout) throws IOException, InterruptedException {
     int tlsPort = PortPlan.freeTcpPort();
-    try (LocalMesh mesh =
-        LocalMesh.create(checkout, 2, List.of(), PortPlan.free(2, new Random()))) {
+    try (LocalMesh mesh = LocalMesh.create(checkout, 2)) {
       mesh.node(HOLDER).start("--set", "api.tlsPort=" + tlsPort);
       mesh.node(OTHER).start();
       mesh.awaitReady();

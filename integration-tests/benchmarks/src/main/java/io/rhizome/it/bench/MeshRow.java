@@ -2,6 +2,7 @@
 package io.rhizome.it.bench;
 
 import io.rhizome.it.Checkout;
+import io.rhizome.it.RealMesh;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -12,13 +13,28 @@ import java.util.Optional;
  * @param <M> the type of mesh that the row runs on
  */
 public interface MeshRow<M extends MeshRow.Mesh> {
-  /** Real nodes and the means to inject faults into them. */
+  /** What a row runs on: the workload that a benchmark has put on its meshes. */
   interface Mesh extends AutoCloseable {
     /** Returns the last lines of the node logs, to diagnose an aborted row. */
     String logTails();
 
     @Override
     void close();
+  }
+
+  /** A workload on one mesh, which {@linkplain RealMesh#own owns} all that must be closed. */
+  interface Workload extends Mesh {
+    RealMesh mesh();
+
+    @Override
+    default String logTails() {
+      return mesh().logTails();
+    }
+
+    @Override
+    default void close() {
+      mesh().close();
+    }
   }
 
   /** The name that {@code --row} takes. */

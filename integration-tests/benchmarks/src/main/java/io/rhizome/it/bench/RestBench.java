@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Digits;
 import io.rhizome.it.LocalMesh;
-import io.rhizome.it.PortPlan;
 import io.rhizome.it.ReportTable;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
@@ -15,7 +14,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.function.ToDoubleFunction;
 
 /** Measures the cost of a REST request with binary tensors relative to gRPC. */
@@ -75,8 +73,7 @@ final class RestBench implements Benchmark {
   @Override
   public Result run(Checkout checkout) throws IOException, InterruptedException {
     ModelInferRequest request = Digits.read(checkout.digitsTest()).rawRequest(0);
-    try (LocalMesh mesh =
-        LocalMesh.create(checkout, 1, List.of(), PortPlan.free(1, new Random()))) {
+    try (LocalMesh mesh = LocalMesh.create(checkout, 1)) {
       mesh.startAll();
       mesh.pushDigits(1);
       HttpLoadClient http = http(mesh.node(1).httpPort(), request);

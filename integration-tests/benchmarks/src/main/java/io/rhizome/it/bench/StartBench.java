@@ -4,7 +4,6 @@ package io.rhizome.it.bench;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
-import io.rhizome.it.PortPlan;
 import io.rhizome.it.ReportTable;
 import io.rhizome.v1.StatusRequest;
 import java.io.IOException;
@@ -13,7 +12,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 
 /** Measures the startup time of a node and its resident memory when ready. */
 final class StartBench implements Benchmark {
@@ -55,8 +53,7 @@ final class StartBench implements Benchmark {
     List<Map<String, Object>> rows = new ArrayList<>();
     double[] ready = new double[starts];
     double[] rss = new double[starts];
-    try (LocalMesh mesh =
-        LocalMesh.create(checkout, 1, List.of(), PortPlan.free(1, new Random()))) {
+    try (LocalMesh mesh = LocalMesh.create(checkout, 1)) {
       NodeProcess node = mesh.node(1);
       for (int i = -1; i < starts; i++) {
         node.start();

@@ -52,7 +52,7 @@ record ComebackRow(String name, String text, Script script) implements MeshRow<F
 
   @Override
   public FiveNodes createMesh(Checkout checkout) throws IOException, InterruptedException {
-    return new FiveNodes(checkout);
+    return FiveNodes.start(checkout);
   }
 
   @Override

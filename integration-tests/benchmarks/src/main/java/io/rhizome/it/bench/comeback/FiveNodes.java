@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
 import io.rhizome.it.NativeLibrary;
+import io.rhizome.it.RealMesh;
 import io.rhizome.it.SmallDisk;
 import io.rhizome.it.WallClock;
 import io.rhizome.it.bench.MeshRow;
@@ -19,10 +20,8 @@ import io.rhizome.it.wan.WanSite;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +30,7 @@ import java.util.Objects;
 /**
  * The mesh of all rows. Each node has a clock of its own, and {@link #REMOTE} an ext4 of its own.
  */
-final class FiveNodes implements MeshRow.Mesh {
+final class FiveNodes implements MeshRow.Workload {
   /** The host of the only node at its site, which therefore votes. */
   static final String REMOTE = "c1";
 
@@ -42,39 +41,36 @@ final class FiveNodes implements MeshRow.Mesh {
   final WanMesh mesh;
   final SmallDisk disk;
 
-  /** Closes the parts, the newest first. */
-  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
-
   private final Map<WanNode, WallClock> clocks = new HashMap<>();
   private final List<WanNode> members = new ArrayList<>();
 
-  FiveNodes(Checkout checkout) throws IOException, InterruptedException {
-    this.checkout = checkout;
-    try {
-      bed = WanBed.open();
-      parts.push(bed);
-      WanSite a = bed.addSite("a", WanLink.ofMillis(5));
-      WanSite b = bed.addSite("b", WanLink.ofMillis(20));
-      WanSite c = bed.addSite("c", WanLink.ofMillis(50));
-      mesh =
-          WanMesh.create(
-              checkout, List.of(a.addHost(), b.addHost(), c.addHost(), a.addHost(), b.addHost()));
-      parts.push(mesh);
-      members.addAll(mesh.nodes());
-      Path library = NativeLibrary.build(checkout, "wallclock", mesh.directory());
-      for (WanNode node : members) {
-        clocks.put(node, WallClock.install(library, node.process()));
-      }
-      disk = SmallDisk.mountExt4(node(REMOTE).process().directory(), DISK_MEGABYTES);
-      parts.push(disk::unmount);
-      parts.push(() -> mesh.nodes().forEach(node -> node.process().kill()));
-      mesh.startAll();
-      mesh.awaitMembers();
-      awaitVoters();
-    } catch (Throwable e) {
-      close();
-      throw e;
+  static FiveNodes start(Checkout checkout) throws IOException, InterruptedException {
+    WanMesh mesh =
+        WanMesh.create(
+            checkout,
+            bed -> {
+              WanSite a = bed.addSite("a", WanLink.ofMillis(5));
+              WanSite b = bed.addSite("b", WanLink.ofMillis(20));
+              WanSite c = bed.addSite("c", WanLink.ofMillis(50));
+              return List.of(a.addHost(), b.addHost(), c.addHost(), a.addHost(), b.addHost());
+            });
+    return mesh.setUp(() -> new FiveNodes(mesh));
+  }
+
+  private FiveNodes(WanMesh mesh) throws IOException, InterruptedException {
+    this.mesh = mesh;
+    checkout = mesh.checkout();
+    bed = mesh.bed();
+    members.addAll(mesh.nodes());
+    Path library = NativeLibrary.build(checkout, "wallclock", mesh.directory());
+    for (WanNode node : members) {
+      clocks.put(node, WallClock.install(library, node.process()));
     }
+    disk = SmallDisk.mountExt4(node(REMOTE).process().directory(), DISK_MEGABYTES);
+    mesh.own(disk::unmount);
+    mesh.startAll();
+    mesh.awaitMembers();
+    awaitVoters();
   }
 
   WanNode node(String host) {
@@ -142,17 +138,7 @@ final class FiveNodes implements MeshRow.Mesh {
 
   /** Repeats an operator's command until it succeeds, since the mesh may be electing a leader. */
   static Command operate(WanNode node, String... words) {
-    List<Command> done = new ArrayList<>();
-    ThreeSites.require(
-        String.join(" ", words) + " at " + node.name(),
-        () -> {
-          Command command = node.tryToOperateInProcess(words);
-          if (command.exit() != 0) {
-            System.out.println("  " + node.name() + ": " + command.err().strip());
-          }
-          return command.exit() == 0 && done.add(command);
-        });
-    return done.get(0);
+    return RealMesh.repeatUntilDone(() -> node.tryToOperateInProcess(words));
   }
 
   /** Reads a path below {@code /admin/v1/}. Returns a missing node if that fails. */
@@ -165,18 +151,7 @@ final class FiveNodes implements MeshRow.Mesh {
   }
 
   @Override
-  public String logTails() {
-    return mesh.logTails();
-  }
-
-  @Override
-  public void close() {
-    for (AutoCloseable part = parts.poll(); part != null; part = parts.poll()) {
-      try {
-        part.close();
-      } catch (Exception e) {
-        System.out.println("  a part of the mesh did not close: " + e);
-      }
-    }
+  public WanMesh mesh() {
+    return mesh;
   }
 }

@@ -92,7 +92,7 @@ public final class GossipRealBench implements Benchmark {
       simulated.addAll(detections(schedule, observations));
       simulatedFalse += Detection.falseDeaths(schedule, observations);
     }
-    List<StatusObservation> observations = runRealMesh(schedule);
+    List<StatusObservation> observations = runGossipProcesses(schedule);
     List<Detection> real = detections(schedule, observations);
     System.out.print(table(real, simulated));
     List<Figure> figures = new ArrayList<>();
@@ -108,7 +108,7 @@ public final class GossipRealBench implements Benchmark {
     return new Result(name(), method(), quick, SEED, figures, rows(schedule, real, simulated));
   }
 
-  private List<StatusObservation> runRealMesh(List<PlannedOutage> schedule)
+  private List<StatusObservation> runGossipProcesses(List<PlannedOutage> schedule)
       throws IOException, InterruptedException {
     List<Step> steps = new ArrayList<>();
     for (PlannedOutage outage : schedule) {
@@ -116,7 +116,7 @@ public final class GossipRealBench implements Benchmark {
       steps.add(new Step(outage.endNanos(), outage, false));
     }
     steps.sort(Comparator.comparingLong(Step::atNanos));
-    try (RealMesh mesh = RealMesh.start(NODES, FIRST_PORT)) {
+    try (GossipProcesses mesh = GossipProcesses.start(NODES, FIRST_PORT)) {
       System.out.println("all " + NODES + " know each other");
       TimeUnit.NANOSECONDS.sleep(SETTLING.toNanos());
       Instant start = Instant.now();

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 
-/** The counterpart of {@link RealMesh} in virtual time. */
+/** The counterpart of {@link GossipProcesses} in virtual time. */
 final class SimulatedMesh {
   private static final Duration SETTLING = Duration.ofSeconds(30);
 

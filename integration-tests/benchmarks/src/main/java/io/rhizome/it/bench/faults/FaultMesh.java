@@ -4,23 +4,19 @@ package io.rhizome.it.bench.faults;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
+import io.rhizome.it.MeshConvergence;
 import io.rhizome.it.NativeLibrary;
 import io.rhizome.it.NodeProcess;
-import io.rhizome.it.PortPlan;
 import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.MeshRow;
-import io.rhizome.it.wan.NodeUplinks;
 import io.rhizome.it.wan.WanBed;
 import io.rhizome.it.wan.WanHost;
 import io.rhizome.it.wan.WanLink;
-import io.rhizome.v1.ListModelsRequest;
-import io.rhizome.v1.ModelInfo;
 import io.rhizome.v1.StatusRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Random;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * A mesh of three nodes. Node 1 is the entry node and holds no model. Nodes 2 and 3 hold a timer
  * model. Not thread-safe.
  */
-final class FaultMesh implements MeshRow.Mesh {
+final class FaultMesh implements MeshRow.Workload {
   static final int ENTRY = 1;
   static final List<Integer> HOLDERS = List.of(2, 3);
 
@@ -48,51 +44,19 @@ final class FaultMesh implements MeshRow.Mesh {
 
   private final MeshEnvironment environment;
   private final LocalMesh mesh;
-  private final PortPlan ports;
-  private final @Nullable NodeUplinks uplinks;
   private final @Nullable SlowRuns slowRuns;
 
-  private FaultMesh(
-      MeshEnvironment environment,
-      LocalMesh mesh,
-      PortPlan ports,
-      @Nullable NodeUplinks uplinks,
-      @Nullable SlowRuns slowRuns) {
+  private FaultMesh(MeshEnvironment environment, LocalMesh mesh)
+      throws IOException, InterruptedException {
     this.environment = environment;
     this.mesh = mesh;
-    this.ports = ports;
-    this.uplinks = uplinks;
-    this.slowRuns = slowRuns;
-  }
-
-  /** Starts the mesh and waits until the entry node knows both holders. */
-  static FaultMesh create(Checkout checkout, MeshEnvironment environment)
-      throws IOException, InterruptedException {
-    PortPlan ports = PortPlan.free(NODES, new Random());
-    LocalMesh mesh = LocalMesh.create(checkout, NODES, List.of(), ports);
-    NodeUplinks uplinks = null;
-    try {
-      if (environment == MeshEnvironment.LINKS) {
-        uplinks = NodeUplinks.open(mesh, ports, WanLink.UNSHAPED);
-      }
-      SlowRuns slowRuns =
-          environment == MeshEnvironment.PLAIN && NativeLibrary.isCompilerAvailable()
-              ? SlowRuns.build(checkout, mesh.directory())
-              : null;
-      FaultMesh made = new FaultMesh(environment, mesh, ports, uplinks, slowRuns);
-      made.start();
-      return made;
-    } catch (Throwable e) {
-      System.out.println(mesh.logTails());
-      mesh.close();
-      if (uplinks != null) {
-        uplinks.close();
-      }
-      throw e;
+    if (environment == MeshEnvironment.LINKS) {
+      mesh.addUplinks(WanLink.UNSHAPED);
     }
-  }
-
-  private void start() throws IOException, InterruptedException {
+    slowRuns =
+        environment == MeshEnvironment.PLAIN && NativeLibrary.isCompilerAvailable()
+            ? SlowRuns.build(mesh.checkout(), mesh.directory())
+            : null;
     for (int i = 1; i <= NODES; i++) {
       if (slowRuns != null && i != ENTRY) {
         slowRuns.prepare(mesh.node(i));
@@ -100,9 +64,16 @@ final class FaultMesh implements MeshRow.Mesh {
       launch(i);
     }
     mesh.awaitReady();
-    awaitEntry("the members", () -> members() == NODES);
+    mesh.awaitMembers();
     hold(MODEL, environment.serviceMillis());
     warmUp();
+  }
+
+  /** Starts the mesh and waits until the entry node knows both holders. */
+  static FaultMesh create(Checkout checkout, MeshEnvironment environment)
+      throws IOException, InterruptedException {
+    LocalMesh mesh = LocalMesh.create(checkout, NODES);
+    return mesh.setUp(() -> new FaultMesh(environment, mesh));
   }
 
   /**
@@ -123,14 +94,18 @@ final class FaultMesh implements MeshRow.Mesh {
   /** Loads an additional timer model on both holders. */
   void hold(String model, int serviceMillis) throws IOException, InterruptedException {
     mesh.pushBuiltInAs(HOLDERS.get(0), model, "timer", "service_millis=" + serviceMillis);
-    awaitEntry("the first holder of " + model, () -> holders(model) == 1);
+    awaitHolders(model, 1);
     mesh.load(HOLDERS.get(1), model);
-    awaitEntry("the holders of " + model, () -> holders(model) == HOLDERS.size());
+    awaitHolders(model, HOLDERS.size());
   }
 
   /** Waits until the entry knows both holders. Sends no request for the model. */
   void awaitHolders() {
-    awaitEntry("the holders", () -> holders(MODEL) == HOLDERS.size());
+    awaitHolders(MODEL, HOLDERS.size());
+  }
+
+  private void awaitHolders(String model, int holders) {
+    MeshConvergence.awaitHolders(List.of(mesh.client(ENTRY)), model, holders);
   }
 
   private int members() {
@@ -138,29 +113,6 @@ final class FaultMesh implements MeshRow.Mesh {
         .admin(CALL_LIMIT)
         .status(StatusRequest.getDefaultInstance())
         .getMembersUsable();
-  }
-
-  private int holders(String model) {
-    return mesh
-        .client(ENTRY)
-        .admin(CALL_LIMIT)
-        .listModels(ListModelsRequest.getDefaultInstance())
-        .getModelsList()
-        .stream()
-        .filter(known -> known.getName().equals(model))
-        .mapToInt(ModelInfo::getReadyOnCount)
-        .sum();
-  }
-
-  private interface Condition {
-    boolean holds() throws IOException, InterruptedException;
-  }
-
-  private static void awaitEntry(String what, Condition condition) {
-    Awaitility.await("the entry to know " + what)
-        .atMost(START_LIMIT)
-        .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(condition::holds);
   }
 
   MeshEnvironment environment() {
@@ -174,7 +126,7 @@ final class FaultMesh implements MeshRow.Mesh {
 
   /** All nodes' names, in order. */
   List<String> names() {
-    return mesh.nodes().stream().map(NodeProcess::name).toList();
+    return mesh.names();
   }
 
   NodeProcess node(int i) {
@@ -183,25 +135,17 @@ final class FaultMesh implements MeshRow.Mesh {
 
   /** The mesh port of a node. */
   int meshPort(int i) {
-    return ports.mesh(i);
+    return mesh.ports().mesh(i);
   }
 
   /** The network that the nodes are on. */
   WanBed network() {
-    return requireUplinks().bed();
+    return mesh.uplinks().bed();
   }
 
   /** The host of a node in that network. */
   WanHost host(int i) {
-    return requireUplinks().host(i);
-  }
-
-  private NodeUplinks requireUplinks() {
-    if (uplinks == null) {
-      throw new IllegalStateException(
-          "the environment " + environment + " has no network namespaces");
-    }
-    return uplinks;
+    return mesh.uplinks().host(i);
   }
 
   /** Returns the slowdown injector, or empty if this mesh does not support one. */
@@ -294,22 +238,11 @@ final class FaultMesh implements MeshRow.Mesh {
 
   /** Starts tracking the JIT compilers of all nodes and of this process. */
   JitActivity compilers() throws IOException {
-    return new JitActivity(mesh.nodes().stream().map(NodeProcess::pid).toList());
+    return new JitActivity(mesh.pids());
   }
 
   @Override
-  public String logTails() {
-    return mesh.logTails();
-  }
-
-  @Override
-  public void close() {
-    try {
-      mesh.close();
-    } finally {
-      if (uplinks != null) {
-        uplinks.close();
-      }
-    }
+  public LocalMesh mesh() {
+    return mesh;
   }
 }

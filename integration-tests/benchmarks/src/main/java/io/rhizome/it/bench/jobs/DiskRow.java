@@ -79,7 +79,7 @@ final class DiskRow implements JobsRow {
       full.plus(readOnly).readings().values().forEach(readings::with);
       return readings;
     } finally {
-      mesh.killAll();
+      mesh.mesh().killAll();
       for (SmallDisk disk : disks) {
         disk.unmount();
       }
@@ -163,7 +163,7 @@ final class DiskRow implements JobsRow {
 
     @Override
     public void begin() throws IOException, InterruptedException {
-      mesh.killAll();
+      mesh.mesh().killAll();
       for (SmallDisk disk : disks) {
         disk.remount("ro");
       }

@@ -19,7 +19,7 @@ final class InteractiveClient {
     ErrorCounts errors = new ErrorCounts();
     byte[] request = TimerRequest.encode(JobsMesh.MODEL, REQUEST_BYTES);
     int port = mesh.node(1).apiPort();
-    try (ClosedLoop load = new ClosedLoop(port, mesh.names(), 1, request, CLASS, errors)) {
+    try (ClosedLoop load = new ClosedLoop(port, mesh.mesh().names(), 1, request, CLASS, errors)) {
       Thread.sleep(length.toMillis());
       RequestWindow found = load.stop();
       errors.lines().forEach(line -> System.out.println("  failed: " + line));

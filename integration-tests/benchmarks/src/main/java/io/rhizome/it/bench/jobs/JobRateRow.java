@@ -83,7 +83,7 @@ final class JobRateRow implements JobsRow {
     double jobsPerSecond = itemsPerSecond / JobSizes.PACED;
     try (PacedSubmitter submitter =
         PacedSubmitter.of(mesh.clients(), prefix, JobSizes.PACED, jobsPerSecond)) {
-      new JitActivity(mesh.pids()).warmUpUntilIdle(maxRounds, warmUp);
+      new JitActivity(mesh.mesh().pids()).warmUpUntilIdle(maxRounds, warmUp);
       submitter.stop();
     }
     mesh.awaitAllDone(ENTRY);

@@ -5,13 +5,9 @@ import io.grpc.StatusRuntimeException;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
-import io.rhizome.it.PortPlan;
 import io.rhizome.it.bench.MeshRow;
-import io.rhizome.it.wan.NodeUplinks;
 import io.rhizome.it.wan.WanLink;
 import io.rhizome.v1.JobInfo;
-import io.rhizome.v1.ListModelsRequest;
-import io.rhizome.v1.ModelInfo;
 import io.rhizome.v1.StatusRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,20 +15,18 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A mesh with jobs enabled, a 1 ms timer model on every node, and a client for each node. Nodes are
  * numbered from 1. Only the clients are thread-safe.
  */
-final class JobsMesh implements MeshRow.Mesh {
+final class JobsMesh implements MeshRow.Workload {
   static final String MODEL = "timer";
 
   /** The number of workers per node. */
@@ -53,28 +47,22 @@ final class JobsMesh implements MeshRow.Mesh {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   private final LocalMesh mesh;
-  private final PortPlan ports;
   private final List<String> sites;
-  private final @Nullable NodeUplinks links;
   private final List<JobClient> clients = new ArrayList<>();
   private boolean loaded;
 
-  private JobsMesh(
-      LocalMesh mesh, PortPlan ports, List<String> sites, @Nullable NodeUplinks links) {
+  private JobsMesh(LocalMesh mesh, List<String> sites) {
     this.mesh = mesh;
-    this.ports = ports;
     this.sites = sites;
-    this.links = links;
-    for (int i = 1; i <= size(); i++) {
-      clients.add(new JobClient(ports.api(i)));
+    for (NodeProcess node : mesh.nodes()) {
+      clients.add(mesh.own(new JobClient(node.apiPort())));
     }
   }
 
   /** Creates a single-site mesh on loopback, without starting it. */
   static JobsMesh onLoopback(Checkout checkout, int nodes)
       throws IOException, InterruptedException {
-    PortPlan ports = PortPlan.free(nodes, new Random());
-    return new JobsMesh(LocalMesh.create(checkout, nodes, ONE_SITE, ports), ports, ONE_SITE, null);
+    return new JobsMesh(LocalMesh.create(checkout, nodes, ONE_SITE.get(0)), ONE_SITE);
   }
 
   /**
@@ -85,23 +73,13 @@ final class JobsMesh implements MeshRow.Mesh {
    */
   static JobsMesh onLinks(Checkout checkout, int nodes, List<String> sites)
       throws IOException, InterruptedException {
-    PortPlan ports = PortPlan.free(nodes, new Random());
-    LocalMesh mesh = LocalMesh.create(checkout, nodes, sites, ports);
-    try {
-      return new JobsMesh(mesh, ports, sites, NodeUplinks.open(mesh, ports, WanLink.UNSHAPED));
-    } catch (Throwable e) {
-      mesh.close();
-      throw e;
-    }
+    LocalMesh mesh = LocalMesh.create(checkout, nodes, sites.toArray(String[]::new));
+    mesh.setUp(() -> mesh.addUplinks(WanLink.UNSHAPED));
+    return new JobsMesh(mesh, sites);
   }
 
   int size() {
     return mesh.nodes().size();
-  }
-
-  /** Restricts the nodes to the C1 compiler, so that they start faster. */
-  void useQuickJit() {
-    mesh.useQuickJit();
   }
 
   /** Starts the nodes and waits until all accept requests and jobs. */
@@ -157,11 +135,10 @@ final class JobsMesh implements MeshRow.Mesh {
 
   /** Loads the model on all nodes. They reload it after a restart. */
   private void load() throws IOException, InterruptedException {
-    awaitEach("every node to know every other", client -> members(client) == size());
+    mesh.awaitMembers();
     mesh.pushBuiltInAs(1, MODEL, "timer", "service_millis=" + SERVICE_MILLIS);
     for (int i = 2; i <= size(); i++) {
-      int known = i - 1;
-      awaitEach("every node to know the model", client -> holders(client) == known);
+      mesh.awaitHolders(MODEL, i - 1);
       mesh.load(i, MODEL);
     }
     awaitModel();
@@ -169,7 +146,7 @@ final class JobsMesh implements MeshRow.Mesh {
 
   /** Waits until each node knows that all hold the model. */
   void awaitModel() {
-    awaitEach("every node to know who holds the model", client -> holders(client) == size());
+    mesh.awaitHolders(MODEL, size());
   }
 
   /** Starts all nodes, which must be stopped, and waits until they are ready. */
@@ -177,9 +154,7 @@ final class JobsMesh implements MeshRow.Mesh {
     for (int i = 1; i <= size(); i++) {
       launch(i);
     }
-    for (int i = 1; i <= size(); i++) {
-      node(i).awaitReady(START_LIMIT);
-    }
+    mesh.awaitReady();
   }
 
   /**
@@ -190,29 +165,14 @@ final class JobsMesh implements MeshRow.Mesh {
   void launch(int i, String... options) throws IOException {
     List<String> arguments = new ArrayList<>();
     set(arguments, "executor.workers", WORKERS);
-    set(arguments, "jobs.port", ports.jobs(i));
-    set(arguments, "jobs.dataPort", ports.jobsData(i));
+    set(arguments, "jobs.port", mesh.ports().jobs(i));
+    set(arguments, "jobs.dataPort", mesh.ports().jobsData(i));
     arguments.addAll(List.of(options));
     node(i).start(arguments.toArray(String[]::new));
   }
 
   private static void set(List<String> arguments, String key, Object value) {
     arguments.addAll(List.of("--set", key + "=" + value));
-  }
-
-  private static int members(JobClient client) {
-    return client.admin(CALL_LIMIT).status(StatusRequest.getDefaultInstance()).getMembersUsable();
-  }
-
-  private static int holders(JobClient client) {
-    return client
-        .admin(CALL_LIMIT)
-        .listModels(ListModelsRequest.getDefaultInstance())
-        .getModelsList()
-        .stream()
-        .filter(known -> known.getName().equals(MODEL))
-        .mapToInt(ModelInfo::getReadyOnCount)
-        .sum();
   }
 
   /** Waits until every node can list jobs. */
@@ -281,22 +241,8 @@ final class JobsMesh implements MeshRow.Mesh {
     return client(node).admin(CALL_LIMIT).status(StatusRequest.getDefaultInstance()).getInFlight();
   }
 
-  /** Sends SIGKILL to all nodes. */
-  void killAll() {
-    mesh.nodes().forEach(NodeProcess::kill);
-  }
-
-  List<Long> pids() {
-    return mesh.nodes().stream().map(NodeProcess::pid).toList();
-  }
-
   NodeProcess node(int i) {
     return mesh.node(i);
-  }
-
-  /** All nodes' names, in order. */
-  List<String> names() {
-    return mesh.nodes().stream().map(NodeProcess::name).toList();
   }
 
   /** A client of each node, in order. */
@@ -310,35 +256,16 @@ final class JobsMesh implements MeshRow.Mesh {
 
   /** Drops all packets between two nodes. */
   void cut(int a, int b) throws IOException, InterruptedException {
-    network().bed().cut(network().host(a), network().host(b));
+    mesh.uplinks().bed().cut(mesh.uplinks().host(a), mesh.uplinks().host(b));
   }
 
   /** Undoes all cuts. */
   void heal() throws IOException, InterruptedException {
-    network().bed().heal();
-  }
-
-  private NodeUplinks network() {
-    if (links == null) {
-      throw new IllegalStateException("this mesh has no network namespaces");
-    }
-    return links;
+    mesh.uplinks().bed().heal();
   }
 
   @Override
-  public String logTails() {
-    return mesh.logTails();
-  }
-
-  @Override
-  public void close() {
-    clients.forEach(JobClient::close);
-    try {
-      mesh.close();
-    } finally {
-      if (links != null) {
-        links.close();
-      }
-    }
+  public LocalMesh mesh() {
+    return mesh;
   }
 }

@@ -46,7 +46,7 @@ final class NodeKillRow implements JobsRow {
     mesh.awaitDone(ENTRY, JOB, items * 3 / 10);
     mesh.node(VICTIM).kill();
     mesh.awaitDone(ENTRY, JOB, items * 6 / 10);
-    mesh.killAll();
+    mesh.mesh().killAll();
     long from = System.nanoTime();
     mesh.start();
     double restartSeconds = (System.nanoTime() - from) / 1e9;

@@ -10,7 +10,6 @@ import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.OperatorKey;
 import io.rhizome.it.PinnedTls;
-import io.rhizome.it.PortPlan;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.v1.PolicyStatusResponse;
 import java.io.IOException;
@@ -18,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
@@ -36,7 +34,6 @@ final class PolicyMesh implements AutoCloseable {
   private static final String KEEP_VOTES = "policy.replaceVoterAfter=3600s";
 
   private final LocalMesh mesh;
-  private final PortPlan ports;
   private final int voters;
   private final int maxSize;
   private int size;
@@ -56,10 +53,10 @@ final class PolicyMesh implements AutoCloseable {
     void prepare(LocalMesh mesh) throws IOException, InterruptedException;
   }
 
-  private PolicyMesh(LocalMesh mesh, PortPlan ports, int voters, int followers)
+  private PolicyMesh(LocalMesh mesh, int voters, int followers)
       throws IOException, InterruptedException {
     this.mesh = mesh;
-    this.ports = ports;
+
     this.voters = voters;
     this.maxSize = voters + followers;
     this.operator = OperatorKey.read(mesh.operatorKey());
@@ -99,23 +96,18 @@ final class PolicyMesh implements AutoCloseable {
    */
   static PolicyMesh create(Checkout checkout, int voters, int followers, Preparation preparation)
       throws IOException, InterruptedException {
-    int all = voters + followers + 1;
-    PortPlan ports = PortPlan.free(all, new Random());
-    LocalMesh mesh = LocalMesh.create(checkout, all, List.of(), ports);
-    try {
-      preparation.prepare(mesh);
-      return new PolicyMesh(mesh, ports, voters, followers);
-    } catch (Throwable e) {
-      System.out.println(mesh.logTails());
-      mesh.close();
-      throw e;
-    }
+    LocalMesh mesh = LocalMesh.create(checkout, voters + followers + 1);
+    return mesh.setUp(
+        () -> {
+          preparation.prepare(mesh);
+          return new PolicyMesh(mesh, voters, followers);
+        });
   }
 
   private FeedChecker feed(int i, NodeId id, KeyFile watcher) throws IOException {
     return new FeedChecker(
         name(i),
-        NettyChannelBuilder.forAddress("127.0.0.1", ports.mesh(i))
+        NettyChannelBuilder.forAddress("127.0.0.1", mesh.ports().mesh(i))
             .sslContext(PinnedTls.client(id, watcher))
             .build(),
         observed,

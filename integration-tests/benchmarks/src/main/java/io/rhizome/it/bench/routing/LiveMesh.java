@@ -6,7 +6,6 @@ import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import io.rhizome.it.OperatorKey;
-import io.rhizome.it.PortPlan;
 import io.rhizome.it.PublicPortClient;
 import io.rhizome.it.bench.ProcessCounters;
 import io.rhizome.it.bench.Samples;
@@ -16,7 +15,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
 import java.util.List;
-import java.util.Random;
 
 /**
  * Real nodes that all hold a model whose execution time is set by each request. Not thread-safe.
@@ -31,43 +29,25 @@ final class LiveMesh implements AutoCloseable {
   private static final int OTHER = 2;
   private static final int PROBES = 300;
   private static final String HEAP = "96m";
-  private static final Duration START_LIMIT = Duration.ofMinutes(3);
   private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
 
   private final LocalMesh mesh;
 
-  private LiveMesh(LocalMesh mesh) {
-    this.mesh = mesh;
-  }
-
   /** Starts the mesh and waits until every node knows all holders. */
   static LiveMesh start(Checkout checkout, LivePlan plan) throws IOException, InterruptedException {
-    PortPlan ports = PortPlan.free(plan.nodes(), new Random());
-    LocalMesh mesh = LocalMesh.create(checkout, plan.nodes(), List.of(), ports);
-    try {
-      LiveMesh made = new LiveMesh(mesh);
-      made.launch(plan);
-      return made;
-    } catch (Throwable e) {
-      System.out.println(mesh.logTails());
-      mesh.close();
-      throw e;
-    }
+    LocalMesh mesh = LocalMesh.create(checkout, plan.nodes());
+    return mesh.setUp(() -> new LiveMesh(mesh, plan));
   }
 
-  private void launch(LivePlan plan) throws IOException, InterruptedException {
+  private LiveMesh(LocalMesh mesh, LivePlan plan) throws IOException, InterruptedException {
+    this.mesh = mesh;
     mesh.useQuickJit();
-    for (NodeProcess node : mesh.nodes()) {
-      node.setEnvironment("RHIZOME_HEAP", HEAP);
-      node.start(
-          "--set",
-          "executor.workers=" + plan.workers(),
-          "--set",
-          "executor.queue=" + LivePlan.QUEUE_CAPACITY);
-    }
-    for (NodeProcess node : mesh.nodes()) {
-      node.awaitReady(START_LIMIT);
-    }
+    mesh.setEnvironment("RHIZOME_HEAP", HEAP);
+    mesh.startAll(
+        "--set",
+        "executor.workers=" + plan.workers(),
+        "--set",
+        "executor.queue=" + LivePlan.QUEUE_CAPACITY);
     mesh.awaitMembers();
     mesh.pushBuiltInAs(HOLDER, NEAR, "timer", "service_millis=0");
     mesh.pushBuiltInAs(

@@ -5,7 +5,6 @@ import io.rhizome.it.Checkout;
 import io.rhizome.it.Digits;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
-import io.rhizome.it.PortPlan;
 import io.rhizome.it.PublicPortClient;
 import io.rhizome.it.bench.LoadClient;
 import io.rhizome.it.bench.MemoryLimit;
@@ -19,38 +18,33 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Random;
 import java.util.stream.Stream;
 
 /** A mesh of one node, on loopback. */
-final class ServeMesh implements MeshRow.Mesh {
+final class ServeMesh implements MeshRow.Workload {
   private static final Duration CALL_LIMIT = Duration.ofSeconds(20);
 
   private final LocalMesh mesh;
-  private final Optional<MemoryLimit> limit;
   private final LoadClient load;
   private boolean hasDigits;
 
-  private ServeMesh(LocalMesh mesh, Optional<MemoryLimit> limit) {
+  private ServeMesh(LocalMesh mesh, Optional<MemoryLimit> limit)
+      throws IOException, InterruptedException {
     this.mesh = mesh;
-    this.limit = limit;
-    this.load = new LoadClient(mesh.node(1).apiPort(), Runtime.getRuntime().availableProcessors());
+    limit.ifPresent(mesh::own);
+    load =
+        mesh.own(
+            new LoadClient(mesh.node(1).apiPort(), Runtime.getRuntime().availableProcessors()));
+    mesh.node(1).runWithin(limit.map(MemoryLimit::command).orElse(List.of()));
+    mesh.startAll();
+    mesh.node(1).runWithin(List.of()); // Commands take no memory of the node's.
   }
 
   /** Starts the node. The mesh takes ownership of the optional memory limit. */
   static ServeMesh start(Checkout checkout, Optional<MemoryLimit> limit)
       throws IOException, InterruptedException {
-    LocalMesh mesh = LocalMesh.create(checkout, 1, List.of(), PortPlan.free(1, new Random()));
-    ServeMesh started = new ServeMesh(mesh, limit);
-    try {
-      mesh.node(1).runWithin(limit.map(MemoryLimit::command).orElse(List.of()));
-      mesh.startAll();
-      mesh.node(1).runWithin(List.of()); // Commands take no memory of the node's.
-      return started;
-    } catch (IOException | InterruptedException | RuntimeException e) {
-      started.close();
-      throw e;
-    }
+    LocalMesh mesh = LocalMesh.create(checkout, 1);
+    return mesh.setUp(() -> new ServeMesh(mesh, limit));
   }
 
   NodeProcess node() {
@@ -109,14 +103,7 @@ final class ServeMesh implements MeshRow.Mesh {
   }
 
   @Override
-  public String logTails() {
-    return mesh.logTails();
-  }
-
-  @Override
-  public void close() {
-    load.close();
-    mesh.close();
-    limit.ifPresent(MemoryLimit::close);
+  public LocalMesh mesh() {
+    return mesh;
   }
 }

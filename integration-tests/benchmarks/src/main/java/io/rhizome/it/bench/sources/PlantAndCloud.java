@@ -2,13 +2,12 @@
 package io.rhizome.it.bench.sources;
 
 import io.rhizome.it.Checkout;
+import io.rhizome.it.RealMesh;
 import io.rhizome.it.bench.MeshRow;
 import io.rhizome.it.bench.ProcessCounters;
-import io.rhizome.it.bench.wan.ThreeSites;
 import io.rhizome.it.sources.Mosquitto;
 import io.rhizome.it.sources.ProgramHost;
 import io.rhizome.it.sources.RtspCamera;
-import io.rhizome.it.wan.WanBed;
 import io.rhizome.it.wan.WanHost;
 import io.rhizome.it.wan.WanLink;
 import io.rhizome.it.wan.WanMesh;
@@ -17,13 +16,11 @@ import io.rhizome.it.wan.WanSite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 
 /** A running mesh in the sites plant and cloud, with its brokers and cameras. Not thread-safe. */
-public final class PlantAndCloud implements MeshRow.Mesh {
+public final class PlantAndCloud implements MeshRow.Workload {
   /** The topic to which pipelines send their results. */
   static final String RESULTS = "results";
 
@@ -32,50 +29,41 @@ public final class PlantAndCloud implements MeshRow.Mesh {
 
   private static final WanLink UPLINK = WanLink.ofMillis(10);
 
-  private final Checkout checkout;
-  private final WanBed bed;
   private final WanMesh mesh;
-  private final Deque<Runnable> programStops = new ArrayDeque<>();
 
-  private PlantAndCloud(Checkout checkout, WanBed bed, WanMesh mesh) {
-    this.checkout = checkout;
-    this.bed = bed;
+  private PlantAndCloud(WanMesh mesh) {
     this.mesh = mesh;
   }
 
   static PlantAndCloud start(Checkout checkout, int plantNodes)
       throws IOException, InterruptedException {
-    WanBed bed = WanBed.open();
-    WanMesh mesh = null;
-    try {
-      List<WanHost> hosts = new ArrayList<>(List.of(bed.addSite("cloud", UPLINK).addHost()));
-      WanSite plant = bed.addSite("plant", UPLINK);
-      for (int i = 0; i < plantNodes; i++) {
-        hosts.add(plant.addHost());
-      }
-      mesh = WanMesh.create(checkout, hosts);
-      for (WanNode node : mesh.nodes()) {
-        node.process().setEnvironment("RHIZOME_SECRET_CAMERA", RtspCamera.PASSWORD);
-      }
-      mesh.startAll();
-      mesh.awaitMembers();
-      return new PlantAndCloud(checkout, bed, mesh);
-    } catch (Throwable e) {
-      try (bed) {
-        if (mesh != null) {
-          System.out.println(mesh.logTails());
-          mesh.close();
-        }
-      }
-      throw e;
-    }
+    WanMesh mesh =
+        WanMesh.create(
+            checkout,
+            bed -> {
+              List<WanHost> hosts =
+                  new ArrayList<>(List.of(bed.addSite("cloud", UPLINK).addHost()));
+              WanSite plant = bed.addSite("plant", UPLINK);
+              for (int i = 0; i < plantNodes; i++) {
+                hosts.add(plant.addHost());
+              }
+              return hosts;
+            });
+    return mesh.setUp(
+        () -> {
+          mesh.setEnvironment("RHIZOME_SECRET_CAMERA", RtspCamera.PASSWORD);
+          mesh.startAll();
+          mesh.awaitMembers();
+          return new PlantAndCloud(mesh);
+        });
   }
 
   Checkout checkout() {
-    return checkout;
+    return mesh.checkout();
   }
 
-  WanMesh mesh() {
+  @Override
+  public WanMesh mesh() {
     return mesh;
   }
 
@@ -98,16 +86,12 @@ public final class PlantAndCloud implements MeshRow.Mesh {
 
   /** Starts a broker on a new host of the site. */
   Mosquitto addBroker(WanSite site) throws IOException, InterruptedException {
-    Mosquitto broker = new Mosquitto(addProgramHost(site));
-    programStops.push(broker::close);
-    return broker;
+    return mesh.own(new Mosquitto(addProgramHost(site)));
   }
 
   /** Starts a camera on a new host of the plant. The picture is the input options of ffmpeg. */
   RtspCamera addCamera(String picture) throws IOException, InterruptedException {
-    RtspCamera camera = new RtspCamera(addProgramHost(plant()), picture);
-    programStops.push(camera::close);
-    return camera;
+    return mesh.own(new RtspCamera(addProgramHost(plant()), picture));
   }
 
   private ProgramHost addProgramHost(WanSite site) throws IOException, InterruptedException {
@@ -141,7 +125,7 @@ public final class PlantAndCloud implements MeshRow.Mesh {
 
   /** Applies a document, as soon as the new mesh has a leader. */
   void apply(String yaml) {
-    ThreeSites.require("a write of " + yaml, () -> plantNode().tryToApply(yaml).exit() == 0);
+    RealMesh.repeatUntilDone(() -> plantNode().tryToApply(yaml));
   }
 
   /** A counter of a process, as in {@link ProcessCounters}. */
@@ -172,18 +156,5 @@ public final class PlantAndCloud implements MeshRow.Mesh {
   static String sink(String name, Mosquitto broker, boolean snapshot) {
     return "{name: %s, mqtt: '%s', topic: %s, snapshot: %s}"
         .formatted(name, broker.url(), RESULTS, snapshot);
-  }
-
-  @Override
-  public String logTails() {
-    return mesh.logTails();
-  }
-
-  @Override
-  public void close() {
-    try (bed;
-        mesh) {
-      programStops.forEach(Runnable::run);
-    }
   }
 }

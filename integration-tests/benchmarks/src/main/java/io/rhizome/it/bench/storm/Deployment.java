@@ -2,6 +2,7 @@
 package io.rhizome.it.bench.storm;
 
 import io.rhizome.it.Command;
+import io.rhizome.it.RealMesh;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -85,7 +86,7 @@ final class Deployment {
   }
 
   private void applySoon(String yaml) {
-    var unused = StormMesh.repeatUntilDone(() -> mesh.at(Layout.PUSH_HOST).apply(yaml));
+    var unused = RealMesh.repeatUntilDone(() -> mesh.at(Layout.PUSH_HOST).apply(yaml));
   }
 
   private Path modelFile(int version) {

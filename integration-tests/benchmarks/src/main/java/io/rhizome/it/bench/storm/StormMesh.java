@@ -5,10 +5,10 @@ import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
 import io.rhizome.it.NativeLibrary;
 import io.rhizome.it.NodeProcess;
+import io.rhizome.it.RealMesh;
 import io.rhizome.it.ReleasedDistribution;
 import io.rhizome.it.SmallDisk;
 import io.rhizome.it.WallClock;
-import io.rhizome.it.bench.wan.ThreeSites;
 import io.rhizome.it.engine.MockEngine;
 import io.rhizome.it.sources.Mosquitto;
 import io.rhizome.it.sources.ProgramHost;
@@ -22,18 +22,13 @@ import io.rhizome.it.wan.WanSite;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * A running mesh as {@link Layout} describes it, with its engines, its broker and its webhook. The
@@ -47,15 +42,10 @@ final class StormMesh implements AutoCloseable {
   private static final int ENGINE_PORT = 11500;
   private static final int WEBHOOK_PORT = 8080;
 
-  /** Closes the parts, the newest first. */
-  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
-
-  private final Map<String, WanNode> nodes = new TreeMap<>();
   private final Map<String, MockEngine> engines = new TreeMap<>();
   private final Map<String, SmallDisk> disks = new TreeMap<>();
   private final Map<String, WallClock> clocks = new TreeMap<>();
   private final Set<String> lastRelease;
-  private final WanBed bed;
   private final WanMesh mesh;
   private final Mosquitto broker;
   private final WebhookReceiver webhook;
@@ -91,68 +81,66 @@ final class StormMesh implements AutoCloseable {
    *
    * @param logs receives the nodes' logs when the mesh closes
    */
-  StormMesh(Checkout checkout, Purpose purpose, Path logs)
+  static StormMesh start(Checkout checkout, Purpose purpose, Path logs)
       throws IOException, InterruptedException {
-    lastRelease = purpose == Purpose.STORM ? Layout.LAST_RELEASE : Set.of();
-    try {
-      bed = own(WanBed.open());
-      Map<String, WanSite> sites =
-          Map.of(
-              "a", bed.addSite("a", WanLink.ofMillis(5)),
-              "b", bed.addSite("b", WanLink.ofMillis(20)),
-              "c", bed.addSite("c", WanLink.ofMillis(50)),
-              "d", bed.addNatSite("d", WanLink.ofMillis(15)));
-      List<WanHost> founders = new ArrayList<>();
-      for (String host : Layout.FOUNDERS) {
-        founders.add(find(sites, Layout.siteOf(host)).addHost());
-      }
-      mesh = own(WanMesh.create(checkout, founders));
-      var unused = mesh.add(find(sites, Layout.siteOf(Layout.BEHIND_NAT)).addHost());
-      mesh.nodes().forEach(node -> nodes.put(node.host().name(), node));
-
-      WanHost brokerHost = find(sites, Layout.PIPELINE_SITE).addHost();
-      Path brokerFiles = Files.createDirectory(mesh.directory().resolve("broker"));
-      broker =
-          own(
-              new Mosquitto(
-                  new ProgramHost(brokerFiles, brokerHost.address(), brokerHost.wrap(List.of()))));
-      webhook = own(new WebhookReceiver());
-      WanHost webhookHost = bed.addSite("outside", WanLink.ofMillis(5)).addHost();
-      webhookHost.offer(WEBHOOK_PORT, webhook.port());
-      webhookUrl = "http://" + webhookHost.address() + ":" + WEBHOOK_PORT;
-
-      attachEngines();
-      if (purpose == Purpose.STORM) {
-        prepareForFaults(checkout);
-      } else {
-        // Otherwise a heap of fixed size would look like growth while its pages are first used.
-        setEnvironment("JDK_JAVA_OPTIONS", "-XX:+AlwaysPreTouch");
-      }
-      parts.push(() -> killAndKeepLogs(logs));
-      startNodes();
-    } catch (Throwable e) {
-      close();
-      throw e;
-    }
+    WanMesh mesh = WanMesh.create(checkout, StormMesh::addFounders);
+    return mesh.setUp(() -> new StormMesh(mesh, purpose, logs));
   }
 
-  private <T extends AutoCloseable> T own(T part) {
-    parts.push(part);
-    return part;
+  private static List<WanHost> addFounders(WanBed bed) throws IOException, InterruptedException {
+    Map<String, WanSite> sites =
+        Map.of(
+            "a",
+            bed.addSite("a", WanLink.ofMillis(5)),
+            "b",
+            bed.addSite("b", WanLink.ofMillis(20)),
+            "c",
+            bed.addSite("c", WanLink.ofMillis(50)));
+    List<WanHost> founders = new ArrayList<>();
+    for (String host : Layout.FOUNDERS) {
+      founders.add(find(sites, Layout.siteOf(host)).addHost());
+    }
+    return founders;
+  }
+
+  private StormMesh(WanMesh mesh, Purpose purpose, Path logs)
+      throws IOException, InterruptedException {
+    this.mesh = mesh;
+    WanBed bed = mesh.bed();
+    lastRelease = purpose == Purpose.STORM ? Layout.LAST_RELEASE : Set.of();
+    var unused =
+        mesh.add(bed.addNatSite(Layout.siteOf(Layout.BEHIND_NAT), WanLink.ofMillis(15)).addHost());
+    WanHost brokerHost = node(Layout.PIPELINE_SITE + 1).host().site().addHost();
+    Path brokerFiles = Files.createDirectory(mesh.directory().resolve("broker"));
+    broker =
+        mesh.own(
+            new Mosquitto(
+                new ProgramHost(brokerFiles, brokerHost.address(), brokerHost.wrap(List.of()))));
+    webhook = mesh.own(new WebhookReceiver());
+    WanHost webhookHost = bed.addSite("outside", WanLink.ofMillis(5)).addHost();
+    webhookHost.offer(WEBHOOK_PORT, webhook.port());
+    webhookUrl = "http://" + webhookHost.address() + ":" + WEBHOOK_PORT;
+
+    attachEngines();
+    if (purpose == Purpose.STORM) {
+      prepareForFaults(mesh.checkout());
+    } else {
+      // Otherwise a heap of fixed size would look like growth while its pages are first used.
+      mesh.setEnvironment("JDK_JAVA_OPTIONS", "-XX:+AlwaysPreTouch");
+    }
+    mesh.own(() -> keepLogs(logs));
+    startNodes();
   }
 
   private static <T> T find(Map<String, T> map, String name) {
     return Objects.requireNonNull(map.get(name), name);
   }
 
-  private void setEnvironment(String variable, String value) {
-    nodes.values().forEach(node -> node.process().setEnvironment(variable, value));
-  }
-
   private void attachEngines() throws IOException, InterruptedException {
     String models = Layout.CHAT_MODEL + "," + Layout.JOB_CHAT_MODEL;
     for (String host : Layout.ENGINE_HOSTS) {
-      MockEngine engine = own(MockEngine.start("kind=ollama", "models=" + models, "stepMillis=60"));
+      MockEngine engine =
+          mesh.own(MockEngine.start("kind=ollama", "models=" + models, "stepMillis=60"));
       engines.put(host, engine);
       node(host).host().offer(ENGINE_PORT, engine.port());
       node(host).process().setEnvironment("RHIZOME_ENGINES", "http://127.0.0.1:" + ENGINE_PORT);
@@ -169,37 +157,24 @@ final class StormMesh implements AutoCloseable {
       NodeProcess process = node(host).process();
       clocks.put(host, WallClock.install(library, process));
       SmallDisk disk = SmallDisk.mountExt4(process.directory(), DISK_MEGABYTES);
-      parts.push(disk::unmount);
+      mesh.own(disk::unmount);
       disks.put(host, disk);
     }
   }
 
   private void startNodes() throws IOException, InterruptedException {
-    setEnvironment("RHIZOME_SECRET_HOOK", WebhookReceiver.TOKEN);
-    setEnvironment("NO_PROXY", "*");
+    mesh.setEnvironment("RHIZOME_SECRET_HOOK", WebhookReceiver.TOKEN);
+    mesh.setEnvironment("NO_PROXY", "*");
     start(Layout.FOUNDERS);
     String label = "site=" + Layout.siteOf(Layout.BEHIND_NAT);
     Command token =
-        repeatUntilDone(() -> at(Layout.PUSH_HOST).operate("token", "create", "--label", label));
+        RealMesh.repeatUntilDone(
+            () -> at(Layout.PUSH_HOST).operate("token", "create", "--label", label));
     WanNode joining = node(Layout.BEHIND_NAT);
     joining.process().join(token.out().strip());
     var unused = mesh.clientKey();
     joining.awaitReady();
     mesh.awaitMembers();
-  }
-
-  /** Repeats a command of the set-up until it succeeds, since a new mesh may have no leader yet. */
-  static Command repeatUntilDone(Callable<Command> command) {
-    AtomicReference<Command> last = new AtomicReference<>();
-    var unused =
-        ThreeSites.secondsUntil(
-            Duration.ofMinutes(2),
-            () -> {
-              Command done = command.call();
-              last.set(done);
-              return done.exit() == 0;
-            });
-    return Objects.requireNonNull(last.get()).orThrow();
   }
 
   /** Starts stopped nodes together, and waits until they are ready. */
@@ -213,7 +188,7 @@ final class StormMesh implements AutoCloseable {
   }
 
   WanBed bed() {
-    return bed;
+    return mesh.bed();
   }
 
   WanMesh mesh() {
@@ -221,7 +196,7 @@ final class StormMesh implements AutoCloseable {
   }
 
   WanNode node(String host) {
-    return find(nodes, host);
+    return mesh.nodeOn(host);
   }
 
   NodeCalls at(String host) {
@@ -267,9 +242,9 @@ final class StormMesh implements AutoCloseable {
     return webhookUrl + path;
   }
 
-  private void killAndKeepLogs(Path logs) throws IOException {
-    nodes.values().forEach(node -> node.process().kill());
-    for (WanNode node : nodes.values()) {
+  private void keepLogs(Path logs) throws IOException {
+
+    for (WanNode node : mesh.nodes()) {
       if (Files.exists(node.process().log())) {
         String name = node.host().name() + "-" + node.name() + ".log";
         Files.copy(node.process().log(), logs.resolve(name));
@@ -279,12 +254,6 @@ final class StormMesh implements AutoCloseable {
 
   @Override
   public void close() {
-    for (AutoCloseable part = parts.poll(); part != null; part = parts.poll()) {
-      try {
-        part.close();
-      } catch (Exception e) {
-        System.out.println("  a part of the mesh did not close: " + e);
-      }
-    }
+    mesh.close();
   }
 }

@@ -49,7 +49,7 @@ final class Trial {
     Readings readings = new Readings();
     try (History history = new History(Files.createDirectories(directory))) {
       history.announce(name + ", with its history and logs in " + directory);
-      try (StormMesh mesh = new StormMesh(checkout, purpose, directory);
+      try (StormMesh mesh = StormMesh.start(checkout, purpose, directory);
           Workload workload = new Workload(mesh, history, jobRetention)) {
         history.announce("the nodes are up");
         workload.start();

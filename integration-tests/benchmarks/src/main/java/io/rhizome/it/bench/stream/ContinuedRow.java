@@ -155,18 +155,18 @@ final class ContinuedRow implements StreamRow {
           streams -> {
             int victim = busier(engines);
             int hit = engines.get(victim).counters().running();
-            mesh.nodes().node(victim + 1).suspend();
+            mesh.mesh().node(victim + 1).suspend();
             return hit;
           });
     } finally {
-      mesh.nodes().node(1).resume();
-      mesh.nodes().node(2).resume();
+      mesh.mesh().node(1).resume();
+      mesh.mesh().node(2).resume();
     }
   }
 
   private int killEntry(EngineMesh mesh, Readings readings)
       throws IOException, InterruptedException {
-    LocalMesh nodes = mesh.nodes();
+    LocalMesh nodes = mesh.mesh();
     nodes.awaitMembers();
     nodes.awaitHolders(BrokenStreams.MODEL, 2);
     int port = PortPlan.freeTcpPort();

@@ -4,8 +4,6 @@ package io.rhizome.it.bench.stream;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
-import io.rhizome.it.NodeProcess;
-import io.rhizome.it.PortPlan;
 import io.rhizome.it.bench.JitActivity;
 import io.rhizome.it.bench.MeshRow;
 import java.io.IOException;
@@ -18,11 +16,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Random;
 import org.awaitility.Awaitility;
 
 /** Three nodes, and the engines that rows attach to them. Not thread-safe. */
-final class EngineMesh implements MeshRow.Mesh {
+final class EngineMesh implements MeshRow.Workload {
   static final int NODES = 3;
 
   /** The entry node of requests that take a hop. */
@@ -31,32 +28,26 @@ final class EngineMesh implements MeshRow.Mesh {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   private final LocalMesh mesh;
-  private final ChatClient client = new ChatClient();
+  private final ChatClient client;
 
   private EngineMesh(LocalMesh mesh) {
     this.mesh = mesh;
-  }
-
-  private static LocalMesh create(Checkout checkout) throws IOException, InterruptedException {
-    return LocalMesh.create(checkout, NODES, List.of(), PortPlan.free(NODES, new Random()));
+    this.client = mesh.own(new ChatClient());
   }
 
   /** Returns a mesh whose nodes do not run, for a row that is simulated. */
   static EngineMesh stopped(Checkout checkout) throws IOException, InterruptedException {
-    return new EngineMesh(create(checkout));
+    return new EngineMesh(LocalMesh.create(checkout, NODES));
   }
 
   static EngineMesh start(Checkout checkout) throws IOException, InterruptedException {
-    LocalMesh mesh = create(checkout);
-    try {
-      mesh.startAll();
-      mesh.awaitMembers();
-      return new EngineMesh(mesh);
-    } catch (Throwable e) {
-      System.out.println(mesh.logTails());
-      mesh.close();
-      throw e;
-    }
+    LocalMesh mesh = LocalMesh.create(checkout, NODES);
+    return mesh.setUp(
+        () -> {
+          mesh.startAll();
+          mesh.awaitMembers();
+          return new EngineMesh(mesh);
+        });
   }
 
   /** A client for all rows. */
@@ -128,17 +119,13 @@ final class EngineMesh implements MeshRow.Mesh {
     mesh.operate(i, "engine", "rm", url);
   }
 
-  LocalMesh nodes() {
-    return mesh;
-  }
-
   long pid(int i) {
     return mesh.node(i).pid();
   }
 
   /** The compilers of all nodes, of engines, and of this process. */
   JitActivity compilers(EngineProcess... engines) throws IOException {
-    List<Long> pids = new ArrayList<>(mesh.nodes().stream().map(NodeProcess::pid).toList());
+    List<Long> pids = new ArrayList<>(mesh.pids());
     for (EngineProcess engine : engines) {
       pids.add(engine.pid());
     }
@@ -146,13 +133,7 @@ final class EngineMesh implements MeshRow.Mesh {
   }
 
   @Override
-  public String logTails() {
-    return mesh.logTails();
-  }
-
-  @Override
-  public void close() {
-    client.close();
-    mesh.close();
+  public LocalMesh mesh() {
+    return mesh;
   }
 }

@@ -5,7 +5,6 @@ import io.rhizome.it.Checkout;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.OperatorKey;
 import io.rhizome.it.PaddedModel;
-import io.rhizome.it.PortPlan;
 import io.rhizome.it.bench.ProcessCounters;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
@@ -44,8 +43,7 @@ final class LoopbackRow implements SwarmRow {
   public Readings run(SwarmMesh mesh, Scale scale) throws IOException, InterruptedException {
     Checkout checkout = mesh.checkout;
     Random random = new Random(scale.seed());
-    try (LocalMesh nodes =
-            LocalMesh.create(checkout, 2, List.of(), PortPlan.free(2, new Random()));
+    try (LocalMesh nodes = LocalMesh.create(checkout, 2);
         TlsCopy reference = new TlsCopy(nodes.directory())) {
       nodes.startAll();
       nodes.awaitMembers();

@@ -3,7 +3,6 @@ package io.rhizome.it.bench.telemetry;
 
 import io.rhizome.it.Digits;
 import io.rhizome.it.LocalMesh;
-import io.rhizome.it.PortPlan;
 import io.rhizome.it.bench.ProcessCounters;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
@@ -95,7 +94,7 @@ final class TelemetryCpuRow implements TelemetryRow {
   }
 
   private static LocalMesh create(TelemetrySites sites) throws IOException, InterruptedException {
-    return LocalMesh.create(sites.checkout, 1, List.of(), PortPlan.free(1, new Random()));
+    return LocalMesh.create(sites.checkout, 1);
   }
 
   /** Sends each request to both nodes, in alternating order. Returns the requests for each. */

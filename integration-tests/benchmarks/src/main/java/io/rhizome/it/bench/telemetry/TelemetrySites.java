@@ -5,8 +5,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.MeshRow;
-import io.rhizome.it.wan.WanBed;
-import io.rhizome.it.wan.WanHost;
 import io.rhizome.it.wan.WanLink;
 import io.rhizome.it.wan.WanMesh;
 import io.rhizome.it.wan.WanNode;
@@ -37,7 +35,6 @@ final class TelemetrySites implements MeshRow.Mesh {
 
   final Checkout checkout;
   final TelemetryInbox inbox = new TelemetryInbox();
-  private @Nullable WanBed bed;
   private @Nullable WanMesh mesh;
 
   TelemetrySites(Checkout checkout) throws IOException {
@@ -50,37 +47,28 @@ final class TelemetrySites implements MeshRow.Mesh {
    * @param traces true to send spans to a collector at port
    */
   void start(int pricePerGb, boolean traces) throws IOException, InterruptedException {
-    bed = WanBed.open();
-    WanSite port = bed.addSite("port", WanLink.ofMillis(10));
-    WanSite ship = bed.addSite("ship", WanLink.ofMillis(40));
-    List<WanHost> hosts =
-        List.of(port.addHost(), port.addHost(), port.addHost(), ship.addHost(), ship.addHost());
-    WanMesh created = WanMesh.create(checkout, hosts);
+    WanMesh created =
+        WanMesh.create(
+            checkout,
+            bed -> {
+              WanSite port = bed.addSite("port", WanLink.ofMillis(10));
+              WanSite ship = bed.addSite("ship", WanLink.ofMillis(40));
+              return List.of(
+                  port.addHost(), port.addHost(), port.addHost(), ship.addHost(), ship.addHost());
+            });
     mesh = created;
     for (WanNode node : created.nodes()) {
       node.host().offer(INBOX_PORT, inbox.port());
       if (traces) {
         node.process()
             .setEnvironment(
-                "RHIZOME_TELEMETRY_OTLP", "http://" + hosts.get(0).address() + ":" + INBOX_PORT);
+                "RHIZOME_TELEMETRY_OTLP",
+                "http://" + created.node(1).host().address() + ":" + INBOX_PORT);
       }
     }
     created.startAll();
     created.awaitMembers();
-    node("port1")
-        .operate(
-            "model",
-            "push",
-            "--engine",
-            "timer",
-            "--name",
-            MODEL,
-            "--param",
-            "service_millis=10",
-            "--input",
-            "x:FP32[-1]",
-            "--output",
-            "y:FP32[-1]");
+    created.pushBuiltInAs(1, MODEL, "timer", "service_millis=10");
     created.awaitHolders(MODEL, 1);
     node("ship1").operate("model", "load", MODEL);
     created.awaitHolders(MODEL, 2);
@@ -95,10 +83,7 @@ final class TelemetrySites implements MeshRow.Mesh {
 
   /** Returns the node on a host such as ship1. */
   WanNode node(String host) {
-    return nodes().stream()
-        .filter(node -> node.host().name().equals(host))
-        .findFirst()
-        .orElseThrow();
+    return Objects.requireNonNull(mesh).nodeOn(host);
   }
 
   WanSite ship() {
@@ -119,8 +104,6 @@ final class TelemetrySites implements MeshRow.Mesh {
   public void close() {
     try (inbox) {
       Optional.ofNullable(mesh).ifPresent(WanMesh::close);
-    } finally {
-      Optional.ofNullable(bed).ifPresent(WanBed::close);
     }
   }
 }

@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The running mesh of the guide, with the live model on every node. */
-record Tiers(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRow.Mesh {
+record Tiers(WanMesh mesh) implements MeshRow.Workload {
   static final String PLANT = "plant";
   static final String METRO = "metro";
   static final String CLOUD_EU = "cloud-eu";
@@ -49,29 +49,19 @@ record Tiers(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRow.Mes
       Pattern.compile("(?s)cat > tiers.yaml <<'END'\n(.*?\n)END\n");
 
   static Tiers start(Checkout checkout) throws IOException, InterruptedException {
-    WanBed bed = WanBed.open();
-    Tiers tiers;
-    try {
-      List<WanHost> hosts = new ArrayList<>();
-      for (int i = 0; i < SITES.size(); i++) {
-        hosts.add(bed.addSite(SITES.get(i), WanLink.ofMillis(DELAYS_MILLIS.get(i))).addHost());
-      }
-      tiers = new Tiers(checkout, bed, WanMesh.create(checkout, hosts));
-    } catch (Throwable e) {
-      bed.close();
-      throw e;
-    }
-    try {
-      tiers.startNodes();
-      return tiers;
-    } catch (Throwable e) {
-      System.out.println(tiers.logTails());
-      tiers.close();
-      throw e;
-    }
+    WanMesh mesh = WanMesh.create(checkout, Tiers::addHosts);
+    return mesh.setUp(new Tiers(mesh)::startNodes);
   }
 
-  private void startNodes() throws IOException, InterruptedException {
+  private static List<WanHost> addHosts(WanBed bed) throws IOException, InterruptedException {
+    List<WanHost> hosts = new ArrayList<>();
+    for (int i = 0; i < SITES.size(); i++) {
+      hosts.add(bed.addSite(SITES.get(i), WanLink.ofMillis(DELAYS_MILLIS.get(i))).addHost());
+    }
+    return hosts;
+  }
+
+  private Tiers startNodes() throws IOException, InterruptedException {
     for (int i = 0; i < SITES.size(); i++) {
       node(SITES.get(i)).process().start("--set", "executor.workers=" + WORKERS.get(i));
     }
@@ -82,6 +72,7 @@ record Tiers(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRow.Mes
     applyGuide();
     push(LIVE_MODEL, LIVE_RUN);
     mesh.awaitHolders(LIVE_MODEL, SITES.size());
+    return this;
   }
 
   WanNode node(String site) {
@@ -101,7 +92,7 @@ record Tiers(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRow.Mes
 
   /** Applies the guide's document, which also restores its prices. */
   void applyGuide() throws IOException, InterruptedException {
-    Path guide = checkout.root().resolve("docs/guides/tiers.md");
+    Path guide = mesh.checkout().root().resolve("docs/guides/tiers.md");
     Matcher document = DOCUMENT.matcher(Files.readString(guide));
     if (!document.find()) {
       throw new IllegalStateException(guide + " does not write tiers.yaml");
@@ -152,18 +143,6 @@ record Tiers(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRow.Mes
   long storedBytes(String site) throws IOException {
     try (Stream<Path> files = Files.walk(node(site).process().directory().resolve("models"))) {
       return files.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum();
-    }
-  }
-
-  @Override
-  public String logTails() {
-    return mesh.logTails();
-  }
-
-  @Override
-  public void close() {
-    try (bed) {
-      mesh.close();
     }
   }
 }

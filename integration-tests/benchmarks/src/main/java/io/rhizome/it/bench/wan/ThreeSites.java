@@ -23,14 +23,8 @@ import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
-/**
- * A running mesh in the sites a, b and c, with two nodes each.
- *
- * @param checkout the checkout that the nodes run
- * @param bed the network
- * @param mesh the nodes
- */
-public record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements MeshRow.Mesh {
+/** A running mesh in the sites a, b and c, with two nodes each. */
+public record ThreeSites(WanMesh mesh) implements MeshRow.Workload {
   static final List<String> NAMES = List.of("a", "b", "c");
   static final String MODEL = "timer";
   static final Duration RUN_TIME = Duration.ofMillis(10);
@@ -47,28 +41,26 @@ public record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements
 
   /** Starts six founders that all reach each other. */
   public static ThreeSites reachable(Checkout checkout) throws IOException, InterruptedException {
-    WanBed bed = WanBed.open();
-    try {
-      List<WanSite> sites =
-          List.of(bed.addSite("a", LINK_A), bed.addSite("b", LINK_B), bed.addSite("c", LINK_C));
-      return start(checkout, bed, addHosts(sites), List.of());
-    } catch (Throwable e) {
-      bed.close();
-      throw e;
-    }
+    return start(
+        WanMesh.create(
+            checkout,
+            bed ->
+                addHosts(
+                    List.of(
+                        bed.addSite("a", LINK_A),
+                        bed.addSite("b", LINK_B),
+                        bed.addSite("c", LINK_C)))),
+        List.of());
   }
 
   /** Starts two founders in a. The nodes of b and c join from behind NATs with the same subnet. */
   static ThreeSites behindNats(Checkout checkout) throws IOException, InterruptedException {
-    WanBed bed = WanBed.open();
-    try {
-      List<WanHost> founders = addHosts(List.of(bed.addSite("a", LINK_A)));
-      List<WanSite> hidden = List.of(bed.addNatSite("b", LINK_B), bed.addNatSite("c", LINK_C));
-      return start(checkout, bed, founders, addHosts(hidden));
-    } catch (Throwable e) {
-      bed.close();
-      throw e;
-    }
+    WanMesh mesh = WanMesh.create(checkout, fresh -> addHosts(List.of(fresh.addSite("a", LINK_A))));
+    WanBed bed = mesh.bed();
+    return start(
+        mesh,
+        mesh.setUp(
+            () -> addHosts(List.of(bed.addNatSite("b", LINK_B), bed.addNatSite("c", LINK_C)))));
   }
 
   private static List<WanHost> addHosts(List<WanSite> sites)
@@ -83,30 +75,30 @@ public record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements
   }
 
   /** Starts one mesh at a time: the starts of all rows at once would overload a small machine. */
-  private static synchronized ThreeSites start(
-      Checkout checkout, WanBed bed, List<WanHost> founders, List<WanHost> joining)
+  private static synchronized ThreeSites start(WanMesh mesh, List<WanHost> joining)
       throws IOException, InterruptedException {
-    WanMesh mesh = WanMesh.create(checkout, founders);
-    try {
-      mesh.startAll();
-      for (WanHost host : joining) {
-        mesh.join(host);
-      }
-      mesh.awaitMembers();
-      return new ThreeSites(checkout, bed, mesh);
-    } catch (Throwable e) {
-      System.out.println(mesh.logTails());
-      mesh.close();
-      throw e;
-    }
+    return mesh.setUp(
+        () -> {
+          mesh.startAll();
+          for (WanHost host : joining) {
+            mesh.join(host);
+          }
+          mesh.awaitMembers();
+          return new ThreeSites(mesh);
+        });
+  }
+
+  public Checkout checkout() {
+    return mesh.checkout();
+  }
+
+  public WanBed bed() {
+    return mesh.bed();
   }
 
   /** Returns the node on a host such as a1. */
   public WanNode node(String host) {
-    return mesh.nodes().stream()
-        .filter(node -> node.host().name().equals(host))
-        .findFirst()
-        .orElseThrow();
+    return mesh.nodeOn(host);
   }
 
   /** Returns the site a, b or c. */
@@ -142,10 +134,8 @@ public record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements
 
   /** Pushes the timer model to a node, and waits until all nodes know. */
   public void pushModel(WanNode holder) throws IOException, InterruptedException {
-    List<String> words = new ArrayList<>(List.of("model", "push", "--engine", "timer"));
-    words.addAll(List.of("--name", MODEL, "--param", "service_millis=" + RUN_TIME.toMillis()));
-    words.addAll(List.of("--input", "x:FP32[-1]", "--output", "y:FP32[-1]"));
-    holder.operate(words.toArray(String[]::new));
+    mesh.pushBuiltInAs(
+        mesh.nodes().indexOf(holder) + 1, MODEL, "timer", "service_millis=" + RUN_TIME.toMillis());
     mesh.awaitHolders(MODEL, 1);
   }
 
@@ -203,18 +193,6 @@ public record ThreeSites(Checkout checkout, WanBed bed, WanMesh mesh) implements
   public static void require(String state, Callable<Boolean> condition) {
     if (Double.isNaN(secondsUntil(SETTLE_LIMIT, condition))) {
       throw new IllegalStateException("waited " + SETTLE_LIMIT.toSeconds() + " s for " + state);
-    }
-  }
-
-  @Override
-  public String logTails() {
-    return mesh.logTails();
-  }
-
-  @Override
-  public void close() {
-    try (bed) {
-      mesh.close();
     }
   }
 }

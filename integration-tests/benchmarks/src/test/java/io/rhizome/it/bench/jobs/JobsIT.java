@@ -28,14 +28,14 @@ final class JobsIT {
   @Test
   void everyItemHasOneResultThoughANodeIsKilledAndThenAllAre() throws Exception {
     try (JobsMesh mesh = JobsMesh.onLoopback(Checkout.find(), 3)) {
-      mesh.useQuickJit();
+      mesh.mesh().useQuickJit();
       mesh.start();
       assertThat(mesh.client(1).submit("night", ITEMS).getItems()).isEqualTo(ITEMS);
       mesh.awaitDone(1, "night", ITEMS / 4);
-      assertThatJobsYield(mesh.pids().get(0));
+      assertThatJobsYield(mesh.mesh().pids().get(0));
       mesh.node(3).kill();
       mesh.awaitDone(1, "night", ITEMS / 2);
-      mesh.killAll();
+      mesh.mesh().killAll();
       mesh.start();
       mesh.awaitDone(2, "night", ITEMS);
       assertThatEachItemHasOneResult(mesh.client(3), "night", ITEMS);
@@ -66,7 +66,7 @@ final class JobsIT {
   }
 
   private static boolean hasStoreThreads(JobsMesh mesh) throws IOException {
-    for (long pid : mesh.pids()) {
+    for (long pid : mesh.mesh().pids()) {
       for (String name : List.of("jobs-site", "jobs-0", "sys-stripe", "ignite-")) {
         if (hasThread(pid, name)) {
           return true;

@@ -19,7 +19,7 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /** Runs {@link GossipProcess} nodes on loopback. Not thread-safe. */
-final class RealMesh implements AutoCloseable {
+final class GossipProcesses implements AutoCloseable {
   private static final Duration CONVERGENCE_LIMIT = Duration.ofMinutes(3);
 
   private final int nodes;
@@ -31,7 +31,7 @@ final class RealMesh implements AutoCloseable {
   /** An observation with a timestamp in nanoseconds since 1970. */
   private record Seen(long atNanos, int observer, Kind kind, int subject) {}
 
-  private RealMesh(int nodes, int firstPort) {
+  private GossipProcesses(int nodes, int firstPort) {
     this.nodes = nodes;
     this.firstPort = firstPort;
     this.processes = new Process[nodes + 1];
@@ -39,8 +39,8 @@ final class RealMesh implements AutoCloseable {
   }
 
   /** Starts the nodes on consecutive ports and waits until membership converges. */
-  static RealMesh start(int nodes, int firstPort) throws IOException {
-    RealMesh mesh = new RealMesh(nodes, firstPort);
+  static GossipProcesses start(int nodes, int firstPort) throws IOException {
+    GossipProcesses mesh = new GossipProcesses(nodes, firstPort);
     try {
       for (int node = 1; node <= nodes; node++) {
         mesh.launch(node);
