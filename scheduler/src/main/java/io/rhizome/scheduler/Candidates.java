@@ -49,6 +49,9 @@ import org.jspecify.annotations.Nullable;
  * allowed node has that version loaded, one such node is the only candidate, chosen as for cold
  * models.
  *
+ * <p><b>Idle engines.</b> A router that knows the time of a load may ask for {@link #withIdle}
+ * instead. The holders that load the model on demand are then candidates beside the warm ones.
+ *
  * <p><b>Cold models.</b> If no allowed node has an acceptable version loaded and policy permits
  * loading on demand, the only candidate is the first node in {@link Rendezvous} order that has it
  * on disk. Requests from all entry nodes thus wait for the same load. If that node fails, the next
@@ -74,6 +77,7 @@ public final class Candidates {
   private List<NodeId> nodes = List.of();
   private long version;
   private boolean needsLoad;
+  private boolean includesIdle;
   private @Nullable List<NodeView> eligible;
 
   private Candidates(Request request, ClusterView view) {
@@ -90,6 +94,14 @@ public final class Candidates {
   /** Finds the candidates for a request. */
   public static Candidates of(Request request, ClusterView view) {
     Candidates candidates = new Candidates(request, view);
+    candidates.find();
+    return candidates;
+  }
+
+  /** Like {@link #of(Request, ClusterView)}, with all holders that load the model on demand. */
+  public static Candidates withIdle(Request request, ClusterView view) {
+    Candidates candidates = new Candidates(request, view);
+    candidates.includesIdle = true;
     candidates.find();
     return candidates;
   }
@@ -170,7 +182,7 @@ public final class Candidates {
   }
 
   private boolean findWarm(long served) {
-    List<NodeId> warm = wanted.getOrDefault(served, List.of());
+    List<NodeId> warm = (includesIdle ? serving : wanted).getOrDefault(served, List.of());
     for (NodeId id : warm) {
       if (eligibility.isEligible(id)) {
         version = served;
@@ -270,6 +282,11 @@ public final class Candidates {
     return nodes.isEmpty();
   }
 
+  /** True if a candidate must load the model first, as far as gossip knows. */
+  public boolean isCold(NodeId id) {
+    return held.isCold(version, id);
+  }
+
   /** The model version that the candidates would run. */
   long version() {
     return version;
@@ -361,7 +378,10 @@ public final class Candidates {
   /** Returns the decision to use a candidate, listing the others that were considered. */
   public RouteDecision choose(NodeView node, List<Considered> others) {
     List<Considered> considered = new ArrayList<>(others.size() + 1);
-    String verdict = needsLoad ? "chosen; cold: must load the model first" : "chosen";
+    String verdict =
+        needsLoad || (includesIdle && isCold(node.id()))
+            ? "chosen; cold: must load the model first"
+            : "chosen";
     considered.add(new Considered(node.id(), node.estimate(request.bytes()), verdict));
     considered.addAll(others);
     return new RouteDecision(action(node), considered, List.of());

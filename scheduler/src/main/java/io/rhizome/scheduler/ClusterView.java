@@ -63,6 +63,14 @@ public interface ClusterView {
     return Collections.emptyMap();
   }
 
+  /**
+   * Returns what the holders of the request's model expect of their engines. Empty unless attached
+   * engines serve the model, or if the view belongs to no request.
+   */
+  default Map<NodeId, Forecast> forecasts() {
+    return Collections.emptyMap();
+  }
+
   /** Returns the policy rules on where a request may run and be relayed. */
   RouteRules rules(Request request);
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The estimated latency of a request on one node.
  *
@@ -21,9 +23,19 @@ public record Estimate(long networkNanos, long transferNanos, long queueNanos, l
     return plus(plus(plus(Math.max(0, networkNanos), transferNanos), queueNanos), serviceNanos);
   }
 
-  /** Returns this estimate with the service time of a particular prompt. */
-  Estimate with(Prefill prefill) {
-    return new Estimate(networkNanos, transferNanos, queueNanos, prefill.nanos(serviceNanos));
+  /**
+   * Returns this estimate with the service time of a particular prompt. The time that an engine
+   * takes to load the model is a part of that, and not of the queue.
+   */
+  Estimate with(Prefill prefill, @Nullable Forecast forecast) {
+    long service = prefill.nanos(serviceNanos);
+    return forecast == null || forecast.loaded()
+        ? new Estimate(networkNanos, transferNanos, queueNanos, service)
+        : new Estimate(
+            networkNanos,
+            transferNanos,
+            Math.max(0, queueNanos - forecast.queuedLoadNanos()),
+            plus(service, forecast.loadNanos()));
   }
 
   /** Returns this estimate without queue time. */

@@ -44,7 +44,8 @@ public record Explanation(
    * @param verdict the router's verdict, or the reason for exclusion
    * @param excluded true if the holder is not a candidate
    * @param chosen true if the router chose this holder
-   * @param cold true if the model is only on disk; the estimate omits the load time
+   * @param cold true if the model is only on disk; the estimate has the load time only if the
+   *     holder's engine has measured it
    * @param cachedShare the share of the prompt that the holder is expected to have cached
    */
   public record Holder(
@@ -80,16 +81,20 @@ public record Explanation(
     Candidates candidates = Candidates.of(request, view);
     Holders held = view.holders(request.model());
     Map<NodeId, Prefill> prefills = view.prefills();
+    Map<NodeId, Forecast> forecasts = view.forecasts();
+    boolean refused = decision.action() instanceof Action.Refuse;
     Assessor assessor =
         (node, version, cold) -> {
           boolean chosen = isHolder(decision.action(), node.id(), view.self());
-          String objection = chosen ? null : objection(candidates, node, version, cold);
+          // A router may compare holders that load on demand with the warm ones.
+          boolean compared = cold && !refused && verdicts.containsKey(node.id());
+          String objection = chosen || compared ? null : objection(candidates, node, version, cold);
           String verdict = verdicts.getOrDefault(node.id(), NOT_LOOKED_AT);
           Prefill prefill = prefills.getOrDefault(node.id(), Prefill.TYPICAL);
           return new Holder(
               node,
               version,
-              node.estimate(request.bytes()).with(prefill),
+              node.estimate(request.bytes()).with(prefill, forecasts.get(node.id())),
               objection == null ? verdict : objection,
               objection != null,
               chosen,

@@ -28,6 +28,11 @@ public record Prefill(long bytes, long cachedBytes, long typicalBytes) {
 
   /** Returns the time for the part that is not cached, at an engine with the given service time. */
   public long nanos(long serviceNanos) {
-    return Math.round((bytes - cachedBytes + FIXED_BYTES) * nanosPerByte(serviceNanos));
+    return Math.round(chargedBytes() * nanosPerByte(serviceNanos));
+  }
+
+  /** The bytes that take time: those that are not cached, and the fixed cost. */
+  public double chargedBytes() {
+    return bytes - cachedBytes + FIXED_BYTES;
   }
 }

@@ -72,6 +72,12 @@ public final class Prompt {
     return Arrays.stream(hashes).boxed().toList();
   }
 
+  /** Returns the length of the longest hashed prefix that another prompt has too. */
+  public int sharedBytes(Prompt other) {
+    int first = Arrays.mismatch(hashes, other.hashes);
+    return prefixBytes(first < 0 ? hashes.length : first);
+  }
+
   int size() {
     return hashes.length;
   }

@@ -5,6 +5,8 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.scheduler.Candidates;
 import io.rhizome.scheduler.ClusterView;
+import io.rhizome.scheduler.Forecast;
+import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.NodeView;
 import io.rhizome.scheduler.Prefill;
 import io.rhizome.scheduler.Request;
@@ -16,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Asks the holders of an engine model for their load and their cache before one request is routed.
@@ -25,6 +28,9 @@ import java.util.TreeMap;
  * <p>The request waits for holders that are near. It waits for a distant one only while the prefill
  * that this holder could save takes more than {@value #MIN_GAIN} round trips. Other holders are
  * probed for the benefit of later requests, and are judged by the {@link PromptHistory}.
+ *
+ * <p>A wrong choice among engines that load on demand costs a load too. That counts as a gain if
+ * this node has not heard from one of them yet, or has not loaded the model itself.
  *
  * <p>A prompt's hashes go only to holders that policy allows to receive the prompt itself.
  *
@@ -42,6 +48,13 @@ public final class PromptLookup {
   /** The time that a busy holder may need for its answer, beyond two round trips. */
   private static final long SLACK_NANOS = 100_000_000;
 
+  /**
+   * A part of the time of a load, so that nobody waits for a holder beyond 250 ms of round trip.
+   */
+  private static final long LOAD_GAIN_NANOS = 500_000_000;
+
+  private String model = "";
+  private long loadGainNanos;
   private final Prompt prompt;
   private final PromptHistory history;
   private final Map<NodeId, CacheReport> reports = new TreeMap<>();
@@ -66,6 +79,7 @@ public final class PromptLookup {
 
   /** Chooses the holders to ask. {@code here} is the cache of this node's own engines. */
   public synchronized Probes begin(Request request, ClusterView view, EngineCache here) {
+    model = request.model();
     Set<NodeId> holders = view.holders(request.model()).all(0);
     List<NodeView> peers = new ArrayList<>();
     for (NodeView node : holders.stream().flatMap(id -> view.node(id).stream()).toList()) {
@@ -84,7 +98,8 @@ public final class PromptLookup {
   private Probes probes(Request request, ClusterView view, List<NodeView> peers) {
     Map<NodeId, Prompt> awaited = new LinkedHashMap<>();
     List<NodeId> background = new ArrayList<>();
-    Candidates candidates = Candidates.of(request, view);
+    Candidates candidates = Candidates.withIdle(request, view);
+    loadGainNanos = isLoadAtStake(candidates, peers) ? LOAD_GAIN_NANOS : 0;
     long longestNanos = 0;
     for (NodeView node : mostPromising(peers)) {
       boolean maySee = !prompt.isEmpty() && candidates.of(node.id()).isPresent();
@@ -98,6 +113,14 @@ public final class PromptLookup {
     }
     long usefulNanos = Math.min(2 * longestNanos + SLACK_NANOS, gainNanos());
     return new Probes(awaited, background, Math.max(NEAR_NANOS, usefulNanos));
+  }
+
+  private boolean isLoadAtStake(Candidates candidates, List<NodeView> peers) {
+    NodeId self = candidates.view().self();
+    boolean warmHere = candidates.here().isPresent() && !candidates.isCold(self);
+    return candidates.ids().stream().anyMatch(candidates::isCold)
+        && (mostPromising(peers).stream().anyMatch(peer -> !history.hasHeard(peer.id()))
+            || (!warmHere && !forecasts(candidates.view()).isEmpty()));
   }
 
   /** Returns the holders that got most of the prompt from this node, and then the nearest. */
@@ -121,10 +144,10 @@ public final class PromptLookup {
     return sent == null || prompt.isEmpty() ? 0 : 4L * sent.cachedBytes() / prompt.bytes();
   }
 
-  /** The time to prefill the part of the prompt that no holder is known to have. */
+  /** The time to prefill what no holder is known to have of the prompt, and that of a load. */
   private long gainNanos() {
     int known = reports.values().stream().mapToInt(CacheReport::cachedBytes).max().orElse(0);
-    return (long) (Math.max(0, prompt.bytes() - known) * history.nanosPerByte());
+    return loadGainNanos + (long) (Math.max(0, prompt.bytes() - known) * history.nanosPerByte());
   }
 
   private boolean isWorthWaiting(long rttNanos) {
@@ -147,16 +170,27 @@ public final class PromptLookup {
     return pending.values().stream().noneMatch(this::isWorthWaiting);
   }
 
-  /** Returns a view that also has the prefill at each holder, as far as it is known now. */
+  /** Returns a view that also has each holder's prefill and forecast, as far as they are known. */
   public ClusterView over(ClusterView view) {
-    return prompt.isEmpty() ? view : new PromptView(view, this::prefills);
+    Map<NodeId, Forecast> forecasts = forecasts(view);
+    if (prompt.isEmpty()) {
+      return forecasts.isEmpty() ? view : new PromptView(view, Collections::emptyMap, forecasts);
+    }
+    return new PromptView(view, () -> prefills(forecasts), forecasts);
+  }
+
+  private synchronized Map<NodeId, Forecast> forecasts(ClusterView view) {
+    Holders holders = view.holders(model);
+    return history.forecasts(
+        view.nowNanos(),
+        holder -> holders.byVersion().values().stream().anyMatch(warm -> warm.contains(holder)));
   }
 
   /**
    * A holder's service time is scaled from at least the typical size of all holders. One that has
    * seen only short prompts would otherwise look too slow ever to get a long one.
    */
-  private synchronized Map<NodeId, Prefill> prefills() {
+  private synchronized Map<NodeId, Prefill> prefills(Map<NodeId, Forecast> forecasts) {
     long commonBytes = history.typicalBytes() == 0 ? prompt.bytes() : history.typicalBytes();
     Map<NodeId, Prefill> prefills = new TreeMap<>();
     reports.forEach(
@@ -165,8 +199,14 @@ public final class PromptLookup {
                 holder,
                 new Prefill(
                     prompt.bytes(),
-                    Math.min(prompt.bytes(), report.cachedBytes()),
+                    hasLostCache(forecasts.get(holder))
+                        ? 0
+                        : Math.min(prompt.bytes(), report.cachedBytes()),
                     Math.max(commonBytes, report.typicalBytes()))));
     return prefills;
+  }
+
+  private static boolean hasLostCache(@Nullable Forecast forecast) {
+    return forecast != null && !forecast.loaded();
   }
 }

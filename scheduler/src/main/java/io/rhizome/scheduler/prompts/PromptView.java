@@ -3,6 +3,7 @@ package io.rhizome.scheduler.prompts;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.ClusterView;
+import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.NodeView;
 import io.rhizome.scheduler.Prefill;
@@ -13,8 +14,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** A cluster view for one request, with the prefill of its prompt at each holder. */
-record PromptView(ClusterView view, Supplier<Map<NodeId, Prefill>> known) implements ClusterView {
+/** A cluster view for one request, with the prefill and the forecast at each holder. */
+record PromptView(
+    ClusterView view, Supplier<Map<NodeId, Prefill>> known, Map<NodeId, Forecast> forecasts)
+    implements ClusterView {
   @Override
   public Map<NodeId, Prefill> prefills() {
     return known.get();

@@ -36,7 +36,7 @@ import java.util.random.RandomGenerator;
  * while responses of language models last much longer. Thread-safe.
  */
 public final class FirstToken implements Router {
-  private static final int MAX_COMPARED = 16;
+  static final int MAX_COMPARED = 16;
   private static final double UNMEASURED_NANOS = 1e9;
 
   private final PerHolderState<Load> reported = new PerHolderState<>(Load.UNKNOWN);
@@ -74,7 +74,7 @@ public final class FirstToken implements Router {
   /**
    * A peer that has a part of the prompt cached has answered before, also if it reports no time.
    */
-  private boolean isUnmeasuredPeer(
+  boolean isUnmeasuredPeer(
       Request request, NodeView node, NodeId self, Map<NodeId, Prefill> prefills) {
     return !node.id().equals(self)
         && (node.rttNanos() < 0 || serviceNanos(request, node) == 0)
@@ -85,36 +85,40 @@ public final class FirstToken implements Router {
     return other -> other.id().equals(node.id());
   }
 
-  private static Prefill prefillAt(NodeView node, Map<NodeId, Prefill> prefills) {
+  static Prefill prefillAt(NodeView node, Map<NodeId, Prefill> prefills) {
     return prefills.getOrDefault(node.id(), Prefill.TYPICAL);
   }
 
   /** Returns the candidate that has most of the prompt cached, if any has some. */
-  private static Optional<NodeView> warmest(Candidates candidates, Map<NodeId, Prefill> prefills) {
+  static Optional<NodeView> warmest(Candidates candidates, Map<NodeId, Prefill> prefills) {
     return prefills.entrySet().stream()
         .filter(holder -> holder.getValue().cachedBytes() > 0)
         .flatMap(holder -> candidates.of(holder.getKey()).stream())
         .max(Comparator.comparingLong(node -> prefillAt(node, prefills).cachedBytes()));
   }
 
-  private double expectedNanos(Request request, NodeView node, Prefill prefill) {
+  double expectedNanos(Request request, NodeView node, Prefill prefill) {
     long service = serviceNanos(request, node);
     if (service == 0) {
       return node.load().queueNanos() + node.load().inFlight() * UNMEASURED_NANOS;
     }
-    Load last = reported.of(request.model(), node.id());
     Estimate estimate = node.estimate(request.bytes());
-    long queue = Math.max(node.load().queueNanos(), last.queueNanos() - node.loadAgeNanos());
+
     double unseen = node.loadAgeNanos() > service ? node.load().pressure() * service : 0;
     return unseen
         + estimate.networkNanos()
         + estimate.transferNanos()
-        + queue
+        + queueNanos(request, node)
         + prefill.nanos(service);
   }
 
+  long queueNanos(Request request, NodeView node) {
+    Load last = reported.of(request.model(), node.id());
+    return Math.max(node.load().queueNanos(), last.queueNanos() - node.loadAgeNanos());
+  }
+
   /** Returns the time in which a node would prefill again what the warmest holder has cached. */
-  private double repeatedNanos(
+  double repeatedNanos(
       Request request, NodeView node, NodeView warmest, Map<NodeId, Prefill> prefills) {
     long bytes =
         prefillAt(warmest, prefills).cachedBytes() - prefillAt(node, prefills).cachedBytes();
@@ -122,7 +126,7 @@ public final class FirstToken implements Router {
     return bytes * prefillAt(measured, prefills).nanosPerByte(serviceNanos(request, measured));
   }
 
-  private long serviceNanos(Request request, NodeView node) {
+  long serviceNanos(Request request, NodeView node) {
     Load last = reported.of(request.model(), node.id());
     return Math.max(node.load().serviceNanos(), last.serviceNanos());
   }

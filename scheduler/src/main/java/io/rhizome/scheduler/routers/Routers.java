@@ -27,7 +27,7 @@ public final class Routers {
   public static final String DEFAULT = "hot_cold";
 
   /** The name of the default router for engines. */
-  public static final String ENGINE_DEFAULT = "first_token";
+  public static final String ENGINE_DEFAULT = "first_finish";
 
   private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9_]{0,62}");
 
@@ -42,6 +42,7 @@ public final class Routers {
    */
   public Routers(Iterable<? extends Supplier<? extends Router>> found) {
     add(C3::new);
+    add(FirstFinish::new);
     add(FirstToken::new);
     add(HotCold::new);
     add(LeastRequest::new);

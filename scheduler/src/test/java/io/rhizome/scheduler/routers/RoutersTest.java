@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 class RoutersTest {
   private static final String[] BUILT_IN = {
     "c3",
+    "first_finish",
     "first_token",
     "hot_cold",
     "least_request",

@@ -53,7 +53,7 @@ class RoutingPoliciesTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "hotcold|there is no router 'hotcold'; there are c3, first_token, hot_cold, least_loaded,",
+        "hotcold|there is no router 'hotcold'; there are c3, first_finish, first_token, hot_cold,",
         "mine|list its class in the jar's META-INF/services/io.rhizome.scheduler.Router",
         "prequal:probes|'probes' is not a parameter; write for example prequal:probes=5",
         "prequal:prober=5|prober",

@@ -7,6 +7,11 @@ import picocli.CommandLine.Command;
 /** {@code rhizome engine ...}. */
 @Command(
     name = "engine",
-    description = "Attach engines such as Ollama or vLLM to a node, list and detach them.",
-    subcommands = {EngineAddCommand.class, EngineListCommand.class, EngineRemoveCommand.class})
+    description = "Attach engines such as Ollama or vLLM to a node, list, prefer and detach them.",
+    subcommands = {
+      EngineAddCommand.class,
+      EngineListCommand.class,
+      EnginePreferCommand.class,
+      EngineRemoveCommand.class
+    })
 public final class EngineCommand extends CommandGroup {}

@@ -42,13 +42,30 @@ final class EngineListCommand implements Callable<Integer> {
         return 0;
       }
       Table table =
-          new Table("ENGINE", "KIND", "STATE", "RUNNING", "MODEL", "ITS NAME", "CONTEXT", "NOTE");
+          new Table(
+              "ENGINE",
+              "KIND",
+              "STATE",
+              "RUNNING",
+              "MODEL",
+              "ITS NAME",
+              "CONTEXT",
+              "TOKENS/S",
+              "NOTE");
       for (AttachedEngine engine : engines.getEnginesList()) {
         String state = engine.getState().toLowerCase(Locale.ROOT);
         String running = Integer.toString(engine.getRunning());
         if (engine.getModelsCount() == 0) {
           table.row(
-              engine.getUrl(), engine.getKind(), state, running, "", "", "", engine.getProblem());
+              engine.getUrl(),
+              engine.getKind(),
+              state,
+              running,
+              "",
+              "",
+              "",
+              "",
+              engine.getProblem());
         }
         for (AttachedModel model : engine.getModelsList()) {
           int context = model.getContextTokens();
@@ -60,10 +77,16 @@ final class EngineListCommand implements Callable<Integer> {
               model.getName(),
               model.getOwnName(),
               context == 0 ? "" : Integer.toString(context),
+              model.getTokensPerSecond() > 0
+                  ? String.format(Locale.ROOT, "%.1f", model.getTokensPerSecond())
+                  : "",
               note(engine, model));
         }
       }
       table.print(out);
+      if (engines.getPreferred()) {
+        out.println("this machine is preferred; to end that: rhizome engine prefer --off");
+      }
       return 0;
     }
   }

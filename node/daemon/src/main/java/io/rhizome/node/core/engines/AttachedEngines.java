@@ -5,10 +5,12 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.executor.ModelServer;
+import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.store.Digest;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedSet;
 
 /** The engines of this node as the request path sees them. Thread-safe; does not block. */
@@ -46,6 +48,11 @@ public interface AttachedEngines {
 
   /** The load of the engines that serve a model. */
   Load load(String model);
+
+  /** What to expect of the engine that would answer for a model; empty if none is attached. */
+  default Optional<Forecast> forecast(String model) {
+    return Optional.empty();
+  }
 
   /**
    * Returns the nodes whose weights make a model's embeddings, if engines have different ones under

@@ -12,6 +12,7 @@ import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.features.engines.continuation.TurnProbes;
+import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.admission.EngineSlots;
 import io.rhizome.scheduler.prompts.EngineCache;
@@ -38,14 +39,12 @@ final class AttachedEngine {
   /** The most requests at the engine, of all models and with those that have no slot. */
   private static final int MAX_RUNNING = 2 * EngineSlots.MAX;
 
-  /** The assumed time for an engine to load a model. */
-  private static final long LOAD_NANOS = 10_000_000_000L;
-
   /** The limit of a test request for a loaded model. */
   private static final Duration TEST_TIME = Duration.ofSeconds(30);
 
   final EngineSettings settings;
   final TurnProbes turnProbes;
+  final EngineForecaster forecaster;
   private final EngineHttp http;
   private final EngineInspector inspector;
   private final LongSupplier clock;
@@ -93,7 +92,9 @@ final class AttachedEngine {
 
   private volatile Known known;
 
-  AttachedEngine(EngineSettings settings, EngineHttp http, LongSupplier clock) {
+  AttachedEngine(
+      EngineSettings settings, EngineHttp http, EngineForecaster forecaster, LongSupplier clock) {
+    this.forecaster = forecaster;
     this.settings = settings;
     this.http = http;
     this.turnProbes = new TurnProbes(clock);
@@ -218,6 +219,7 @@ final class AttachedEngine {
       return false;
     }
     know(report);
+    forecaster.onReport(report);
     // An engine that comes back may have other settings, so its slots are learned again.
     Set<String> served =
         report.models().stream().map(EngineModel::ownName).collect(Collectors.toSet());
@@ -282,10 +284,25 @@ final class AttachedEngine {
         queue == null
             ? new Load(running(), 1, 0, 0)
             : queue.load(Math.max(0, running() - queue.running()));
-    return model.loaded()
+    return forecaster.isLoaded(model)
         ? load
         : new Load(
-            load.inFlight(), load.limit(), load.queueNanos() + LOAD_NANOS, load.serviceNanos());
+            load.inFlight(),
+            load.limit(),
+            load.queueNanos() + Forecast.ASSUMED_LOAD_NANOS,
+            load.serviceNanos());
+  }
+
+  /**
+   * What to expect of a request for a model that it serves.
+   *
+   * @param capacityBytes the size of the engine's memory; 0 if it is unknown
+   */
+  Forecast forecast(EngineModel model, long capacityBytes) {
+    // An engine that answers no probes is the last choice, however fast it was.
+    return known.report().state() == EngineState.BUSY
+        ? new Forecast(false, 0, 0, 0, 0, Forecast.ASSUMED_LOAD_NANOS, true, false)
+        : forecaster.forecast(model, capacityBytes);
   }
 
   /** Sends a request for a model that it serves, when the engine has a slot for it. */
@@ -299,7 +316,12 @@ final class AttachedEngine {
     return queues
         .computeIfAbsent(
             model.ownName(), name -> new EngineQueue(settings.address().toString(), clock))
-        .offer(model, request, requester, queued -> sendNow(loop, request, queued), reply);
+        .offer(
+            model,
+            request,
+            requester,
+            queued -> sendNow(loop, request, forecaster.follow(model, requester.prompt(), queued)),
+            reply);
   }
 
   private StreamHandle sendNow(EventLoop loop, EngineRequest request, EngineListener reply) {

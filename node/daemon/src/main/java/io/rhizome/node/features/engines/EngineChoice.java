@@ -9,8 +9,9 @@ import java.util.List;
 
 /**
  * Keeps a conversation with its cache if this node has several engines for a model. Routers see
- * these as one holder. The costs are those of the router {@code first_token}: the queue, and the
- * prefill, in which the part that another engine has cached counts twice. Thread-safe.
+ * these as one holder. The costs are those of the router {@code first_finish}: the forecast, the
+ * queue, and the prefill, in which the part that another engine has cached counts twice.
+ * Thread-safe.
  */
 final class EngineChoice {
   private final List<Offer> offers;
@@ -24,7 +25,7 @@ final class EngineChoice {
     this.prompt = offers.size() > 1 ? prompt : Prompt.NONE;
   }
 
-  /** Returns the offers, the one with the earliest first token first. */
+  /** Returns the offers, the one that finishes soonest first. */
   List<Offer> ordered() {
     if (prompt.isEmpty()) {
       return offers;
@@ -47,6 +48,7 @@ final class EngineChoice {
     Prefill prefill = new Prefill(prompt.bytes(), candidate.cache().cachedBytes(), typicalBytes);
     int repeatedBytes = warmest.cache().cachedBytes() - candidate.cache().cachedBytes();
     return repeatedBytes * prefill.nanosPerByte(warmest.offer().load().serviceNanos())
+        + candidate.offer().correctionNanos()
         + candidate.offer().load().queueNanos()
         + prefill.nanos(candidate.offer().load().serviceNanos());
   }

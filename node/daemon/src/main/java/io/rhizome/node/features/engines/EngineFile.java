@@ -42,10 +42,12 @@ public final class EngineFile {
    * The decisions of operators.
    *
    * @param manualPorts the loopback ports that the search skips
+   * @param preferred whether this machine answers whenever it is free
    */
-  record Content(List<EngineSettings> engines, List<Integer> manualPorts) {}
+  record Content(List<EngineSettings> engines, List<Integer> manualPorts, boolean preferred) {}
 
-  private record Entries(long format, List<Entry> engines, List<Integer> manualPorts) {}
+  private record Entries(
+      long format, List<Entry> engines, List<Integer> manualPorts, boolean preferred) {}
 
   private record Entry(
       String url,
@@ -78,7 +80,7 @@ public final class EngineFile {
 
   /** Returns the engines of the last run. */
   Content read() {
-    return file.read().orElse(new Content(List.of(), List.of()));
+    return file.read().orElse(new Content(List.of(), List.of(), false));
   }
 
   /** Returns whether {@link #read} found that the file is lost. */
@@ -96,7 +98,8 @@ public final class EngineFile {
     Entries entries = JSON.treeToValue(root, Entries.class);
     return new Content(
         entries.engines().stream().map(Entry::settings).toList(),
-        List.copyOf(requireNonNullElse(entries.manualPorts(), List.of())));
+        List.copyOf(requireNonNullElse(entries.manualPorts(), List.of())),
+        entries.preferred());
   }
 
   private static byte[] encode(Content content) throws IOException {
@@ -113,6 +116,7 @@ public final class EngineFile {
                         engine.scope().paths()))
             .toList();
     return JSON.writerWithDefaultPrettyPrinter()
-        .writeValueAsBytes(new Entries(FORMAT, entries, content.manualPorts()));
+        .writeValueAsBytes(
+            new Entries(FORMAT, entries, content.manualPorts(), content.preferred()));
   }
 }

@@ -19,13 +19,16 @@ import io.rhizome.node.core.models.AbsentHolders;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.features.engines.tenants.TenantIsolation;
+import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.store.Digest;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -52,6 +55,7 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
   private final EngineRouter router;
   private final EngineStatuses statuses;
   private final GpuYield gpuYield;
+  private final EngineSpeedFile speedFile;
   private volatile boolean yielding;
 
   /** Whether a request was sent since the last tick, and between the two ticks before it. */
@@ -86,17 +90,18 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
       Supplier<Bytes> meshKey,
       LongSupplier clock) {}
 
-  private EngineRegistry(List<EngineEntry> entries, EngineFile file, Dependencies ports) {
+  private EngineRegistry(List<EngineEntry> entries, StateDirectory state, Dependencies ports) {
     EngineHosts hosts =
         new EngineHosts(ports.machine(), new SystemInterfaces()::all, InetAddress::getAllByName);
     this.ports = ports;
     this.gpuYield = new GpuYield(ports.clock().getAsLong());
     this.http = new EngineHttp(ports.threads().loops(), ports.threads().blocking());
     this.started = new StartedEngines(http, ports.clock());
-    this.store = new EngineStore(entries, file, hosts, this::newEngine);
+    this.speedFile = new EngineSpeedFile(state);
+    this.store = new EngineStore(entries, new EngineFile(state), hosts, this::newEngine);
     this.discovery = new EngineDiscovery(store, http, this::newEngine);
     this.validator = new EngineValidator(hosts, ports.hasLocationRules());
-    this.offers = new EngineOffers(store, ports.membership(), this::yieldsGpu);
+    this.offers = new EngineOffers(store, ports.membership(), this::yieldsGpu, ports.gpus());
     this.weights = new EngineWeights(store, ports.membership(), ports.absent());
     this.advertiser =
         new EngineAdvertiser(store, offers, weights, hosts, ports.membership(), ports.advertise());
@@ -120,11 +125,34 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
    */
   public static EngineRegistry open(
       List<EngineEntry> entries, StateDirectory state, Dependencies ports) throws IOException {
-    return new EngineRegistry(entries, new EngineFile(state), ports);
+    return new EngineRegistry(entries, state, ports);
   }
 
   private AttachedEngine newEngine(EngineSettings settings) {
-    return new AttachedEngine(settings, http, ports.clock());
+    EngineForecaster forecaster =
+        new EngineForecaster(
+            speedFile.of(settings.address()),
+            ports.clock(),
+            ports.threads().loops().runtime()::wallMillis);
+    return new AttachedEngine(settings, http, forecaster, ports.clock());
+  }
+
+  /** Stores what the node has learned of its engines' speeds. Blocks if that has changed. */
+  void saveSpeeds() {
+    Map<EngineAddress, EngineForecaster.Learned> learned = new LinkedHashMap<>();
+    store
+        .engines()
+        .forEach(engine -> learned.put(engine.settings.address(), engine.forecaster.learned()));
+    speedFile.save(learned);
+  }
+
+  /** Sets durably whether this machine answers whenever it is free. Blocks. */
+  public void prefer(boolean preferred) throws IOException {
+    store.prefer(preferred);
+  }
+
+  boolean isPreferred() {
+    return store.isPreferred();
   }
 
   /**
@@ -138,6 +166,7 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
       String url, Map<String, String> names, String site, String key, EngineScope scope)
       throws EngineException, IOException {
     EngineAddress address = EngineValidator.parse(url);
+    saveSpeeds();
     AttachedEngine engine =
         newEngine(new EngineSettings(address, new TreeMap<>(names), site, key, scope));
     validator.validate(engine);
@@ -259,8 +288,16 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
   public Load load(String model) {
     return offers.of(model).stream()
         .map(Offer::load)
-        .min(Offer.SOONEST)
+        .findFirst()
         .orElseGet(() -> started.load(model));
+  }
+
+  @Override
+  public Optional<Forecast> forecast(String model) {
+    return offers.of(model).stream()
+        .findFirst()
+        .map(offers::forecast)
+        .map(forecast -> store.isPreferred() ? forecast.asPreferred() : forecast);
   }
 
   @Override
@@ -294,6 +331,7 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
 
   @Override
   public void close() {
+    saveSpeeds();
     http.close();
   }
 }

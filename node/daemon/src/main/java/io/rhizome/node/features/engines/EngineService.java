@@ -15,6 +15,8 @@ import io.rhizome.v1.DetachEngineResponse;
 import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.ListEnginesRequest;
 import io.rhizome.v1.ListEnginesResponse;
+import io.rhizome.v1.PreferEnginesRequest;
+import io.rhizome.v1.PreferEnginesResponse;
 import java.util.concurrent.Callable;
 
 /** {@code rhizome.v1.EngineService}. May block. */
@@ -60,9 +62,21 @@ public final class EngineService extends EngineServiceGrpc.EngineServiceImplBase
   }
 
   @Override
+  public void preferEngines(
+      PreferEnginesRequest request, StreamObserver<PreferEnginesResponse> observer) {
+    answer(
+        observer,
+        () -> {
+          engines.prefer(request.getPreferred());
+          return PreferEnginesResponse.getDefaultInstance();
+        });
+  }
+
+  @Override
   public void listEngines(
       ListEnginesRequest request, StreamObserver<ListEnginesResponse> observer) {
-    ListEnginesResponse.Builder response = ListEnginesResponse.newBuilder();
+    ListEnginesResponse.Builder response =
+        ListEnginesResponse.newBuilder().setPreferred(engines.isPreferred());
     engines.list().forEach(engine -> response.addEngines(message(engine)));
     observer.onNext(response.build());
     observer.onCompleted();
@@ -101,6 +115,7 @@ public final class EngineService extends EngineServiceGrpc.EngineServiceImplBase
               .setOwnName(model.model().ownName())
               .setLoaded(model.model().loaded())
               .setContextTokens(model.model().contextTokens())
+              .setTokensPerSecond(model.tokensPerSecond())
               .setHidden(model.hidden()));
     }
     return message.build();

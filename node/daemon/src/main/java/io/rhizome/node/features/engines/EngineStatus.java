@@ -31,6 +31,7 @@ public record EngineStatus(
    *
    * @param name in the mesh
    * @param hidden why the node does not offer it to the mesh; empty if it does
+   * @param tokensPerSecond the remembered speed of its answers; 0 if none was timed
    */
-  public record Model(String name, EngineModel model, String hidden) {}
+  public record Model(String name, EngineModel model, String hidden, double tokensPerSecond) {}
 }

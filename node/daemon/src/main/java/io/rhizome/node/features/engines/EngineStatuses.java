@@ -41,7 +41,8 @@ final class EngineStatuses {
                         name,
                         model,
                         advertiser.hidden(
-                            engine, advertiser.residency(engine, name, model, members), members))));
+                            engine, advertiser.residency(engine, name, model, members), members),
+                        engine.forecaster.tokensPerSecond(model))));
     return new EngineStatus(
         engine.settings.address().toString(),
         report.kind() == null ? "" : report.kind().toString(),

@@ -37,6 +37,8 @@ final class EngineStore {
   /** True if the file was lost, so that any port may have been a manual one. */
   private final boolean manualPortsLost;
 
+  private volatile boolean preferred;
+
   EngineStore(
       List<EngineEntry> entries,
       EngineFile file,
@@ -48,6 +50,7 @@ final class EngineStore {
     EngineFile.Content stored = file.read();
     this.manualPortsLost = file.isLost();
     manualPorts.addAll(stored.manualPorts());
+    preferred = stored.preferred();
     Stream.concat(
             configured.stream().filter(settings -> !includes(stored.engines(), settings.address())),
             stored.engines().stream())
@@ -152,15 +155,30 @@ final class EngineStore {
                 engine ->
                     !found.contains(engine) || !ports.contains(engine.settings.address().port()))
             .toList();
-    List<EngineSettings> stored =
-        next.stream()
-            .filter(engine -> !found.contains(engine) && !isConfigured(engine))
-            .map(engine -> engine.settings)
-            .toList();
-    file.write(new EngineFile.Content(stored, List.copyOf(ports)));
+    write(next, ports, preferred);
     manualPorts.addAll(ports);
     found.retainAll(next);
     engines.stream().filter(engine -> !next.contains(engine)).forEach(leaving::add);
     engines = next;
+  }
+
+  boolean isPreferred() {
+    return preferred;
+  }
+
+  /** Stores whether this machine answers whenever it is free. */
+  synchronized void prefer(boolean wanted) throws IOException {
+    write(engines, manualPorts, wanted);
+    preferred = wanted;
+  }
+
+  private void write(List<AttachedEngine> all, SortedSet<Integer> ports, boolean prefer)
+      throws IOException {
+    List<EngineSettings> stored =
+        all.stream()
+            .filter(engine -> !found.contains(engine) && !isConfigured(engine))
+            .map(engine -> engine.settings)
+            .toList();
+    file.write(new EngineFile.Content(stored, List.copyOf(ports), prefer));
   }
 }

@@ -19,6 +19,9 @@ import java.util.stream.Stream;
 public final class EnginesFeature implements Feature {
   private static final Duration INTERVAL = Duration.ofSeconds(2);
 
+  /** A crash loses the speeds of this long. A node that stops saves them all. */
+  private static final Duration SAVE_INTERVAL = Duration.ofSeconds(30);
+
   private final EnginesContext node;
   private final EngineRegistry engines;
   private volatile List<Problem> outages = List.of();
@@ -39,6 +42,7 @@ public final class EnginesFeature implements Feature {
     node.every(
         INTERVAL,
         () -> outages = watch.update(node.runtime().nanos(), engines.faults(), engines.urls()));
+    node.every(SAVE_INTERVAL, engines::saveSpeeds);
     startSearch(node.config());
   }
 

@@ -2,11 +2,17 @@
 package io.rhizome.node.features.engines;
 
 import io.rhizome.node.core.engines.EngineModel;
+import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import java.util.Comparator;
 
-/** An engine that serves a model now. */
-record Offer(AttachedEngine engine, EngineModel model, Load load) {
+/**
+ * An engine that serves a model now.
+ *
+ * @param correctionNanos what its {@link Forecast} adds to the times of its load, compared with the
+ *     node's other engines; may be negative
+ */
+record Offer(AttachedEngine engine, EngineModel model, Load load, double correctionNanos) {
   static final Comparator<Load> SOONEST =
       Comparator.comparing(load -> load.queueNanos() + load.serviceNanos());
 }

@@ -24,7 +24,7 @@ final class StartedEngines {
 
   private record Started(ModelServer server, AttachedEngine engine, EngineModel model) {
     Offer offer() {
-      return new Offer(engine, model, engine.load(model));
+      return new Offer(engine, model, engine.load(model), 0);
     }
   }
 
@@ -51,7 +51,11 @@ final class StartedEngines {
             EngineScope.DEFAULT);
     return new Started(
         server,
-        new AttachedEngine(settings, http, clock),
+        new AttachedEngine(
+            settings,
+            http,
+            new EngineForecaster(EngineForecaster.Learned.NOTHING, clock, () -> 0),
+            clock),
         new EngineModel(model, true, instance.contextTokens(), false, true, instance.slots())
             .withOrigin(
                 ModelOrigin.of(

@@ -13,6 +13,7 @@ import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
+import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.prompts.CacheReport;
 import io.rhizome.scheduler.prompts.Prompt;
@@ -131,6 +132,9 @@ public interface Forwarder {
 
     /** Receives the answer about the prompt, before {@link #onLoad}. Nodes of 0.2 give none. */
     default void onCache(CacheReport report, Load load) {}
+
+    /** Receives what the peer expects of its engine, or null, before {@link #onLoad}. */
+    default void onForecast(@Nullable Forecast forecast) {}
 
     /** The peer has these GPUs. Called before {@link #onLoad} if no model was named. */
     default void onGpus(List<Gpu> gpus) {}

@@ -3,11 +3,14 @@ package io.rhizome.node.request.serving;
 
 import io.rhizome.node.request.serving.view.ClusterViewBuilder;
 import io.rhizome.scheduler.ClusterView;
+import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;
 import io.rhizome.scheduler.prompts.EngineCache;
 import io.rhizome.scheduler.prompts.PromptHistory;
+import java.util.Optional;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /**
  * A group of requests that compete for the same capacity: all requests for the nodes' own
@@ -16,6 +19,7 @@ import java.util.function.LongFunction;
  * @param peers the peer statistics collected from this domain's requests
  * @param probes probes the peers' load in this domain
  * @param ownLoad this node's load in this domain
+ * @param ownForecast what this node expects of its attached engines
  * @param cache the prompts that this node's engines have cached
  * @param prompts the prompts that this node sent to peers
  */
@@ -24,6 +28,7 @@ record LoadDomain(
     Peers peers,
     LoadProbes probes,
     LongFunction<Load> ownLoad,
+    Supplier<Optional<Forecast>> ownForecast,
     EngineCache cache,
     PromptHistory prompts) {
   /** Returns the cluster view with this domain's load. */

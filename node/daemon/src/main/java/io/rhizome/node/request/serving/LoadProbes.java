@@ -6,10 +6,12 @@ import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.request.serving.view.ClusterViewBuilder;
 import io.rhizome.node.request.serving.view.RouterPayloads;
 import io.rhizome.node.request.serving.view.RouterTicks;
+import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;
 import io.rhizome.scheduler.prompts.CacheReport;
 import io.rhizome.scheduler.prompts.Prompt;
+import io.rhizome.scheduler.prompts.PromptHistory;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -24,6 +26,7 @@ final class LoadProbes {
 
   private final String model;
   private final Peers peers;
+  private final PromptHistory history;
   private final RouterPayloads payloads;
   private final ClusterViewBuilder view;
   private final Forwarder forwarder;
@@ -40,6 +43,7 @@ final class LoadProbes {
   LoadProbes(
       String model,
       Peers peers,
+      PromptHistory history,
       RouterPayloads payloads,
       ClusterViewBuilder view,
       Forwarder forwarder,
@@ -47,6 +51,7 @@ final class LoadProbes {
       LongSupplier clock) {
     this.model = model;
     this.peers = peers;
+    this.history = history;
     this.payloads = payloads;
     this.view = view;
     this.forwarder = forwarder;
@@ -103,6 +108,13 @@ final class LoadProbes {
           @Override
           public void onCache(CacheReport report, Load load) {
             question.onCache().accept(report, load);
+          }
+
+          @Override
+          public void onForecast(@Nullable Forecast forecast) {
+            if (model.equals(LoadProbes.this.model)) {
+              history.onForecast(clock.getAsLong(), peer, forecast);
+            }
           }
 
           @Override

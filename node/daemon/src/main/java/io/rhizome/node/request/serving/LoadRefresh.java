@@ -4,6 +4,7 @@ package io.rhizome.node.request.serving;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.scheduler.prompts.PromptLookup;
@@ -22,7 +23,11 @@ final class LoadRefresh {
       Timers timers,
       long nowNanos,
       Runnable route) {
-    PromptLookup.Probes probes = lookup.begin(request, domain.view(nowNanos), domain.cache());
+    ClusterView view = domain.view(nowNanos);
+    if (view.holders(request.model()).all(0).size() > 1) {
+      domain.prompts().onForecast(nowNanos, view.self(), domain.ownForecast().get().orElse(null));
+    }
+    PromptLookup.Probes probes = lookup.begin(request, view, domain.cache());
     domain.probes().probe(probes.background(), request.model(), "");
     if (probes.awaited().isEmpty()) {
       route.run();

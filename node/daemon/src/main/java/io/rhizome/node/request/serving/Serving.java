@@ -36,6 +36,7 @@ import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Dispatch;
 import io.rhizome.scheduler.DispatchConfig;
 import io.rhizome.scheduler.Explanation;
+import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;
@@ -222,16 +223,18 @@ public final class Serving {
 
   private LoadDomain domain(
       String model, Peers known, LongFunction<Load> ownLoad, Consumer<NodeId> onUnreachable) {
+    PromptHistory history = new PromptHistory(prefixes, model);
     LoadProbes probes =
-        new LoadProbes(model, known, payloads, view, forwarder, onUnreachable, clock);
+        new LoadProbes(model, known, history, payloads, view, forwarder, onUnreachable, clock);
     EngineCache cache = new EngineCache(prefixes, model);
     return new LoadDomain(
         view,
         known,
         probes,
         model.isEmpty() ? ownLoad : nowNanos -> cache.weigh(ownLoad.apply(nowNanos)),
+        () -> forecast(model),
         cache,
-        new PromptHistory(prefixes, model));
+        history);
   }
 
   /**
@@ -598,6 +601,11 @@ public final class Serving {
   /** Returns what this node's engines are expected to have cached of a prompt. */
   public CacheReport cached(String model, Prompt prompt) {
     return domains.of(model).cache().report(prompt);
+  }
+
+  /** Returns what this node expects of its attached engines for a model. */
+  public Optional<Forecast> forecast(String model) {
+    return engines.forecast(model);
   }
 
   /** Reads the prompts of requests that enter here. */

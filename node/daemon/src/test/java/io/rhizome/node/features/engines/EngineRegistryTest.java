@@ -23,6 +23,7 @@ import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.engines.ModelOrigin;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.Weights;
+import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
@@ -99,6 +100,16 @@ class EngineRegistryTest {
                 nowNanos::get));
     open.add(engines);
     return engines;
+  }
+
+  @Test
+  void keepsThePreferenceAcrossChangesOfEnginesAndARestart() throws Exception {
+    EngineRegistry engines = engines();
+    engines.prefer(true);
+    attach(engines, engine("one"));
+
+    assertThat(engines.forecast("llama3.2-3b")).map(Forecast::preferred).contains(true);
+    assertThat(engines().isPreferred()).isTrue();
   }
 
   @Test

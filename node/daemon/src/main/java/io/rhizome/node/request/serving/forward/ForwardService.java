@@ -119,6 +119,10 @@ public final class ForwardService {
           .setCachedBytes(cache.cachedBytes())
           .setTypicalBytes(cache.typicalBytes());
     }
+    serving
+        .forecast(request.getModel())
+        .map(ForecastMessages::toMessage)
+        .ifPresent(answer::setForecast);
     if (request.getModel().isEmpty()) {
       answer.addAllGpus(GpuMessages.toMessages(serving.nodeLoad().gpus()));
     }

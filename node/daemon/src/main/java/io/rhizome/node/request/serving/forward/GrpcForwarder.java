@@ -184,6 +184,7 @@ public final class GrpcForwarder implements Forwarder {
     answer.onEngineNames(load.getEngineNamesList());
     Load reported =
         new Load(load.getInFlight(), load.getLimit(), load.getQueueNanos(), load.getServiceNanos());
+    answer.onForecast(load.hasForecast() ? ForecastMessages.fromMessage(load.getForecast()) : null);
     if (load.hasCache()) {
       PromptCache cache = load.getCache();
       answer.onCache(new CacheReport(cache.getCachedBytes(), cache.getTypicalBytes()), reported);

@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.scheduler.routers;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.scheduler.Candidates;
+import io.rhizome.scheduler.ClusterView;
+import io.rhizome.scheduler.Estimate;
+import io.rhizome.scheduler.Forecast;
+import io.rhizome.scheduler.ForecastComparison;
+import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.NodeView;
+import io.rhizome.scheduler.Prefill;
+import io.rhizome.scheduler.Rendezvous;
+import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.RouteDecision;
+import io.rhizome.scheduler.Router;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/**
+ * Chooses the engine that is expected to finish the answer first. To the costs of {@link
+ * FirstToken} it adds, from each holder's {@link Forecast}, the time to load the model and the time
+ * by which its tokens lag behind the fastest engine's. Engines that have not loaded the model
+ * compete with those that have. Without forecasts, it decides as {@link FirstToken} does.
+ *
+ * <p>Two rules come before the time. An engine that must push a model with a running request out of
+ * memory is the last choice. Of the others, a preferred one with a free slot is the first.
+ *
+ * <p>An idle peer that has never answered is assumed to have {@link Forecast#ASSUMED_TOKEN_NANOS},
+ * so it gets a trial from the users of a clearly slower engine. This node's own engine is assumed
+ * to be as fast as the best. A holder without a forecast, such as a node of 0.4, is assumed to be
+ * as slow as the slowest.
+ *
+ * <p>Equal engines are ordered with this node first, and then by {@link Rendezvous}, so that the
+ * requests of all entry nodes share one load. Thread-safe.
+ */
+public final class FirstFinish implements Router {
+  /** Differences below this come from the network, and must not scatter the loads of a model. */
+  private static final double EQUAL_LOAD_NANOS = 20e6;
+
+  private final FirstToken firstToken = new FirstToken();
+
+  /** The classes of choices, the best first. */
+  private enum Rank {
+    PREFERRED,
+    USUAL,
+    /** A peer of which nothing is known, while this node's engine is free and fast enough. */
+    UNTRIED,
+    INTERRUPTING
+  }
+
+  private record Engine(NodeView node, Forecast forecast) {}
+
+  private record Choice(Engine engine, Rank rank, double nanos) {}
+
+  @Override
+  public String name() {
+    return "first_finish";
+  }
+
+  @Override
+  public RouteDecision route(Request request, ClusterView view, RandomGenerator random) {
+    Map<NodeId, Forecast> forecasts = view.forecasts();
+    if (forecasts.isEmpty() || !request.isEntering()) {
+      return firstToken.route(request, view, random);
+    }
+    Map<NodeId, Prefill> prefills = view.prefills();
+    Candidates all = Candidates.withIdle(request, view);
+    List<Engine> engines = engines(all, forecasts, prefills, random);
+    if (engines.isEmpty()) {
+      return firstToken.route(request, view, random);
+    }
+    List<Choice> choices = assess(all, engines, prefills);
+    Choice best = best(all, choices, random);
+    return all.choose(
+        best.engine().node(),
+        choices.stream()
+            .filter(choice -> !choice.equals(best))
+            .map(choice -> considered(request, choice, best))
+            .toList());
+  }
+
+  /** Returns the engines to compare. A large mesh has more than one request can look at. */
+  private static List<Engine> engines(
+      Candidates all,
+      Map<NodeId, Forecast> forecasts,
+      Map<NodeId, Prefill> prefills,
+      RandomGenerator random) {
+    SortedMap<NodeId, NodeView> nodes = new TreeMap<>();
+    Consumer<NodeView> add = node -> nodes.put(node.id(), node);
+    all.draw(FirstToken.MAX_COMPARED, random).forEach(add);
+    if (all.bound() > FirstToken.MAX_COMPARED) {
+      Candidates.of(all.request(), all.view())
+          .draw(FirstToken.MAX_COMPARED, random)
+          .forEach(warm -> all.of(warm.id()).ifPresent(add));
+      forecasts.keySet().forEach(id -> all.of(id).ifPresent(add));
+      FirstToken.warmest(all, prefills).ifPresent(add);
+    }
+    Forecast slowest =
+        nodes.keySet().stream()
+            .flatMap(id -> Stream.ofNullable(forecasts.get(id)))
+            .max(Comparator.comparingLong(Forecast::tokenNanos))
+            .orElse(Forecast.unknown(false));
+    List<Engine> engines = new ArrayList<>();
+    for (NodeView node : nodes.values()) {
+      Forecast told = forecasts.get(node.id());
+      engines.add(
+          new Engine(
+              node,
+              told == null
+                  ? withSpeedOf(slowest, !all.isCold(node.id()))
+                  : withAssumedSpeed(told, node, all.view().self())));
+    }
+    // A request without a prompt may be one to unload the model, and is not worth a load.
+    if (prefills.isEmpty() && engines.stream().anyMatch(engine -> engine.forecast().loaded())) {
+      engines.removeIf(engine -> !engine.forecast().loaded());
+    }
+    return engines;
+  }
+
+  private static Forecast withSpeedOf(Forecast other, boolean loaded) {
+    return new Forecast(
+        loaded, other.loadNanos(), other.promptByteNanos(), other.tokenNanos(), 0, 0, false, false);
+  }
+
+  private static Forecast withAssumedSpeed(Forecast told, NodeView node, NodeId self) {
+    boolean untried =
+        told.tokenNanos() == 0 && node.load().inFlight() == 0 && node.load().serviceNanos() == 0;
+    return !untried || node.id().equals(self)
+        ? told
+        : new Forecast(
+            told.loaded(),
+            told.loadNanos(),
+            told.promptByteNanos(),
+            Forecast.ASSUMED_TOKEN_NANOS,
+            told.answerTokens(),
+            told.reloadNanos(),
+            told.interrupts(),
+            told.preferred());
+  }
+
+  private List<Choice> assess(Candidates all, List<Engine> engines, Map<NodeId, Prefill> prefills) {
+    Request request = all.request();
+    NodeId self = all.view().self();
+    ForecastComparison comparison = new ForecastComparison();
+    engines.forEach(engine -> comparison.add(engine.forecast(), engine.node().load()));
+    boolean servedHere =
+        engines.stream()
+            .anyMatch(
+                engine ->
+                    engine.node().id().equals(self)
+                        && engine.node().hasFreeSlot()
+                        && comparison.lagNanos(engine.forecast()) == 0);
+    Optional<NodeView> warmest = FirstToken.warmest(all, prefills);
+    List<Choice> choices = new ArrayList<>();
+    for (Engine engine : engines) {
+      NodeView node = engine.node();
+      Forecast forecast = engine.forecast();
+      double nanos =
+          firstTokenNanos(request, engine, FirstToken.prefillAt(node, prefills), comparison)
+              + warmest
+                  .map(warm -> firstToken.repeatedNanos(request, node, warm, prefills))
+                  .orElse(0.0)
+              + (prefills.isEmpty() && forecast.loaded() ? 0 : comparison.lagNanos(forecast));
+      boolean untried = servedHere && firstToken.isUnmeasuredPeer(request, node, self, prefills);
+      choices.add(new Choice(engine, rank(engine, untried), nanos));
+    }
+    return choices;
+  }
+
+  private static Rank rank(Engine engine, boolean untried) {
+    Load load = engine.node().load();
+    if (engine.forecast().interrupts()) {
+      return Rank.INTERRUPTING;
+    }
+    if (engine.forecast().preferred()
+        && load.inFlight() < load.limit()
+        && load.queueNanos() <= engine.forecast().queuedLoadNanos()) {
+      return Rank.PREFERRED;
+    }
+    return untried ? Rank.UNTRIED : Rank.USUAL;
+  }
+
+  private double firstTokenNanos(
+      Request request, Engine engine, Prefill prefill, ForecastComparison comparison) {
+    NodeView node = engine.node();
+    Forecast forecast = engine.forecast();
+    boolean timed = firstToken.serviceNanos(request, node) > 0;
+    if (forecast.loaded() && (timed || forecast.tokenNanos() == 0)) {
+      return firstToken.expectedNanos(request, node, prefill);
+    }
+    // The holder knows the length of its queue only for a model that it has timed since its start.
+    double queue =
+        Math.max(
+            (double) (firstToken.queueNanos(request, node) - forecast.queuedLoadNanos()),
+            timed ? 0 : node.load().pressure() * comparison.answerNanos(forecast));
+    Estimate estimate = node.estimate(request.bytes());
+    return queue
+        + estimate.networkNanos()
+        + estimate.transferNanos()
+        + comparison.loadNanos(forecast)
+        + comparison.prefillNanos(forecast, prefill);
+  }
+
+  private static Choice best(Candidates all, List<Choice> choices, RandomGenerator random) {
+    NodeId self = all.view().self();
+    Choice least =
+        Collections.min(
+            choices, Comparator.comparing(Choice::rank).thenComparingDouble(Choice::nanos));
+    boolean loaded = least.engine().forecast().loaded();
+    // An order that all nodes share would send each burst for a loaded model to one engine.
+    long key = loaded ? random.nextLong() : Rendezvous.key(all.request().model());
+    return choices.stream()
+        .filter(
+            choice ->
+                choice.rank() == least.rank()
+                    && choice.nanos() <= least.nanos() + (loaded ? 0 : EQUAL_LOAD_NANOS))
+        .min(
+            Comparator.comparing((Choice choice) -> !choice.engine().node().id().equals(self))
+                .thenComparingLong(choice -> Rendezvous.rank(choice.engine().node().id(), key)))
+        .orElse(least);
+  }
+
+  private static RouteDecision.Considered considered(Request request, Choice choice, Choice best) {
+    NodeView node = choice.engine().node();
+    return new RouteDecision.Considered(
+        node.id(), node.estimate(request.bytes()), verdict(choice, best));
+  }
+
+  private static String verdict(Choice choice, Choice best) {
+    if (choice.rank() == best.rank()) {
+      return choice.engine().forecast().loaded() ? "later finish" : "cold: later finish";
+    }
+    return switch (choice.rank()) {
+      case INTERRUPTING -> "would push a model in use out of memory";
+      case UNTRIED -> "not measured, and this node's engine is free";
+      case PREFERRED, USUAL -> "another machine is preferred";
+    };
+  }
+
+  @Override
+  public void onLoad(long nowNanos, String model, NodeId node, Load load) {
+    firstToken.onLoad(nowNanos, model, node, load);
+  }
+}
