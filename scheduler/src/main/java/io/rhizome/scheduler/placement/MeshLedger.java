@@ -14,7 +14,11 @@ import java.util.function.ToDoubleFunction;
 /** The planner's input, indexed by site and by model. Lives for one run of the planner. */
 final class MeshLedger {
   final List<NodeLedger> nodes = new ArrayList<>();
-  final NodeRanking ranking = new NodeRanking();
+  final NodeRanking ranking;
+
+  /** False for a part of the mesh, whose ranking also has the nodes of other parts. */
+  final boolean isWhole;
+
   final Map<String, SortedMap<Long, VersionLedger>> models = new LinkedHashMap<>();
   private final Map<Predicate<Map<String, String>>, Selection> selections = new LinkedHashMap<>();
 
@@ -22,6 +26,8 @@ final class MeshLedger {
   record Selection(Map<SiteLedger, List<NodeLedger>> bySite, FailureDomains domains) {}
 
   MeshLedger(List<PlacementNode> living, SiteNetwork network) {
+    ranking = new NodeRanking();
+    isWhole = true;
     Map<List<String>, SiteLedger> sites = new LinkedHashMap<>();
     Map<List<String>, Integer> domainNumbers = new LinkedHashMap<>();
     for (PlacementNode node : living) {
@@ -47,6 +53,15 @@ final class MeshLedger {
     addExpense(sites.values(), site -> site.facts.pricePerHour());
     addExpense(sites.values(), site -> site.place.energyWeight());
     nodes.forEach(ranking::add);
+  }
+
+  /**
+   * Creates the ledger of some nodes. It shares their resources with the whole, and has no models.
+   */
+  MeshLedger(MeshLedger whole, List<NodeLedger> part) {
+    ranking = whole.ranking;
+    isWhole = false;
+    nodes.addAll(part);
   }
 
   VersionLedger version(VersionKey key) {

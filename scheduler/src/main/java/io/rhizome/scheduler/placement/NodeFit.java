@@ -34,7 +34,7 @@ final class NodeFit {
     this.rule = rule;
     profile = version.profile();
     hash = Rendezvous.key(version.key.model());
-    sources = version.holders(Replica.State::hasFiles);
+    sources = version.sources();
   }
 
   /** The reason why a node must not keep a copy; null if it may. */

@@ -43,7 +43,7 @@ public final class PlacementPlanner {
 
   /** The versions of a model that are placed, that are retired, and that only need their files. */
   private record ModelSearch(
-      List<ReplicaSearch> placed, List<VersionLedger> retired, List<StandbySearch> keptAsFiles) {
+      List<VersionSearch> placed, List<VersionLedger> retired, List<StandbySearch> keptAsFiles) {
     static final ModelSearch NONE = new ModelSearch(List.of(), List.of(), List.of());
   }
 
@@ -72,7 +72,7 @@ public final class PlacementPlanner {
     MeshLedger mesh = new MeshLedger(nodes, network);
     VersionLedger version = mesh.version(key);
     version.addProfile(profile);
-    ReplicaSearch search = new ReplicaSearch(mesh, version, rule);
+    VersionSearch search = new VersionSearch(mesh, version, rule);
     return mesh.nodes.stream()
         .filter(each -> each.node.id().equals(node))
         .findFirst()
@@ -117,10 +117,10 @@ public final class PlacementPlanner {
         mesh.version(new VersionKey(model, rollout.stable())).addTrafficOf(other);
       }
     }
-    List<ReplicaSearch> placed = new ArrayList<>();
+    List<VersionSearch> placed = new ArrayList<>();
     for (long version : wanted) {
-      ReplicaSearch search =
-          new ReplicaSearch(mesh, mesh.version(new VersionKey(model, version)), rule);
+      VersionSearch search =
+          new VersionSearch(mesh, mesh.version(new VersionKey(model, version)), rule);
       search.reachMinimum(moves);
       search.replace(replacing.getOrDefault(version, List.of()), moves);
       placed.add(search);
@@ -147,7 +147,7 @@ public final class PlacementPlanner {
   }
 
   private void finish(ModelSearch model) {
-    for (ReplicaSearch search : model.placed()) {
+    for (VersionSearch search : model.placed()) {
       search.improve(moves);
       search.addUnloads(moves, deferred);
       targets.add(search.target());

@@ -54,6 +54,22 @@ public record PlacementRule(
         : new PlacementRule(nodes, quotas, routes, device, versions, false, other);
   }
 
+  /** Returns this rule with only those quotas that pass a test. */
+  PlacementRule withQuotas(Predicate<Quota> kept) {
+    return new PlacementRule(
+        nodes, quotas.stream().filter(kept).toList(), routes, device, versions, protects, placer);
+  }
+
+  /** True if some of the bounds hold at each site. */
+  public boolean hasSiteQuotas() {
+    return quotas.stream().anyMatch(Quota::perSite);
+  }
+
+  /** True if the copies on a node with these labels are planned for its site alone. */
+  public boolean isPerSite(Map<String, String> labels) {
+    return quotas.stream().anyMatch(quota -> quota.perSite() && quota.nodes().test(labels));
+  }
+
   /** The kind of device that a copy has to run on. */
   public enum DeviceKind {
     ANY,

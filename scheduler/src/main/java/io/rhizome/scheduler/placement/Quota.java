@@ -11,11 +11,23 @@ import java.util.function.Predicate;
  *
  * @param nodes selects the nodes by their labels
  * @param routes narrows the nodes to those that may run requests with these rules
+ * @param perSite true if the bounds hold at each site that has such a node, and not in the mesh
  */
-public record Quota(Predicate<Map<String, String>> nodes, int min, int max, RouteRules routes) {
+public record Quota(
+    Predicate<Map<String, String>> nodes, int min, int max, RouteRules routes, boolean perSite) {
+  /** Bounds in the whole mesh. */
+  public Quota(Predicate<Map<String, String>> nodes, int min, int max, RouteRules routes) {
+    this(nodes, min, max, routes, false);
+  }
+
   /** Bounds among nodes at any place. */
   public Quota(Predicate<Map<String, String>> nodes, int min, int max) {
     this(nodes, min, max, RouteRules.NONE);
+  }
+
+  /** Returns these bounds for each site, or for the whole mesh. */
+  public Quota withPerSite(boolean each) {
+    return new Quota(nodes, min, max, routes, each);
   }
 
   boolean allowsPlace(NodeLedger node) {

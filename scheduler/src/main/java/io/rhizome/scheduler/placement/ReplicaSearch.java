@@ -150,7 +150,9 @@ final class ReplicaSearch {
    * counts for every unmet quota, and gives the widest spread.
    */
   private boolean addFromShortlist(List<Quota> unmet, List<Move> moves) {
-    if (mesh.nodes.size() <= FULL_SEARCH_NODES || demand.of(holders, 1) > ADD_GAIN) {
+    if (!mesh.isWhole
+        || mesh.nodes.size() <= FULL_SEARCH_NODES
+        || demand.of(holders, 1) > ADD_GAIN) {
       return false;
     }
     FailureDomains covered = new FailureDomains(holders);

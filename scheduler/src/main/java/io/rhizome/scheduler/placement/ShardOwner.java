@@ -2,7 +2,9 @@
 package io.rhizome.scheduler.placement;
 
 import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.scheduler.Place;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,6 +13,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -285,7 +288,7 @@ public final class ShardOwner {
             move.reason() == Move.Reason.SURPLUS || move.reason() == Move.Reason.SUPERSEDED;
         agreed.put(unload, age);
         if (age > (optional ? PlacementTiming.SURPLUS_ROUNDS : PlacementTiming.UNLOAD_ROUNDS)
-            && confirmCopies(move.key().model())) {
+            && confirmCopies(move)) {
           offer(move);
         }
       }
@@ -293,17 +296,44 @@ public final class ShardOwner {
     }
 
     /** Asks for the reports of a model's copies that are too old. Returns true if none is. */
-    private boolean confirmCopies(String model) {
+    private boolean confirmCopies(Move unload) {
+      String model = unload.key().model();
+      Predicate<NodeId> countedOn = countedOnBy(unload);
       boolean confirmed = true;
       for (Map.Entry<NodeId, Lease> held : leases.entrySet()) {
         if (isOlder(plannedNanos, held.getValue(), held.getValue().term().freshRounds)
             && held.getValue().report().replicas().stream()
-                .anyMatch(copy -> copy.key().model().equals(model) && copy.state().isServed())) {
+                .anyMatch(copy -> copy.key().model().equals(model) && copy.state().isServed())
+            && countedOn.test(held.getKey())) {
           wanted.putIfAbsent(held.getKey(), 0);
           confirmed = false;
         }
       }
       return confirmed;
+    }
+
+    /**
+     * Tests whether an unload may count on a node's copy. Under a per-site quota, only its own
+     * site's count.
+     */
+    private Predicate<NodeId> countedOnBy(Move unload) {
+      MembershipView members = view.membership();
+      Member member = members.member(unload.node()).orElse(null);
+      if (member == null) {
+        return node -> true;
+      }
+      Place place = view.place(member);
+      boolean perSite =
+          policy
+              .rule(unload.key().model())
+              .filter(rule -> rule.isPerSite(PlacementNode.labels(member.state().labels(), place)))
+              .isPresent();
+      return node ->
+          !perSite
+              || members
+                  .member(node)
+                  .filter(other -> view.place(other).site().equals(place.site()))
+                  .isPresent();
     }
 
     private boolean offer(Move move) {

@@ -2,6 +2,7 @@
 package io.rhizome.scheduler.placement;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,10 +24,48 @@ final class VersionLedger {
   /** The loads during which a node died. */
   final Set<LoadHistory.Attempt> crashes = new LinkedHashSet<>();
 
+  /** Nodes outside of this ledger's part of the mesh that have the files. */
+  private final List<NodeLedger> outsideSources = new ArrayList<>();
+
   private ModelProfile profile = ModelProfile.UNKNOWN;
 
   VersionLedger(VersionKey key) {
     this.key = key;
+  }
+
+  /**
+   * Returns the ledger of some nodes and of the demand at some sites, which may fetch from these
+   * sources.
+   */
+  VersionLedger part(
+      List<NodeLedger> nodes, Collection<SiteLedger> sites, List<NodeLedger> sources) {
+    VersionLedger part = new VersionLedger(key);
+    part.profile = profile;
+    part.crashes.addAll(crashes);
+    part.outsideSources.addAll(sources);
+    for (NodeLedger node : nodes) {
+      Replica replica = replicas.get(node);
+      if (replica != null) {
+        part.replicas.put(node, replica);
+      }
+    }
+    for (SiteLedger site : sites) {
+      Double rate = demand.get(site);
+      if (rate != null) {
+        part.demand.put(site, rate);
+      }
+      if (jobSites.contains(site)) {
+        part.jobSites.add(site);
+      }
+    }
+    return part;
+  }
+
+  /** The nodes from which a new copy can get its files. */
+  List<NodeLedger> sources() {
+    List<NodeLedger> sources = holders(Replica.State::hasFiles);
+    sources.addAll(outsideSources);
+    return sources;
   }
 
   void addReplica(NodeLedger node, Replica replica) {

@@ -4,6 +4,7 @@ package io.rhizome.node.core.fleet;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.base.outbound.Webhook;
 import io.rhizome.node.base.text.Glob;
+import io.rhizome.node.base.text.Names;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.Places;
 import io.rhizome.node.policy.ResourceKey;
@@ -152,12 +153,7 @@ final class Fleet {
   }
 
   static String some(List<String> names) {
-    return names.size() <= MAX_NAMED
-        ? String.join(", ", names)
-        : String.join(", ", names.subList(0, MAX_NAMED))
-            + " and "
-            + (names.size() - MAX_NAMED)
-            + " more";
+    return Names.some(names, MAX_NAMED);
   }
 
   static List<String> texts(JsonNode array) {

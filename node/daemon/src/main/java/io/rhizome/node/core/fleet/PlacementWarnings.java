@@ -6,6 +6,9 @@ import io.rhizome.node.core.resources.PlacementSpec;
 import io.rhizome.scheduler.RouteRules;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -39,7 +42,9 @@ final class PlacementWarnings {
           "Routes forbid a copy on every selected node, so copies have nowhere to go; on %s, %s"
               .formatted(first.name(), rules.objectionToRun(fleet.place(first))));
     } else {
-      if (allowed.size() < spec.min()) {
+      if (spec.perSite()) {
+        smallSites(allowed, spec.min()).ifPresent(warnings::add);
+      } else if (allowed.size() < spec.min()) {
         warnings.add(shortage("spec.replicas.min", spec.min(), allowed.size()));
       }
       for (int i = 0; i < spec.overrides().size(); i++) {
@@ -55,6 +60,17 @@ final class PlacementWarnings {
       }
     }
     return warnings;
+  }
+
+  private static Optional<String> smallSites(List<FleetNode> allowed, int min) {
+    Map<String, Integer> nodesAt = new TreeMap<>();
+    allowed.forEach(node -> nodesAt.merge(node.site(), 1, Integer::sum));
+    nodesAt.values().removeIf(nodes -> nodes >= min);
+    return nodesAt.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "spec.replicas.min is %d at each site, but fewer nodes may hold a copy at %s"
+                .formatted(min, Fleet.some(List.copyOf(nodesAt.keySet()))));
   }
 
   private static Stream<String> unknownLabel(String label, String value, Fleet fleet) {

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param model a name in which {@code *} stands for any characters
  * @param nodes a {@link LabelExpression}; empty for all nodes
+ * @param perSite true if the bounds hold at each site that has a selected node
  * @param keepVersions the newest versions that stay when a node needs room; 0 if all stay
  * @param rule the user's placement rule; its name is empty if there is none
  */
@@ -25,6 +26,7 @@ public record PlacementSpec(
     String nodes,
     int min,
     int max,
+    boolean perSite,
     List<Scope> overrides,
     Mode mode,
     int keepVersions,
@@ -85,6 +87,7 @@ public record PlacementSpec(
         spec.path("nodes").asText(),
         replicas.path("min").asInt(mode == Mode.PROTECT ? 0 : 1),
         replicas.path("max").asInt(MAX_REPLICAS),
+        replicas.has("per"),
         List.copyOf(overrides),
         mode,
         spec.path("keepVersions").asInt(0),

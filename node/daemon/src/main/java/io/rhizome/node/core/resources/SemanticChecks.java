@@ -62,6 +62,9 @@ final class SemanticChecks {
       return fault("/spec/nodes", String.valueOf(e.getMessage()));
     }
     JsonNode replicas = spec.path("replicas");
+    if (replicas.has("per") && spec.path("mode").asText().equals("protect")) {
+      return fault("/spec/replicas/per", "has no effect with mode protect; remove one of them");
+    }
     int min = replicas.path("min").asInt(0);
     int max = replicas.path("max").asInt(Integer.MAX_VALUE);
     return min <= max
@@ -92,8 +95,12 @@ final class SemanticChecks {
     }
     TreeSet<String> sites = new TreeSet<>();
     for (int i = 0; i < spec.path("waves").size(); i++) {
-      for (JsonNode site : spec.path("waves").path(i).path("sites")) {
-        if (!sites.add(site.asText())) {
+      JsonNode wave = spec.path("waves").path(i);
+      if (wave.isEmpty()) {
+        return fault("/spec/waves/" + i, "the wave is empty; give it sites, a share, or both");
+      }
+      for (JsonNode site : wave.path("sites")) {
+        if (!wave.has("share") && !sites.add(site.asText())) {
           return fault(
               "/spec/waves/" + i + "/sites",
               "site '%s' is listed twice; keep it in one wave".formatted(site.asText()));

@@ -3,6 +3,7 @@ package io.rhizome.node.features.diagnosis;
 
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.text.Names;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
 import java.util.ArrayList;
@@ -95,13 +96,7 @@ public final class SitePresence {
   }
 
   private static String names(Stream<String> names) {
-    List<String> all = names.sorted().toList();
-    return all.size() <= MAX_NAMES
-        ? String.join(", ", all)
-        : String.join(", ", all.subList(0, MAX_NAMES))
-            + " and "
-            + (all.size() - MAX_NAMES)
-            + " more";
+    return Names.some(names.sorted().toList(), MAX_NAMES);
   }
 
   /** True for an absent node of an absent site, which the site's problem stands for. */

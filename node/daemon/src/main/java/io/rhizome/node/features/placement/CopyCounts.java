@@ -4,11 +4,13 @@ package io.rhizome.node.features.placement;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.text.Names;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.placement.PlacementRule;
@@ -36,6 +38,8 @@ final class CopyCounts {
   /** The counts in a row that a model must be short in, so that a quick move raises no problem. */
   private static final int PATIENCE = 3;
 
+  private static final int MAX_NAMED_SITES = 5;
+
   private final LivePlacementPolicy policy;
   private final Supplier<MembershipView> membership;
   private final Function<String, Holders> holders;
@@ -50,10 +54,17 @@ final class CopyCounts {
    *
    * @param standby the copies that are served from disk
    * @param lacksStandby true if the model is protected, has one copy, and another node could help
+   * @param shortSites the sites that lack copies of a per-site quota
    */
-  private record Count(String model, int ready, int wanted, int standby, boolean lacksStandby) {
+  private record Count(
+      String model,
+      int ready,
+      int wanted,
+      int standby,
+      boolean lacksStandby,
+      List<String> shortSites) {
     boolean isShort() {
-      return ready < wanted || lacksStandby;
+      return ready < wanted || lacksStandby || !shortSites.isEmpty();
     }
 
     Problem problem() {
@@ -61,6 +72,10 @@ final class CopyCounts {
           lacksStandby
               ? "model %s has no standby, so it is lost with its node".formatted(model)
               : "model %s has %d of %d copies".formatted(model, ready, wanted);
+      if (!shortSites.isEmpty()) {
+        summary =
+            "model %s lacks copies at %s".formatted(model, Names.some(shortSites, MAX_NAMED_SITES));
+      }
       return ProblemKind.MODEL_SHORT.of(model, "", summary, "see `rhizome placement status`");
     }
   }
@@ -138,12 +153,21 @@ final class CopyCounts {
             version -> {
               int ready = allowed(rule, members, held.byVersion().getOrDefault(version, List.of()));
               int served = allowed(rule, members, held.serving().getOrDefault(version, List.of()));
+              if (rule.hasSiteQuotas()) {
+                SiteCopies sites =
+                    SiteCopies.of(
+                        rule,
+                        allowedNodes(rule, members),
+                        Set.copyOf(held.byVersion().getOrDefault(version, List.of())));
+                return new Count(
+                    model, ready, sites.wanted(), served - ready, false, sites.shortSites());
+              }
               boolean lacksStandby = rule.protects() && served < 2 && hasTwoNodes(rule, members);
               // A protected copy that was evicted for memory is not missing.
               int wanted =
                   Math.max(rule.minimum(), rule.protects() && (ready > 0 || served == 0) ? 1 : 0);
               return new Count(
-                  model, ready, wanted, served - ready, lacksStandby && ready >= wanted);
+                  model, ready, wanted, served - ready, lacksStandby && ready >= wanted, List.of());
             })
         .min(
             Comparator.comparing((Count count) -> !count.isShort()).thenComparingInt(Count::ready));
@@ -155,6 +179,13 @@ final class CopyCounts {
             .flatMap(id -> members.member(id).stream())
             .filter(member -> policy.obstacleToCount(rule, member) == null)
             .count();
+  }
+
+  private Map<NodeId, Map<String, String>> allowedNodes(
+      PlacementRule rule, MembershipView members) {
+    return members.members().values().stream()
+        .filter(member -> member.status().usable() && policy.obstacleToCount(rule, member) == null)
+        .collect(Collectors.toMap(Member::id, policy::labels));
   }
 
   private boolean hasTwoNodes(PlacementRule rule, MembershipView members) {

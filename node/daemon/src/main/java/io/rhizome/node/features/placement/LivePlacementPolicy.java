@@ -128,6 +128,11 @@ public final class LivePlacementPolicy implements PlacementPolicy, Failover {
     return rule.obstacleToCount(PlacementNode.labels(member.state().labels(), place), place);
   }
 
+  /** The labels of a member that selectors see. */
+  Map<String, String> labels(Member member) {
+    return PlacementNode.labels(member.state().labels(), view.place(member));
+  }
+
   /** All documents, as if these drafts had been applied. */
   PlacementDocuments withDrafts(Map<String, String> drafts) {
     return PlacementDocuments.read(store.snapshot(), drafts, routing::rules);

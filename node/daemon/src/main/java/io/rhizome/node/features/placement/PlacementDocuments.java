@@ -198,14 +198,18 @@ final class PlacementDocuments implements PlacementPolicy {
     List<Document> applying = applyingTo(model);
     List<Quota> quotas = new ArrayList<>();
     for (Document document : applying) {
-      quotas.add(new Quota(document.nodes(), document.spec().min(), document.spec().max()));
+      boolean perSite = document.spec().perSite();
+      quotas.add(
+          new Quota(document.nodes(), document.spec().min(), document.spec().max())
+              .withPerSite(perSite));
       document
           .spec()
           .overrides()
           .forEach(
               scope ->
                   quotas.add(
-                      new Quota(document.nodes().and(scope::covers), scope.min(), scope.max())));
+                      new Quota(document.nodes().and(scope::covers), scope.min(), scope.max())
+                          .withPerSite(perSite)));
     }
     List<String> names =
         applying.stream()
