@@ -12,6 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -51,10 +52,14 @@ public final class Rollout {
   /** The time that a trial waits for the other holders, whose absence distorts latency. */
   private static final long STRAGGLER_NANOS = 60 * ROUND_NANOS;
 
+  private static final int MAX_CHECKED_SITES = 64;
   private static final int EAGER_ROUNDS = 10;
   private static final int QUIET_ROUNDS = 30;
   private static final int RANDOM_PEER_EVERY = 8;
   private static final int MAX_NAMED_NODES = 5;
+
+  /** As many as the waves of a document can name. */
+  private static final int MAX_HOST_SITES = 1_024;
 
   private final RolloutPlan plan;
   private final RandomGenerator random;
@@ -119,7 +124,7 @@ public final class Rollout {
       progress =
           progress.addHostSites(
               view.hostSites(plan).stream()
-                  .filter(site -> isListed(site) && plan.hasBegun(site, progress))
+                  .filter(site -> plan.isWatched(site) && plan.hasBegun(site, progress))
                   .toList());
     }
     updateSplit(elapsedNanos, view);
@@ -130,7 +135,7 @@ public final class Rollout {
   public void onSummary(Summary summary) {
     RolloutProgress other = summary.progress();
     if (other.wave() > plan.lastWave()
-        || !other.hostSites().stream().allMatch(this::isListed)
+        || !fitsPlan(other.hostSites())
         || other.outcomes().keySet().stream().anyMatch(wave -> wave < 0 || wave > plan.lastWave())
         || summary.samples().size() > MAX_SAMPLES) {
       throw new IllegalArgumentException(
@@ -140,6 +145,13 @@ public final class Rollout {
     if (progress.phase() == Phase.RUNNING && other.passed() == progress.passed()) {
       summary.samples().forEach(this::addSample);
     }
+  }
+
+  /** Nodes select slightly different sites if one read the document before a site was retired. */
+  private boolean fitsPlan(Set<String> hostSites) {
+    return plan.selected().isEmpty()
+        ? hostSites.stream().allMatch(plan::isWatched)
+        : hostSites.size() <= MAX_HOST_SITES;
   }
 
   /** Ends the operation of an earlier round. A failed one is repeated with back-off. */
@@ -227,7 +239,8 @@ public final class Rollout {
     if (lost.isPresent()) {
       return lost;
     }
-    for (String site : sites) {
+    // Each check reads all nodes, so the first sites stand for the rest of a fleet.
+    for (String site : sites.subList(0, Math.min(sites.size(), MAX_CHECKED_SITES))) {
       if (view.loadedShare(site, plan) < ENOUGH_LOADED) {
         return Optional.of(
             "version "
@@ -250,10 +263,18 @@ public final class Rollout {
                 + " nodes are in reach");
   }
 
+  /** Sites of a selected wave come and go, so it takes half of the watched ones to hold it up. */
   private Optional<String> findLostSite(RolloutView view) {
-    List<String> hosts = view.hostSites(plan);
-    return progress.hostSites().stream()
-        .filter(site -> stateOf(site) == WaveState.TRIAL && !hosts.contains(site))
+    Set<String> hosts = new TreeSet<>(view.hostSites(plan));
+    List<String> watched =
+        progress.hostSites().stream()
+            .filter(site -> plan.isWatched(site) && stateOf(site) == WaveState.TRIAL)
+            .toList();
+    List<String> lost = watched.stream().filter(site -> !hosts.contains(site)).toList();
+    return lost.stream()
+        .filter(
+            site ->
+                2 * lost.size() >= watched.size() || !plan.selected().contains(plan.waveOf(site)))
         .findFirst()
         .map(
             site ->
@@ -326,33 +347,37 @@ public final class Rollout {
 
   /**
    * Picks nodes that are a power of two ahead on the ring, which spreads news in logarithmic time
-   * over few connections. An occasional random peer gets around nodes that do not answer.
+   * over few connections. An occasional random peer gets around nodes that do not answer. A remote
+   * node has its own site as its ring, and also asks a well-connected node.
    */
   private List<NodeId> pickPeers(RolloutView view) {
     boolean eager = roundsSinceStep++ < EAGER_ROUNDS;
-    int size = view.nodes().size();
-    if (size == 1
-        || !(eager || progress.phase() == Phase.RUNNING || roundsSinceStep % QUIET_ROUNDS == 0)) {
+    if (!(eager || progress.phase() == Phase.RUNNING || roundsSinceStep % QUIET_ROUNDS == 0)) {
       return List.of();
     }
-    int position = view.nodes().indexOf(view.self());
-    int powers = Integer.SIZE - Integer.numberOfLeadingZeros(size - 1);
     SortedSet<NodeId> peers = new TreeSet<>();
+    List<NodeId> contacts = view.contacts();
+    if (!contacts.isEmpty()) {
+      peers.add(contacts.get(random.nextInt(RANDOM_PEER_EVERY) == 0 ? contacts.size() - 1 : 0));
+    }
+    List<Host> ring = view.ring();
+    int size = ring.size();
+    if (size == 1) {
+      return List.copyOf(peers);
+    }
+    int position = ring.indexOf(view.self());
+    int powers = Integer.SIZE - Integer.numberOfLeadingZeros(size - 1);
     for (int i = eager ? 3 : 1; i > 0; i--) {
       int distance =
           random.nextInt(RANDOM_PEER_EVERY) == 0
               ? random.nextInt(1, size)
               : 1 << random.nextInt(powers);
-      peers.add(view.nodes().get((position + distance) % size).id());
+      peers.add(ring.get((position + distance) % size).id());
     }
     return List.copyOf(peers);
   }
 
   private WaveState stateOf(String site) {
     return plan.stateOf(plan.waveOf(site), progress);
-  }
-
-  private boolean isListed(String site) {
-    return plan.waveOf(site) < plan.lastWave();
   }
 }

@@ -4,7 +4,10 @@ package io.rhizome.scheduler.rollout;
 import io.rhizome.gossip.Backoff;
 import io.rhizome.scheduler.rollout.RolloutProgress.Phase;
 import io.rhizome.scheduler.rollout.RolloutView.Host;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,10 +73,13 @@ public final class RolloutCopies {
     }
     // A site that never had a copy needs those of the others. A site that lost its copies does not
     // count, because the new version may have crashed its nodes.
+    Set<String> hosts = new TreeSet<>(plan.selected().isEmpty() ? List.of() : view.hostSites(plan));
+    hosts.removeIf(site -> !plan.selected().contains(plan.waveOf(site)));
+    hosts.addAll(progress.hostSites());
     boolean needed =
         view.sites().stream()
             .filter(site -> plan.hasBegun(site, progress))
-            .anyMatch(site -> site.equals(self.site()) || !progress.hostSites().contains(site));
+            .anyMatch(site -> site.equals(self.site()) || !hosts.contains(site));
     if (!self.serves(plan.from())) {
       return Optional.empty();
     }

@@ -3,7 +3,9 @@ package io.rhizome.scheduler.rollout;
 
 import io.rhizome.scheduler.rollout.RolloutProgress.Phase;
 import io.rhizome.scheduler.rollout.RolloutProgress.WaveState;
+import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The rollout that policy asks for.
@@ -14,15 +16,33 @@ import java.util.List;
  * @param percent the share of requests that the new version gets at a site on trial
  * @param skipAfterNanos the time after which a wave with too few requests joins the next one
  * @param approvedWaves the number of waves that may begin; a later one waits for an operator
+ * @param selected the indices of the waves whose sites a share or a pattern selects. Such a wave
+ *     may have thousands of sites, of which some are always away
  */
 public record RolloutPlan(
     long from,
     long to,
-    List<List<String>> waves,
+    List<? extends Collection<String>> waves,
     int percent,
     long skipAfterNanos,
     CanaryAnalysis analysis,
-    int approvedWaves) {
+    int approvedWaves,
+    Set<Integer> selected) {
+  /** The sites of a selected wave whose loss is noticed. All nodes exchange their names. */
+  static final int WATCHED_SITES = 8;
+
+  /** Creates a plan whose waves name their sites. */
+  public RolloutPlan(
+      long from,
+      long to,
+      List<? extends Collection<String>> waves,
+      int percent,
+      long skipAfterNanos,
+      CanaryAnalysis analysis,
+      int approvedWaves) {
+    this(from, to, waves, percent, skipAfterNanos, analysis, approvedWaves, Set.of());
+  }
+
   /** Creates a plan whose waves need no approval. */
   public RolloutPlan(
       long from,
@@ -47,6 +67,14 @@ public record RolloutPlan(
 
   boolean hasBegun(String site, RolloutProgress progress) {
     return stateOf(waveOf(site), progress) != WaveState.WAITING;
+  }
+
+  /** True if {@link RolloutProgress#hostSites} records the site. */
+  boolean isWatched(String site) {
+    int wave = waveOf(site);
+    return wave < lastWave()
+        && (!selected.contains(wave)
+            || waves.get(wave).stream().limit(WATCHED_SITES).anyMatch(site::equals));
   }
 
   /** The index of the wave of all unlisted sites. */

@@ -2,8 +2,11 @@
 package io.rhizome.scheduler.rollout;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.scheduler.Rendezvous;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * The living nodes and their copies of one model, as one node sees them.
@@ -11,8 +14,17 @@ import java.util.Set;
  * @param nodes includes {@code self}; in the same order on all nodes
  * @param admitted the number of nodes in the mesh, living or not
  * @param retained the versions that other policy needs, which are never unloaded
+ * @param remote the nodes behind a NAT or a metered link
  */
-public record RolloutView(Host self, List<Host> nodes, int admitted, Set<Long> retained) {
+public record RolloutView(
+    Host self, List<Host> nodes, int admitted, Set<Long> retained, Predicate<NodeId> remote) {
+  private static final int CONTACTS = 2;
+
+  /** Creates the view of a mesh whose nodes are all well connected. */
+  public RolloutView(Host self, List<Host> nodes, int admitted, Set<Long> retained) {
+    this(self, nodes, admitted, retained, node -> false);
+  }
+
   /**
    * A living node.
    *
@@ -27,6 +39,34 @@ public record RolloutView(Host self, List<Host> nodes, int admitted, Set<Long> r
     boolean servesEither(RolloutPlan plan) {
       return serves(plan.from()) || serves(plan.to());
     }
+  }
+
+  /** The nodes among which this one spreads news, itself included. */
+  List<Host> ring() {
+    List<Host> wellConnected = wellConnected();
+    if (wellConnected.isEmpty()) {
+      return nodes;
+    }
+    return remote.test(self.id())
+        ? nodes.stream().filter(node -> node.site().equals(self.site())).toList()
+        : wellConnected;
+  }
+
+  /** The well-connected nodes that a remote node asks for news, the preferred one first. */
+  List<NodeId> contacts() {
+    if (!remote.test(self.id())) {
+      return List.of();
+    }
+    long key = Rendezvous.key(self.site());
+    return wellConnected().stream()
+        .map(Host::id)
+        .sorted(Comparator.comparingLong(node -> Rendezvous.rank(node, key)))
+        .limit(CONTACTS)
+        .toList();
+  }
+
+  private List<Host> wellConnected() {
+    return nodes.stream().filter(node -> !remote.test(node.id())).toList();
   }
 
   boolean isServed(long version) {

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.rollout;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.fleet.RolloutEdits;
 import io.rhizome.node.core.resources.ResourceDocument;
+import io.rhizome.text.ConfigException;
 import java.math.BigDecimal;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -23,7 +22,8 @@ final class RolloutStartCommand extends RolloutStepCommand {
   @Option(
       names = "--wave",
       paramLabel = "SITE[,SITE...]",
-      description = "The sites of a wave; repeat it for each. All other sites form the last wave.")
+      description =
+          "The sites of a wave; repeat it for each. All other sites form the last wave. A name may have a *, and a share such as 10%% takes so many of the named sites, or of all.")
   List<String> waves = List.of();
 
   @Option(
@@ -88,8 +88,7 @@ final class RolloutStartCommand extends RolloutStepCommand {
             .put("approval", approval);
     fields.removeNulls();
     for (String wave : waves) {
-      ArrayNode sites = fields.withArrayProperty("waves").addObject().putArray("sites");
-      Arrays.stream(wave.split(",", -1)).map(String::strip).forEach(sites::add);
+      fields.withArrayProperty("waves").add(parseWave(wave));
     }
     if ("none".equals(compare)) {
       fields.putNull("compare");
@@ -101,5 +100,22 @@ final class RolloutStartCommand extends RolloutStepCommand {
           .removeNulls();
     }
     return edits.start(fields, view.fleet());
+  }
+
+  private static ObjectNode parseWave(String text) {
+    ObjectNode wave = Json.MAPPER.createObjectNode();
+    for (String part : text.split(",", -1)) {
+      String entry = part.strip();
+      if (!entry.endsWith("%")) {
+        wave.withArrayProperty("sites").add(entry);
+      } else if (entry.matches("([1-9][0-9]?|100)%") && !wave.has("share")) {
+        wave.put("share", Integer.parseInt(entry.substring(0, entry.length() - 1)));
+      } else {
+        throw new ConfigException(
+            "--wave takes one whole share from 1%% to 100%%, such as 10%%,ship-*, not '%s'"
+                .formatted(text));
+      }
+    }
+    return wave;
   }
 }

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.rollout;
 
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.base.text.Names;
 import io.rhizome.node.base.text.TransferPace;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.Json;
@@ -30,6 +31,8 @@ final class RolloutStatusCommand implements Callable<Integer> {
 
   @Option(names = "--json", description = "Print JSON.")
   boolean json;
+
+  private static final int MAX_NAMED_SITES = 12;
 
   @Override
   public Integer call() {
@@ -77,7 +80,7 @@ final class RolloutStatusCommand implements Callable<Integer> {
           String.valueOf(wave.getNodes()),
           String.valueOf(wave.getOldCopies()),
           String.valueOf(wave.getNewCopies()),
-          wave.getSitesCount() == 0 ? "(all unlisted)" : String.join(", ", wave.getSitesList()));
+          i == rollout.getWavesCount() - 1 ? "(all unlisted)" : sites(wave));
     }
     table.printWrapped(out);
     rollout.getWavesList().stream()
@@ -98,5 +101,10 @@ final class RolloutStatusCommand implements Callable<Integer> {
       out.println("to end it now: rhizome rollout complete|revert " + model);
     }
     out.println();
+  }
+
+  private static String sites(RolloutWaveInfo wave) {
+    return Names.some(wave.getSitesList(), MAX_NAMED_SITES)
+        + (wave.getSitesAway() == 0 ? "" : " (" + wave.getSitesAway() + " away)");
   }
 }

@@ -156,7 +156,7 @@ public final class ApplyWarnings {
     JsonNode waves = spec.json().path("waves");
     for (JsonNode wave : waves) {
       Fleet.texts(wave.path("sites"))
-          .forEach(site -> fleet.unknownSite("spec.waves", site).forEach(warnings::add));
+          .forEach(site -> fleet.unknownSites("spec.waves", site).forEach(warnings::add));
     }
     if (waves.isEmpty() && spec.json().path("approval").asText().equals("manual")) {
       warnings.add(

@@ -20,6 +20,7 @@ import io.rhizome.scheduler.rollout.VersionSplit;
 import io.rhizome.store.Digest;
 import io.rhizome.text.Printable;
 import io.rhizome.v1.RolloutInfo;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -229,10 +230,15 @@ final class LiveRollout implements VersionSteering {
           .setState(plan.stateOf(wave, progress).name())
           .setOutcome(progress.outcomes().getOrDefault(wave, ""))
           .setSkipped(progress.wasSkipped(wave))
+          .setSitesAway(wave < plan.lastWave() ? countAway(plan.waves().get(wave), nodes) : 0)
           .setNodes(nodes.size())
           .setOldCopies((int) nodes.stream().filter(node -> node.serves(plan.from())).count())
           .setNewCopies((int) nodes.stream().filter(node -> node.serves(plan.to())).count());
     }
     return info.build();
+  }
+
+  private static int countAway(Collection<String> sites, List<Host> living) {
+    return sites.size() - (int) living.stream().map(Host::site).distinct().count();
   }
 }

@@ -8,12 +8,11 @@ import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.core.resources.ResourceRules;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.scheduler.rollout.CanaryAnalysis;
 import io.rhizome.scheduler.rollout.RolloutPlan;
 import io.rhizome.text.Durations;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -42,15 +41,15 @@ record RolloutDocument(
   }
 
   /** Parses a resource. An exception means that another release wrote it. */
-  static RolloutDocument parse(Resource resource) throws PolicyException, JsonProcessingException {
+  static RolloutDocument parse(Resource resource, PolicySnapshot policy)
+      throws PolicyException, JsonProcessingException {
     new ResourceRules().check(Change.put(resource.key(), resource.body(), Change.ANY));
     JsonNode spec = JSON.readTree(resource.body());
-    List<List<String>> waves = new ArrayList<>();
-    for (JsonNode wave : spec.path("waves")) {
-      List<String> sites = new ArrayList<>();
-      wave.path("sites").forEach(site -> sites.add(site.asText()));
-      waves.add(sites);
-    }
+    WaveSites waves =
+        WaveSites.of(
+            resource.key().name(),
+            spec.path("waves"),
+            () -> WaveSites.admittedUpTo(resource.version(), policy));
     CanaryAnalysis analysis =
         new CanaryAnalysis(
             nanos(spec.path("duration").asText("5m")),
@@ -63,13 +62,14 @@ record RolloutDocument(
         new RolloutPlan(
             spec.path("from").asLong(),
             spec.path("to").asLong(),
-            waves,
+            waves.waves(),
             spec.path("percent").asInt(20),
             nanos(spec.path("skipAfter").asText("30m")),
             analysis,
             spec.path("approval").asText().equals("manual")
                 ? spec.path("approvedWave").asInt(1)
-                : Integer.MAX_VALUE);
+                : Integer.MAX_VALUE,
+            waves.selected());
     return new RolloutDocument(
         Id.of(resource),
         resource.body(),

@@ -163,7 +163,7 @@ public final class RolloutDriver implements AutoCloseable {
         break;
       }
       try {
-        next.put(resource.key().name(), resume(resource));
+        next.put(resource.key().name(), resume(resource, policy));
       } catch (PolicyException | JsonProcessingException e) {
         ignored.add("this release cannot read a rollout; upgrade the node: " + e.getMessage());
       }
@@ -175,10 +175,11 @@ public final class RolloutDriver implements AutoCloseable {
     rollouts = next;
   }
 
-  private LiveRollout resume(Resource resource) throws PolicyException, JsonProcessingException {
+  private LiveRollout resume(Resource resource, PolicySnapshot policy)
+      throws PolicyException, JsonProcessingException {
     LiveRollout rollout = rollouts.get(resource.key().name());
     if (rollout == null || !rollout.id.equals(RolloutDocument.Id.of(resource))) {
-      RolloutDocument document = RolloutDocument.parse(resource);
+      RolloutDocument document = RolloutDocument.parse(resource, policy);
       RolloutState earlier = file.before(document.id()).orElse(RolloutState.getDefaultInstance());
       rollout =
           new LiveRollout(

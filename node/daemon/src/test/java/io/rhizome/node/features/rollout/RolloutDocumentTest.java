@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.node.core.resources.ResourceYaml;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.scheduler.rollout.CanaryAnalysis;
@@ -22,7 +23,7 @@ final class RolloutDocumentTest {
             .get(0)
             .body();
     return RolloutDocument.parse(
-        new Resource(new ResourceKey("Rollout", "digits"), 1, body, "op", 0));
+        new Resource(new ResourceKey("Rollout", "digits"), 1, body, "op", 0), PolicySnapshot.EMPTY);
   }
 
   @Test
