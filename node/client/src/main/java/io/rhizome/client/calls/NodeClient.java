@@ -389,10 +389,15 @@ public final class NodeClient implements AutoCloseable {
 
   /** The problems of the mesh, as the node knows them. */
   public ListProblemsResponse problems() {
+    return problems(ListProblemsRequest.getDefaultInstance());
+  }
+
+  /** Lists some of the problems. A node of release 0.4 or older lists all. */
+  public ListProblemsResponse problems(ListProblemsRequest request) {
     return asOperator(
             ProblemServiceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS))
-        .listProblems(ListProblemsRequest.getDefaultInstance());
+        .listProblems(request);
   }
 
   /** Returns a stub for one call about alerts, which may wait for other nodes or for a receiver. */

@@ -95,6 +95,11 @@ public final class ReportOwners {
     return !site.equals(other) && metered.test(site, other);
   }
 
+  /** True if a site has a metered link to most others. */
+  public boolean isRemote(String site) {
+    return 2 * meteredLinks(site) > sites.size();
+  }
+
   /** The owners of a site, the first one first; fewer than two if fewer nodes answer. */
   public List<ReportingNode> ofSite(String site) {
     return siteOrder(site).stream().limit(OWNERS).toList();

@@ -4,6 +4,7 @@ package io.rhizome.node.cli.mesh;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.options.PageOption;
 import io.rhizome.node.cli.output.EngineModels;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
@@ -14,6 +15,7 @@ import io.rhizome.v1.ListNodesResponse;
 import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.NodeOverview;
+import io.rhizome.v1.NodeQuery;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -21,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -59,6 +62,15 @@ public final class NodesCommand implements Callable<Integer> {
   @Option(names = "--links", description = "Show the links to other sites, with traffic and cost.")
   boolean links;
 
+  @Option(
+      names = "--filter",
+      paramLabel = "TEXT",
+      description =
+          "Only the nodes with this text in their name, status, labels or models; or with a label, as in site=berlin.")
+  String filter = "";
+
+  @Mixin PageOption page = new PageOption();
+
   @Override
   public Integer call() {
     try (NodeClient client = node.connect()) {
@@ -66,11 +78,10 @@ public final class NodesCommand implements Callable<Integer> {
         printInventories(client, spec.commandLine().getOut());
         return 0;
       }
-      ListNodesResponse nodes =
-          client
-              .admin()
-              .listNodes(
-                  ListNodesRequest.newBuilder().setWithLoad(true).setWithUnseen(true).build());
+      ListNodesRequest.Builder request =
+          ListNodesRequest.newBuilder().setWithLoad(true).setWithUnseen(true);
+      query().ifPresent(request::setPage);
+      ListNodesResponse nodes = client.admin().listNodes(request.build());
       PrintWriter out = spec.commandLine().getOut();
       if (json) {
         out.println(Json.document(Json.of(nodes)));
@@ -84,7 +95,10 @@ public final class NodesCommand implements Callable<Integer> {
                   List.of(
                       "NAME", "ID", "STATUS", "SITE", "RTT", "API", "LOAD", "WAIT", "RUN",
                       "MODELS")));
-      for (NodeInfo info : byName(nodes.getNodesList(), NodeChoice::name)) {
+      for (NodeInfo info :
+          nodes.getTotal() > PageOption.ROWS
+              ? nodes.getNodesList()
+              : byName(nodes.getNodesList(), NodeChoice::name)) {
         String gpus =
             info.getGpusList().stream().map(GpuText::of).collect(Collectors.joining("; "));
         table.row(
@@ -105,13 +119,28 @@ public final class NodesCommand implements Callable<Integer> {
                         .collect(Collectors.joining(" ")))));
       }
       table.print(out);
+      page.printFooter(out, nodes.getTotal(), PageOption.ROWS);
       return 0;
     }
   }
 
+  /** The page to ask for; empty for the complete list. */
+  private Optional<NodeQuery> query() {
+    boolean all = json && !page.isSet();
+    return all && filter.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            NodeQuery.newBuilder()
+                .setFilter(filter)
+                .setOffset(page.offset(PageOption.ROWS))
+                .setLimit(all ? 0 : PageOption.ROWS)
+                .build());
+  }
+
   private void printInventories(NodeClient client, PrintWriter out) {
-    GetOverviewResponse overview =
-        client.admin().getOverview(GetOverviewRequest.newBuilder().setWaitForAll(true).build());
+    GetOverviewRequest.Builder request = GetOverviewRequest.newBuilder().setWaitForAll(true);
+    query().ifPresent(request::setPage);
+    GetOverviewResponse overview = client.admin().getOverview(request.build());
     if (json) {
       out.println(Json.document(Json.of(overview)));
       return;
@@ -123,6 +152,7 @@ public final class NodesCommand implements Callable<Integer> {
     if (links) {
       InventoryTables.links(nodes).print(out);
     }
+    page.printFooter(out, overview.getTotals().getMatching(), PageOption.ROWS);
     InventoryTables.gaps(nodes, links).forEach(spec.commandLine().getErr()::println);
   }
 

@@ -5,8 +5,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.options.PageOption;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
+import io.rhizome.v1.ListProblemsRequest;
 import io.rhizome.v1.ListProblemsResponse;
 import io.rhizome.v1.ProblemInfo;
 import java.io.PrintWriter;
@@ -14,12 +16,12 @@ import java.util.List;
 
 /** The problems of the mesh, with which {@code rhizome status} opens. */
 record ProblemList(ListProblemsResponse mesh) {
-  private static final int MAX_PRINTED = 20;
+  static final int MAX_PRINTED = 20;
 
   /** Asks for the problems of the mesh. If that fails, the list is empty and says why. */
-  static ProblemList read(NodeClient client) {
+  static ProblemList read(NodeClient client, ListProblemsRequest request) {
     try {
-      return new ProblemList(client.problems());
+      return new ProblemList(client.problems(request));
     } catch (StatusRuntimeException e) {
       String reason =
           e.getStatus().getCode() == Status.Code.UNIMPLEMENTED
@@ -39,9 +41,10 @@ record ProblemList(ListProblemsResponse mesh) {
   }
 
   /** Prints each problem with its remedy, and an empty line after them. */
-  void print(PrintWriter out) {
+  void print(PrintWriter out, PageOption page) {
     List<ProblemInfo> problems = mesh.getProblemsList();
     if (isEmpty()) {
+      page.printFooter(out, mesh.getTotal(), MAX_PRINTED);
       return;
     }
     Table table = new Table("SEVERITY", "SUBJECT", "PROBLEM");
@@ -53,12 +56,14 @@ record ProblemList(ListProblemsResponse mesh) {
     if (problems.size() > MAX_PRINTED) {
       out.println("and " + (problems.size() - MAX_PRINTED) + " more, which --json lists");
     }
+    page.printFooter(out, mesh.getTotal(), MAX_PRINTED);
     out.println();
   }
 
   /** The number of problems, and the parts of the mesh whose own problems are unknown. */
   String summary() {
-    String count = isEmpty() ? "none seen" : mesh.getProblemsCount() + ", listed above";
+    int total = Math.max(mesh.getTotal(), mesh.getProblemsCount());
+    String count = total == 0 ? "none seen" : total + ", listed above";
     List<String> missing = mesh.getMissingList();
     return missing.isEmpty()
         ? count

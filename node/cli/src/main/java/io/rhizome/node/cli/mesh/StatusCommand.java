@@ -4,11 +4,13 @@ package io.rhizome.node.cli.mesh;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.options.PageOption;
 import io.rhizome.node.cli.output.EngineModels;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
 import io.rhizome.v1.AttachedEngine;
 import io.rhizome.v1.Gpu;
+import io.rhizome.v1.ListProblemsRequest;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.StatusRequest;
 import io.rhizome.v1.StatusResponse;
@@ -17,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,24 +41,32 @@ public final class StatusCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print JSON.")
   boolean json;
 
+  @Option(
+      names = "--kind",
+      paramLabel = "KIND",
+      description = "List each problem of this kind, such as site-absent, and no others.")
+  String kind = "";
+
+  @Mixin PageOption page = new PageOption();
+
   @Override
   public Integer call() {
     try (NodeClient client = node.connect()) {
       if (reports.isWanted()) {
         if (!json) {
-          ProblemList.read(client).print(spec.commandLine().getOut());
+          readProblems(client).print(spec.commandLine().getOut(), page);
         }
         reports.print(client, json, spec.commandLine().getOut());
         return 0;
       }
       StatusResponse status = client.admin().status(StatusRequest.getDefaultInstance());
       PrintWriter out = spec.commandLine().getOut();
-      ProblemList problems = ProblemList.read(client);
+      ProblemList problems = readProblems(client);
       if (json) {
         out.println(Json.document(Json.of(status).set("mesh", problems.toJson())));
         return 0;
       }
-      problems.print(out);
+      problems.print(out, page);
       Table table = new Table("node", status.getName() + " (" + status.getNodeId() + ")");
       table.row("version", status.getVersion());
       table.row("up for", upFor(Duration.ofMillis(status.getUptimeMillis())));
@@ -111,6 +122,18 @@ public final class StatusCommand implements Callable<Integer> {
       table.print(out);
       return 0;
     }
+  }
+
+  private ProblemList readProblems(NodeClient client) {
+    return ProblemList.read(
+        client,
+        ListProblemsRequest.newBuilder()
+            .setSummary(!json)
+            .setKind(kind)
+            .setSite(Objects.requireNonNullElse(reports.history.site, ""))
+            .setOffset(page.offset(ProblemList.MAX_PRINTED))
+            .setLimit(json && !page.isSet() ? 0 : ProblemList.MAX_PRINTED)
+            .build());
   }
 
   /** Lists the attached engines. The node's own follow, unless it serves only through those. */

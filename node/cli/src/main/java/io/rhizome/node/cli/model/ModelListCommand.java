@@ -150,9 +150,8 @@ final class ModelListCommand implements Callable<Integer> {
   }
 
   private static String names(Collection<String> ids, SortedMap<String, String> names) {
-    return ids.stream()
-        .map(id -> names.getOrDefault(id, NodeChoice.shortId(id)))
-        .sorted()
-        .collect(Collectors.joining(" "));
+    return Table.cell(
+        ids.stream().map(id -> names.getOrDefault(id, NodeChoice.shortId(id))).sorted().toList(),
+        " ");
   }
 }

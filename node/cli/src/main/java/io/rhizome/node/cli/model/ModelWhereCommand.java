@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.options.PageOption;
 import io.rhizome.node.cli.output.EngineModels;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
@@ -46,6 +47,8 @@ final class ModelWhereCommand implements Callable<Integer> {
   @Option(names = "--json", description = "Print JSON.")
   boolean json;
 
+  @Mixin PageOption page = new PageOption();
+
   private record Place(NodeInfo node, ModelHeld held) {}
 
   @Override
@@ -70,7 +73,7 @@ final class ModelWhereCommand implements Callable<Integer> {
 
   private void print(List<Place> places, PrintWriter out) {
     if (json) {
-      out.println(Json.document(tree(places)));
+      out.println(Json.document(tree(page.isSet() ? page.select(worstFirst(places)) : places)));
       return;
     }
     if (places.isEmpty()) {
@@ -78,7 +81,21 @@ final class ModelWhereCommand implements Callable<Integer> {
       return;
     }
     boolean ofEngines = places.stream().map(Place::held).allMatch(EngineModels::includes);
-    (ofEngines ? engineTable(places) : fileTable(places)).print(out);
+    List<Place> shown = page.select(worstFirst(places));
+    (ofEngines ? engineTable(shown) : fileTable(shown)).print(out);
+    page.printFooter(out, places.size(), PageOption.ROWS);
+  }
+
+  /** Moves the copies that do not serve to the front, unless all fit on one page. */
+  private static List<Place> worstFirst(List<Place> places) {
+    return places.size() <= PageOption.ROWS
+        ? places
+        : places.stream()
+            .sorted(
+                Comparator.comparing(
+                    place ->
+                        NodeChoice.isUp(place.node()) && place.held().getState().equals("READY")))
+            .toList();
   }
 
   private static Table engineTable(List<Place> places) {

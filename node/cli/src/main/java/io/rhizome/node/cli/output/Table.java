@@ -10,6 +10,8 @@ import java.util.List;
 /** Left-aligned columns, two spaces apart. */
 public final class Table {
   private static final int PAGE_WIDTH = 120;
+  private static final int MAX_NAMES = 32;
+  private static final int FEW_NAMES = 4;
 
   private final List<List<String>> rows = new ArrayList<>();
   private final int[] widths;
@@ -17,6 +19,16 @@ public final class Table {
   public Table(String... header) {
     widths = new int[header.length];
     row(header);
+  }
+
+  /** Joins the names in a cell. A list that would fill the screen is cut to its first few. */
+  public static String cell(List<String> names, String separator) {
+    return names.size() <= MAX_NAMES
+        ? String.join(separator, names)
+        : String.join(separator, names.subList(0, FEW_NAMES))
+            + " and "
+            + (names.size() - FEW_NAMES)
+            + " more";
   }
 
   /** Adds one row of as many cells as the header; an empty cell shows as a dash. */

@@ -4,10 +4,17 @@ package io.rhizome.node.cli.placement;
 import io.rhizome.node.cli.output.Table;
 import io.rhizome.v1.PlacementOverview;
 import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /** Prints placement's state and plan as tables. */
 final class PlacementText {
+  /** The most lines of one sort below the table. */
+  private static final int MAX_NOTES = 32;
+
   private PlacementText() {}
 
   static void printStatus(PlacementOverview overview, PrintWriter out) {
@@ -24,7 +31,8 @@ final class PlacementText {
           Long.toString(ready),
           Integer.toString(model.getMinimum()),
           String.format(Locale.ROOT, "%.1f", model.getRequestsPerSecond()),
-          String.join(", ", model.getCopiesList().stream().map(PlacementText::describe).toList()));
+          Table.cell(
+              worstFirst(model.getCopiesList()).map(PlacementText::describe).toList(), ", "));
     }
     if (overview.getModelsCount() > 0) {
       table.printWrapped(out);
@@ -33,6 +41,12 @@ final class PlacementText {
       out.println(overview.getMovesCount() + " move(s) planned; see `rhizome placement plan`");
     }
     printProblems(overview, out);
+  }
+
+  private static Stream<PlacementOverview.Copy> worstFirst(List<PlacementOverview.Copy> copies) {
+    return copies.size() <= MAX_NOTES
+        ? copies.stream()
+        : copies.stream().sorted(Comparator.comparing(PlacementText::isReady));
   }
 
   static void printPlan(PlacementOverview overview, PrintWriter out) {
@@ -64,17 +78,26 @@ final class PlacementText {
             .getObstaclesMap()
             .forEach((obstacle, nodes) -> out.println("  " + nodes + " node(s): " + obstacle));
       }
+      List<String> faults = new ArrayList<>();
       for (PlacementOverview.Copy copy : model.getCopiesList()) {
         if (!copy.getFailure().isEmpty()) {
-          out.println(subject + " failed on " + copy.getNode() + ": " + copy.getFailure());
+          faults.add(subject + " failed on " + copy.getNode() + ": " + copy.getFailure());
         }
         if (!copy.getNotCounted().isEmpty()) {
-          out.println(
+          faults.add(
               subject + " does not count on " + copy.getNode() + ": " + copy.getNotCounted());
         }
       }
+      printSome(faults, out);
     }
-    overview.getNotesList().forEach(out::println);
+    printSome(overview.getNotesList(), out);
+  }
+
+  private static void printSome(List<String> lines, PrintWriter out) {
+    lines.stream().limit(MAX_NOTES).forEach(out::println);
+    if (lines.size() > MAX_NOTES) {
+      out.println("and " + (lines.size() - MAX_NOTES) + " more, which --json lists");
+    }
   }
 
   private static boolean isReady(PlacementOverview.Copy copy) {

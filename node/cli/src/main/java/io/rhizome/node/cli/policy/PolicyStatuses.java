@@ -10,11 +10,14 @@ import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.PolicyStatusResponse;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -32,11 +35,25 @@ record PolicyStatuses(
 
   /** Queries the connected node, then each of its peers. */
   static PolicyStatuses ask(NodeOption node, NodeClient client) {
+    return ask(node, client, nodes -> nodes);
+  }
+
+  /**
+   * Queries the connected node, the voters, and those of the other nodes that {@code chosen}
+   * returns.
+   */
+  static PolicyStatuses ask(
+      NodeOption node, NodeClient client, UnaryOperator<List<NodeInfo>> chosen) {
     PolicyStatusResponse here = status(client);
     List<NodeInfo> nodes = client.nodes();
+    Set<NodeInfo> asked = new HashSet<>(chosen.apply(nodes));
     SortedMap<String, PolicyStatusResponse> answers = new TreeMap<>();
     nodes.stream().filter(NodeInfo::getSelf).forEach(self -> answers.put(self.getNodeId(), here));
-    List<NodeInfo> peers = nodes.stream().filter(info -> !info.getSelf()).toList();
+    List<NodeInfo> peers =
+        nodes.stream()
+            .filter(info -> !info.getSelf())
+            .filter(info -> asked.contains(info) || here.getVotersList().contains(info.getNodeId()))
+            .toList();
     for (NodeAnswer<PolicyStatusResponse> answer :
         NodeAnswer.askEach(node, peers, (peer, info) -> status(peer))) {
       PolicyStatusResponse status = answer.value();

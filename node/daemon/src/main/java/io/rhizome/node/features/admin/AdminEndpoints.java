@@ -15,6 +15,7 @@ import io.rhizome.v1.ChallengeRequest;
 import io.rhizome.v1.ExplainRequest;
 import io.rhizome.v1.GetOverviewRequest;
 import io.rhizome.v1.LoadModelRequest;
+import io.rhizome.v1.NodeQuery;
 import io.rhizome.v1.PauseNodeRequest;
 import io.rhizome.v1.UnloadModelRequest;
 import java.util.concurrent.CompletableFuture;
@@ -35,9 +36,7 @@ public final class AdminEndpoints {
 
   public void add() {
     routes.adminGet(
-        "mesh",
-        routes.observe(
-            query -> routes.call(admin::getOverview, GetOverviewRequest.getDefaultInstance())));
+        "mesh", routes.observe(query -> routes.call(admin::getOverview, overviewRequest(query))));
     routes.adminGet("explain", routes.observe(this::explain));
     // Every proof begins with this node's challenge. Strangers must not cause calls to peers.
     HttpService ownChallenge = routes.admin().open((ctx, query) -> challenge(query));
@@ -53,6 +52,19 @@ public final class AdminEndpoints {
     routes.adminPost("nodes/{node}/load", routes.admin().open(this::load));
     routes.adminPost("nodes/{node}/unload", routes.admin().open(this::unload));
     routes.adminPost("nodes/{node}/pause", routes.admin().open(this::pause));
+  }
+
+  private static GetOverviewRequest overviewRequest(JsonNode query) {
+    RequestFields fields = RequestFields.lenient(query, "filter", "offset", "limit", "focus");
+    NodeQuery page =
+        NodeQuery.newBuilder()
+            .setFilter(fields.text("filter"))
+            .setOffset(fields.count("offset"))
+            .setLimit(fields.count("limit"))
+            .build();
+    GetOverviewRequest.Builder request =
+        GetOverviewRequest.newBuilder().setFocus(fields.text("focus"));
+    return (page.equals(NodeQuery.getDefaultInstance()) ? request : request.setPage(page)).build();
   }
 
   private CompletableFuture<JsonNode> explain(JsonNode query) {

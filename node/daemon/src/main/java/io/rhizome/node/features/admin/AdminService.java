@@ -6,7 +6,6 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.access.Caller;
@@ -18,6 +17,7 @@ import io.rhizome.node.core.models.support.LoadProgress;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.features.overview.MeshOverview;
+import io.rhizome.node.features.overview.NodePage;
 import io.rhizome.node.features.placement.PushWarnings;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.request.api.NamedModels;
@@ -43,6 +43,7 @@ import io.rhizome.v1.ListNodesRequest;
 import io.rhizome.v1.ListNodesResponse;
 import io.rhizome.v1.LoadModelProgress;
 import io.rhizome.v1.LoadModelRequest;
+import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PauseNodeRequest;
 import io.rhizome.v1.PauseNodeResponse;
 import io.rhizome.v1.PushModelRequest;
@@ -146,24 +147,39 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   public void listNodes(ListNodesRequest request, StreamObserver<ListNodesResponse> observer) {
     MembershipView view = membership.get();
     List<NodeId> peers =
-        view.members().values().stream()
-            .filter(member -> member.status().usable() && !member.id().equals(view.self()))
-            .map(Member::id)
-            .toList();
+        !request.getWithLoad()
+            ? List.of()
+            : selectNodes(request, Map.of()).nodes().stream()
+                .map(info -> NodeId.parse(info.getNodeId()))
+                .filter(
+                    id ->
+                        !id.equals(view.self())
+                            && view.member(id)
+                                .filter(member -> member.status().usable())
+                                .isPresent())
+                .toList();
     var unused =
         loads
-            .ask(request.getWithLoad() ? peers : List.of())
+            .ask(peers)
             .thenAccept(
                 known -> {
                   Map<NodeId, NodeLoad> all = new HashMap<>(known);
                   all.put(view.self(), ownLoad.get());
-                  ListNodesResponse.Builder response = ListNodesResponse.newBuilder();
-                  MeshListings.nodes(membership.get(), members, all).stream()
-                      .filter(info -> request.getWithUnseen() || !info.getApiAddress().isEmpty())
-                      .forEach(response::addNodes);
-                  observer.onNext(response.build());
+                  NodePage page = selectNodes(request, all);
+                  ListNodesResponse.Builder response =
+                      ListNodesResponse.newBuilder().addAllNodes(page.nodes());
+                  observer.onNext(
+                      (request.hasPage() ? response.setTotal(page.total()) : response).build());
                   observer.onCompleted();
                 });
+  }
+
+  private NodePage selectNodes(ListNodesRequest request, Map<NodeId, NodeLoad> known) {
+    List<NodeInfo> all =
+        MeshListings.nodes(membership.get(), members, known).stream()
+            .filter(info -> request.getWithUnseen() || !info.getApiAddress().isEmpty())
+            .toList();
+    return request.hasPage() ? NodePage.of(all, request.getPage()) : new NodePage(all, all.size());
   }
 
   @Override
@@ -171,7 +187,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       GetOverviewRequest request, StreamObserver<GetOverviewResponse> observer) {
     MembershipView view = membership.get();
     ModelResponses.answer(
-        overview.of(view, request.getWaitForAll(), MeshListings.nodes(view, members, Map.of())),
+        overview.of(view, request, MeshListings.nodes(view, members, Map.of())),
         response -> response,
         observer);
   }

@@ -17,36 +17,28 @@ import io.rhizome.v1.NodeInventory;
 import io.rhizome.v1.Report;
 import io.rhizome.v1.ReportAnswer;
 import io.rhizome.v1.ReportGap;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** Tells operators what is wrong in the mesh, and checks disk, policy and the presence of sites. */
 public final class DiagnosisFeature implements Feature {
-  /** An operator waits this long for other sites, and then gets this node's own view. */
-  private static final Duration PATIENCE = Duration.ofSeconds(7);
-
-  /** Reports change once a minute, so scrapes in between need not ask the regions again. */
-  private static final Duration REUSE = Duration.ofSeconds(30);
 
   private final long startedNanos;
   private final ProblemTimer timer = new ProblemTimer();
   private final DiagnosisContext node;
   private final SitesFeature sites;
   private final MeshReports reports;
-  private final Object scrapeLock = new Object();
+  private final ProblemReports reported;
   private final ProblemService service = new ProblemService(this::listMesh);
-  private @Nullable CompletableFuture<ReportAnswer> scraped;
-  private long scrapedNanos;
 
   public DiagnosisFeature(DiagnosisContext node, SitesFeature sites, OverviewFeature overview) {
     this.node = node;
     this.sites = sites;
     startedNanos = node.runtime().nanos();
     reports = overview.reports();
+    reported = new ProblemReports(reports, node.traffic().site(), node.runtime());
     overview.addMeshMetrics(this::scrapeMesh);
     reports.contribute(this::addToReport);
   }
@@ -77,50 +69,28 @@ public final class DiagnosisFeature implements Feature {
     timer.addToReport(report, node.runtime().nanos());
   }
 
-  /** Reads the problems in reports; if {@code live}, from the sites themselves. */
-  private CompletableFuture<ReportAnswer> read(boolean live) {
-    ReportAnswer late =
-        ReportAnswer.newBuilder()
-            .addMissing(ReportGap.newBuilder().setReason("no answer in time"))
-            .build();
-    return node.runtime()
-        .completeOnTimeout(
-            reports.read(ReportedProblems.query().setLive(live).build()).copy(), late, PATIENCE);
-  }
-
   private List<Problem> inMesh(ReportAnswer answer) {
-    List<Problem> reported =
+    List<Problem> ofOthers =
         ReportedProblems.newest(answer, nodeName()).stream().map(Observation::problem).toList();
-    return ReportedProblems.merge(node.problems().get(), reported, presence());
-  }
-
-  private CompletableFuture<ReportAnswer> readForScrape() {
-    synchronized (scrapeLock) {
-      long now = node.runtime().nanos();
-      if (scraped == null || now - scrapedNanos >= REUSE.toNanos()) {
-        scraped = read(false);
-        scrapedNanos = now;
-      }
-      return scraped;
-    }
+    return ReportedProblems.merge(node.problems().get(), ofOthers, presence());
   }
 
   private CompletableFuture<String> scrapeMesh() {
-    return readForScrape()
+    return reported
+        .summary()
         .thenApplyAsync(
             answer -> new ProblemMetrics(() -> inMesh(answer), reports.owners()::regionOf).text(),
             node.blocking());
   }
 
-  private CompletableFuture<ListProblemsResponse> listMesh() {
-    return read(true).thenApplyAsync(this::listWith, node.blocking());
+  private CompletableFuture<ListProblemsResponse> listMesh(String onlySite) {
+    return reported.newest(onlySite).thenApplyAsync(this::listWith, node.blocking());
   }
 
   private ListProblemsResponse listWith(ReportAnswer answer) {
     ListProblemsResponse.Builder list = ListProblemsResponse.newBuilder();
     inMesh(answer).forEach(problem -> list.addProblems(problem.toMessage()));
     answer.getMissingList().stream()
-        .filter(gap -> gap.getToMillis() >= answer.getToMillis())
         .map(DiagnosisFeature::describe)
         .distinct()
         .forEach(list::addMissing);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.diagnosis;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.request.api.json.RequestFields;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.UnaryReplies;
 import io.rhizome.node.request.ports.rest.RestRoutes;
@@ -10,7 +12,7 @@ import io.rhizome.v1.ListProblemsRequest;
 import io.rhizome.v1.ListProblemsResponse;
 import io.rhizome.v1.ProblemServiceGrpc;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /** {@code rhizome.v1.ProblemService} and its REST route. Does not block. */
 public final class ProblemService extends ProblemServiceGrpc.ProblemServiceImplBase {
@@ -18,22 +20,34 @@ public final class ProblemService extends ProblemServiceGrpc.ProblemServiceImplB
       MethodPermissions.forOperators()
           .allow(Permission.OBSERVE, ProblemServiceGrpc.getListProblemsMethod());
 
-  private final Supplier<CompletableFuture<ListProblemsResponse>> list;
+  private final Function<String, CompletableFuture<ListProblemsResponse>> list;
 
-  public ProblemService(Supplier<CompletableFuture<ListProblemsResponse>> list) {
+  /** Creates the service. {@code list} takes a site that must be asked now, or an empty name. */
+  public ProblemService(Function<String, CompletableFuture<ListProblemsResponse>> list) {
     this.list = list;
   }
 
   public void addRoutes(RestRoutes routes) {
     routes.adminGet(
-        "problems",
-        routes.observe(
-            query -> routes.call(this::listProblems, ListProblemsRequest.getDefaultInstance())));
+        "problems", routes.observe(query -> routes.call(this::listProblems, parse(query))));
+  }
+
+  private static ListProblemsRequest parse(JsonNode query) {
+    RequestFields fields =
+        RequestFields.lenient(query, "summary", "kind", "site", "offset", "limit");
+    return ListProblemsRequest.newBuilder()
+        .setSummary(fields.queryFlag("summary"))
+        .setKind(fields.text("kind"))
+        .setSite(fields.text("site"))
+        .setOffset(fields.count("offset"))
+        .setLimit(fields.count("limit"))
+        .build();
   }
 
   @Override
   public void listProblems(
       ListProblemsRequest request, StreamObserver<ListProblemsResponse> observer) {
-    UnaryReplies.send(list.get(), observer);
+    UnaryReplies.send(
+        list.apply(request.getSite()).thenApply(all -> ProblemPage.of(all, request)), observer);
   }
 }

@@ -19,6 +19,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -31,8 +32,14 @@ final class LiveReports {
   /** Slightly below a second, so that a client that polls every second always gets news. */
   static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(900);
 
-  /** Keeps an open console from filling a thin link. */
-  static final long METERED_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(15);
+  /** Keeps an open console within the budget of a metered link: 6 kB cost 10 bytes a second. */
+  static final long METERED_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  /**
+   * The interval across a metered link for a site that the viewer looks at, or that has not
+   * answered.
+   */
+  static final long FOCUSED_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   /** An owner answers for slower nodes with their last reports, before its viewer stops waiting. */
   private static final Duration SITE_WAIT = Duration.ofMillis(200);
@@ -67,8 +74,10 @@ final class LiveReports {
    * Asks the sites that were not asked lately, and completes when they have answered or failed.
    *
    * @param all true to ask the sites behind metered links as often as the others
+   * @param shown tests whether the viewer wants a site's reports
+   * @param focused tests whether the viewer looks at a site in particular
    */
-  CompletableFuture<Void> refresh(boolean all) {
+  CompletableFuture<Void> refresh(boolean all, Predicate<String> shown, Predicate<String> focused) {
     ReportOwners now = owners.get();
     List<String> others =
         now.sites().stream()
@@ -78,9 +87,22 @@ final class LiveReports {
     return CompletableFuture.allOf(
         refreshNodes(ownSite, now),
         sites.refresh(
-            others,
-            site -> !all && now.isMetered(ownSite, site) ? METERED_INTERVAL_NANOS : INTERVAL_NANOS,
+            others.stream().filter(shown).toList(),
+            site ->
+                !all && now.isMetered(ownSite, site)
+                    ? meteredInterval(site, focused)
+                    : INTERVAL_NANOS,
             site -> askSite(site, now, all)));
+  }
+
+  private long meteredInterval(String site, Predicate<String> focused) {
+    LiveReport last = sites.last(site).value();
+    boolean answered = last != null && last.getNodesList().stream().anyMatch(LiveNode::hasActivity);
+    return answered && !focused.test(site) ? METERED_INTERVAL_NANOS : FOCUSED_INTERVAL_NANOS;
+  }
+
+  boolean isMetered(String site) {
+    return owners.get().isMetered(ownSite, site);
   }
 
   private CompletableFuture<LiveReport> askSite(String site, ReportOwners now, boolean all) {
@@ -162,14 +184,17 @@ final class LiveReports {
     return live.build();
   }
 
-  /** The last answers of all sites, with the ages of their nodes' reports as of now. */
-  LiveReport latest() {
+  /**
+   * The last answers of this site and the shown ones, with the ages of their nodes' reports as of
+   * now.
+   */
+  LiveReport latest(Predicate<String> shown) {
     ReportOwners now = owners.get();
     LiveReport.Builder mesh = fromNodes(ownSite, now).toBuilder();
     for (String site : now.sites()) {
       Answer<LiveReport> last = sites.last(site);
       LiveReport answer = last.value();
-      if (answer != null) {
+      if (answer != null && shown.test(site)) {
         mesh.addAllReports(answer.getReportsList());
         answer
             .getNodesList()

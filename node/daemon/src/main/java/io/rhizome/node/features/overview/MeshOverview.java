@@ -10,6 +10,7 @@ import io.rhizome.mesh.v1.LiveNode;
 import io.rhizome.mesh.v1.LiveReport;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.reports.ReportSum;
+import io.rhizome.v1.GetOverviewRequest;
 import io.rhizome.v1.GetOverviewResponse;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.NodeOverview;
@@ -19,7 +20,10 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Makes the overview that {@code top} and the console show. Thread-safe; does not block. */
@@ -36,26 +40,42 @@ public final class MeshOverview {
     this.runtime = runtime;
   }
 
-  /**
-   * Describes the given nodes with their latest reports.
-   *
-   * @param waitForAll true to wait for slow nodes, and to ask those behind metered links
-   */
+  /** Describes the requested page of the nodes, with their latest reports. */
   public CompletableFuture<GetOverviewResponse> of(
-      MembershipView view, boolean waitForAll, List<NodeInfo> nodes) {
+      MembershipView view, GetOverviewRequest request, List<NodeInfo> all) {
+    GetOverviewResponse.Builder response = GetOverviewResponse.newBuilder();
+    List<NodeInfo> nodes = request.hasPage() ? selectPage(all, request, response) : all;
+    Set<String> sites = nodes.stream().map(NodePage::site).collect(Collectors.toSet());
+    Set<String> focused =
+        nodes.stream()
+            .filter(node -> node.getNodeId().equals(request.getFocus()))
+            .map(NodePage::site)
+            .collect(Collectors.toSet());
+    boolean waitForAll = request.getWaitForAll();
     return runtime
         .completeOnTimeout(
-            live.refresh(waitForAll),
+            live.refresh(waitForAll, sites::contains, focused::contains),
             null,
             Duration.ofMillis(waitForAll ? WAIT_FOR_ALL_MILLIS : WAIT_MILLIS))
-        .thenApply(refreshed -> describe(view, live.latest(), nodes));
+        .thenApply(refreshed -> describe(view, live.latest(sites::contains), nodes, response));
   }
 
-  private static GetOverviewResponse describe(
-      MembershipView view, LiveReport latest, List<NodeInfo> nodes) {
+  private static List<NodeInfo> selectPage(
+      List<NodeInfo> all, GetOverviewRequest request, GetOverviewResponse.Builder response) {
+    NodePage page = NodePage.of(all, request.getPage());
+    response.setTotals(page.totals(all));
+    Stream<NodeInfo> always =
+        all.stream().filter(node -> node.getSelf() || node.getNodeId().equals(request.getFocus()));
+    return Stream.concat(page.nodes().stream(), always).distinct().toList();
+  }
+
+  private GetOverviewResponse describe(
+      MembershipView view,
+      LiveReport latest,
+      List<NodeInfo> nodes,
+      GetOverviewResponse.Builder response) {
     Map<ByteString, LiveNode> byId = new HashMap<>();
     latest.getNodesList().forEach(node -> byId.put(node.getId(), node));
-    GetOverviewResponse.Builder response = GetOverviewResponse.newBuilder();
     for (NodeInfo info : nodes) {
       NodeId id = NodeId.parse(info.getNodeId());
       Member member = view.members().get(id);
@@ -66,6 +86,9 @@ public final class MeshOverview {
         if (last.hasActivity()) {
           node.setReport(last.getActivity()).setReportAgeMillis(last.getAgeMillis());
         }
+      }
+      if (live.isMetered(node.getSite())) {
+        node.setMetered(true);
       }
       response.addNodes(node);
     }

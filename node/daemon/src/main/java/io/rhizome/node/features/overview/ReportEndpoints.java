@@ -52,10 +52,10 @@ public final class ReportEndpoints {
         ReportQuery.newBuilder()
             .setFromMillis(fields.whole("from_millis"))
             .setToMillis(fields.whole("to_millis"))
-            .setStepMinutes(count(fields, "step_minutes"))
-            .setBySite(flag(fields, "by_site"))
+            .setStepMinutes(fields.count("step_minutes"))
+            .setBySite(fields.queryFlag("by_site"))
             .setModel(fields.text("model"))
-            .setLive(flag(fields, "live"));
+            .setLive(fields.queryFlag("live"));
     ifSet(fields, "site", query::setSite);
     ifSet(fields, "region", query::setRegion);
     return routes.call(reports::getReports, query.build());
@@ -70,7 +70,7 @@ public final class ReportEndpoints {
             .setFromMillis(fields.whole("from_millis"))
             .setToMillis(fields.whole("to_millis"))
             .setKind(fields.text("kind"))
-            .setLimit(count(fields, "limit"));
+            .setLimit(fields.count("limit"));
     ifSet(fields, "site", query::setSite);
     ifSet(fields, "region", query::setRegion);
     return routes.call(reports::listEvents, query.build());
@@ -80,18 +80,5 @@ public final class ReportEndpoints {
     if (!fields.text(name).isEmpty()) {
       setter.accept(fields.text(name));
     }
-  }
-
-  private static int count(RequestFields fields, String name) {
-    return (int) Math.min(fields.whole(name), Integer.MAX_VALUE);
-  }
-
-  private static boolean flag(RequestFields fields, String name) {
-    String text = fields.text(name);
-    if (!text.matches("|true|false")) {
-      throw new IllegalArgumentException(
-          "%s must be true or false, not '%.32s'".formatted(name, text));
-    }
-    return text.equals("true");
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.placement;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.events.EventSink;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +48,7 @@ public final class PlacementDriver implements AutoCloseable {
   private final ShardOwner owner;
   private final RoundDriver thread;
   private final NodeRuntime runtime;
+  private final SurveyCache meteredReports;
   private volatile boolean started;
   private volatile boolean progressed;
   private volatile boolean policyChanged;
@@ -66,6 +69,7 @@ public final class PlacementDriver implements AutoCloseable {
     this.replicas = replicas;
     this.peers = peers;
     this.runtime = runtime;
+    meteredReports = new SurveyCache(id -> runtime.orTimeout(peers.reportOf(id), SURVEY_LIMIT));
     thread = runtime.rounds("placement", new PlacementRounds());
     agent = new PlacementAgent(view, policy, this::send, runner);
     owner = new ShardOwner(view, policy);
@@ -147,17 +151,23 @@ public final class PlacementDriver implements AutoCloseable {
   List<PlacementNode> survey() {
     MembershipView members = view.membership();
     Map<NodeId, NodeReport> reports = new ConcurrentHashMap<>();
-    List<CompletableFuture<Void>> calls =
-        members.members().keySet().stream()
-            .map(
-                id ->
-                    (id.equals(members.self())
-                            ? report()
-                            : runtime.orTimeout(peers.reportOf(id), SURVEY_LIMIT))
-                        .thenAccept(report -> reports.put(id, report)))
-            .toList();
+    Map<Boolean, List<Member>> byLink =
+        members.members().values().stream()
+            .filter(member -> member.status().usable() && !member.id().equals(members.self()))
+            .collect(Collectors.partitioningBy(member -> view.isMetered(member.id())));
+    Map<NodeId, CompletableFuture<NodeReport>> calls =
+        meteredReports.reports(byLink.getOrDefault(true, List.of()), runtime.nanos());
+    calls.put(members.self(), report());
+    byLink
+        .getOrDefault(false, List.of())
+        .forEach(
+            member ->
+                calls.put(
+                    member.id(), runtime.orTimeout(peers.reportOf(member.id()), SURVEY_LIMIT)));
     // A node whose call fails appears as not reporting.
-    calls.forEach(call -> call.exceptionally(error -> null).join());
+    calls.forEach(
+        (id, call) ->
+            call.thenAccept(report -> reports.put(id, report)).exceptionally(error -> null).join());
     return PlacementNode.of(view, reports, model -> true);
   }
 

@@ -7,7 +7,9 @@ import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.members.KnownMember;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -29,8 +31,17 @@ final class AbsenceProblems {
     if (absent.isEmpty()) {
       return List.of();
     }
+    // The problem of an absent site stands for its nodes, so these must not push out the others.
+    Set<String> presentSites =
+        members.stream()
+            .filter(KnownMember::present)
+            .map(KnownMember::site)
+            .collect(Collectors.toSet());
     return Stream.concat(
-            absent.stream().limit(MAX_OF_A_KIND).map(AbsenceProblems::absentNode),
+            absent.stream()
+                .sorted(Comparator.comparing(node -> !presentSites.contains(node.site())))
+                .limit(MAX_OF_A_KIND)
+                .map(AbsenceProblems::absentNode),
             lostHolders(members, absent).entrySet().stream()
                 .limit(MAX_OF_A_KIND)
                 .map(model -> downModel(model.getKey(), model.getValue(), absent)))

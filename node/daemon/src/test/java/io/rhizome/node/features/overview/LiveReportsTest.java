@@ -76,7 +76,7 @@ class LiveReportsTest implements LiveReports.Source {
 
   private void refreshAfter(long pauseNanos, boolean all) {
     nanos += pauseNanos;
-    var unused = live.refresh(all);
+    var unused = live.refresh(all, site -> true, site -> false);
   }
 
   @Test
@@ -89,7 +89,7 @@ class LiveReportsTest implements LiveReports.Source {
     assertThat(calls).containsOnlyKeys("here-1", "here-2", "rome", "old-1", "old-2");
     answerAll();
 
-    assertThat(live.latest().getReports(0).getNodeMinutes()).isEqualTo(2);
+    assertThat(live.latest(site -> true).getReports(0).getNodeMinutes()).isEqualTo(2);
   }
 
   @Test
@@ -121,14 +121,15 @@ class LiveReportsTest implements LiveReports.Source {
   @Test
   void viewersShareARunningOrRecentCall() {
     add("here", 1, true);
-    CompletableFuture<Void> first = live.refresh(false);
+    CompletableFuture<Void> first = live.refresh(false, site -> true, site -> false);
     nanos += LiveReports.INTERVAL_NANOS / 2;
-    CompletableFuture<Void> second = live.refresh(false);
+    CompletableFuture<Void> second = live.refresh(false, site -> true, site -> false);
     assertThat(second).isNotDone();
 
     answerAll();
 
-    assertThat(List.of(first, second, live.refresh(false))).allMatch(CompletableFuture::isDone);
+    assertThat(List.of(first, second, live.refresh(false, site -> true, site -> false)))
+        .allMatch(CompletableFuture::isDone);
     assertThat(calls).isEmpty();
   }
 
@@ -142,7 +143,9 @@ class LiveReportsTest implements LiveReports.Source {
     refreshAfter(LiveReports.INTERVAL_NANOS, false);
     answerAll();
 
-    assertThat(live.latest().getNodesList()).hasSameSizeAs(nodes).allMatch(LiveNode::hasActivity);
+    assertThat(live.latest(site -> true).getNodesList())
+        .hasSameSizeAs(nodes)
+        .allMatch(LiveNode::hasActivity);
   }
 
   @Test
@@ -155,11 +158,11 @@ class LiveReportsTest implements LiveReports.Source {
     Objects.requireNonNull(calls.remove("here-1"))
         .completeExceptionally(Status.DEADLINE_EXCEEDED.asException());
 
-    LiveNode node = live.latest().getNodes(0);
+    LiveNode node = live.latest(site -> true).getNodes(0);
     assertThat(node.getActivity().getWindowMillis()).isEqualTo(7);
     assertThat(node.getAgeMillis()).isEqualTo(3_000);
     assertThat(node.getError()).isEqualTo("the node did not answer in time");
     nodes.set(0, new ReportingNode(nodes.get(0).id(), "here-1", "here", "", false, true, false));
-    assertThat(live.latest().getNodesList()).isEmpty();
+    assertThat(live.latest(site -> true).getNodesList()).isEmpty();
   }
 }

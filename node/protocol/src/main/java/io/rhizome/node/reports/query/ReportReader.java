@@ -41,6 +41,9 @@ public record ReportReader(
   /** Bounds an answer to a few megabytes: the models of all its reports together. */
   private static final int MAX_ROWS = 8_000;
 
+  /** A live query for more sites than this gets what their regions have. */
+  private static final int MAX_LIVE_SITES = 32;
+
   private static final int MAX_NAMES_IN_ERROR = 20;
   private static final String NO_ANSWER = "no node that keeps these reports answered";
 
@@ -75,7 +78,7 @@ public record ReportReader(
             .setMaxRows(Math.max(1, MAX_ROWS / Math.max(1, series * span.steps())))
             .build();
     Stream<CompletableFuture<ReportAnswer>> parts =
-        span.live() || query.hasSite()
+        (span.live() && sites.size() <= MAX_LIVE_SITES) || query.hasSite()
             ? sites.stream().map(site -> ask(holdersOf(site, span.live()), part, List.of(site)))
             : sites.stream()
                 .map(owners::regionOf)

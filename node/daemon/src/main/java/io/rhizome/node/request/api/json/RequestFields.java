@@ -2,6 +2,7 @@
 package io.rhizome.node.request.api.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.node.core.identity.Delegation;
 import io.rhizome.node.core.identity.PlainSignatures;
 import io.rhizome.text.Excerpt;
@@ -31,6 +32,25 @@ public final class RequestFields {
               }
             });
     this.object = object;
+  }
+
+  /** Reads the query of a route that once had no parameters, and so must ignore unknown ones. */
+  public static RequestFields lenient(JsonNode query, String... known) {
+    return new RequestFields(query.<ObjectNode>deepCopy().retain(known), known);
+  }
+
+  /** Returns a whole number from a query, at most the largest int; 0 if it is absent. */
+  public int count(String name) {
+    return (int) Math.min(whole(name), Integer.MAX_VALUE);
+  }
+
+  /** Returns true or false from a query; false if it is absent. */
+  public boolean queryFlag(String name) {
+    String text = text(name);
+    if (!text.matches("|true|false")) {
+      throw invalid(name, "true or false");
+    }
+    return text.equals("true");
   }
 
   /** Returns a string; empty if it is absent. */

@@ -267,7 +267,7 @@ final class RestFixture implements AutoCloseable {
                       new ReportEndpoints(routes, () -> CompletableFuture.completedFuture(METRICS))
                           .add(),
                   new ProblemService(
-                          () ->
+                          site ->
                               CompletableFuture.completedFuture(
                                   ListProblemsResponse.getDefaultInstance()))
                       ::addRoutes,

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.diagnosis;
+
+import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.reports.MeshReports;
+import io.rhizome.node.reports.ReportOwners;
+import io.rhizome.v1.Report;
+import io.rhizome.v1.ReportAnswer;
+import io.rhizome.v1.ReportGap;
+import io.rhizome.v1.ReportQuery;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the reports that carry other nodes' problems, at a cost that does not grow with the fleet.
+ * A few near sites are asked for this minute. All others are known from their regions' summaries,
+ * so that watching sends nothing across a metered link. Thread-safe; does not block.
+ */
+final class ProblemReports {
+  /** An operator waits this long for other sites, and then gets this node's own view. */
+  private static final Duration PATIENCE = Duration.ofSeconds(7);
+
+  /** Reports change once a minute, so readers in between need not ask the regions again. */
+  private static final Duration REUSE = Duration.ofSeconds(30);
+
+  /** The same if a region's summary has to cross a metered link. */
+  private static final Duration METERED_REUSE = Duration.ofMinutes(10);
+
+  /** The most sites that one listing asks, or whose summary it fetches across a metered link. */
+  static final int MAX_SITES = 32;
+
+  private static final ReportAnswer LATE = lacking("no answer in time");
+
+  private final MeshReports reports;
+  private final String ownSite;
+  private final NodeRuntime runtime;
+  private @Nullable CompletableFuture<ReportAnswer> summary;
+  private long summaryNanos;
+
+  ProblemReports(MeshReports reports, String ownSite, NodeRuntime runtime) {
+    this.reports = reports;
+    this.ownSite = ownSite;
+    this.runtime = runtime;
+  }
+
+  private static ReportAnswer lacking(String reason) {
+    return ReportAnswer.newBuilder().addMissing(ReportGap.newBuilder().setReason(reason)).build();
+  }
+
+  /** The regions' summaries of all sites. */
+  CompletableFuture<ReportAnswer> summary() {
+    return summary(REUSE);
+  }
+
+  private synchronized CompletableFuture<ReportAnswer> summary(Duration maxAge) {
+    long now = runtime.nanos();
+    if (summary == null
+        || now - summaryNanos >= (LATE.equals(summary.getNow(null)) ? REUSE : maxAge).toNanos()) {
+      summary = read(ReportedProblems.query());
+      summaryNanos = now;
+    }
+    return summary;
+  }
+
+  /**
+   * The newest reports. The answer's gaps are those that last until now.
+   *
+   * @param onlySite a site to ask whatever its link; empty for the whole mesh
+   */
+  CompletableFuture<ReportAnswer> newest(String onlySite) {
+    ReportOwners owners = reports.owners();
+    if (!onlySite.isEmpty() && owners.sites().contains(onlySite)) {
+      return live(ReportedProblems.query().setSite(onlySite));
+    }
+    List<String> near =
+        owners.sites().stream().filter(site -> !owners.isMetered(ownSite, site)).toList();
+    if (near.size() == owners.sites().size() && near.size() <= MAX_SITES) {
+      return live(ReportedProblems.query());
+    }
+    List<String> asked =
+        near.stream().filter(site -> near.size() <= MAX_SITES || site.equals(ownSite)).toList();
+    CompletableFuture<ReportAnswer> all =
+        summaryForListing(owners).thenApply(answer -> without(asked, answer));
+    for (String site : asked) {
+      all =
+          all.thenCombine(
+              live(ReportedProblems.query().setSite(site)),
+              (sum, part) -> sum.toBuilder().mergeFrom(part).build());
+    }
+    return all;
+  }
+
+  private CompletableFuture<ReportAnswer> summaryForListing(ReportOwners owners) {
+    boolean free =
+        owners.regions().stream()
+            .map(owners::keepersOf)
+            .allMatch(
+                keepers ->
+                    keepers.isEmpty()
+                        || keepers.stream()
+                            .anyMatch(keeper -> !owners.isMetered(ownSite, keeper.site())));
+    if (!free && owners.sites().size() > MAX_SITES && owners.isRemote(ownSite)) {
+      return CompletableFuture.completedFuture(
+          lacking("they lie beyond this site's metered link; ask a node there, or name a site"));
+    }
+    return summary(free ? REUSE : METERED_REUSE);
+  }
+
+  /** Leaves out some sites. Summaries lag, so a site is a gap only if it has no report at all. */
+  private static ReportAnswer without(List<String> sites, ReportAnswer answer) {
+    ReportAnswer.Builder rest = ReportAnswer.newBuilder();
+    Set<String> known = new HashSet<>(sites);
+    for (Report report : answer.getReportsList()) {
+      known.add(report.getSite());
+      if (!sites.contains(report.getSite())) {
+        rest.addReports(report);
+      }
+    }
+    openGaps(answer)
+        .filter(gap -> gap.getSite().isEmpty() || !known.contains(gap.getSite()))
+        .forEach(rest::addMissing);
+    return rest.build();
+  }
+
+  private static Stream<ReportGap> openGaps(ReportAnswer answer) {
+    return answer.getMissingList().stream()
+        .filter(gap -> gap.getToMillis() >= answer.getToMillis());
+  }
+
+  private CompletableFuture<ReportAnswer> live(ReportQuery.Builder query) {
+    return read(query.setLive(true))
+        .thenApply(
+            answer ->
+                answer.toBuilder().clearMissing().addAllMissing(openGaps(answer).toList()).build());
+  }
+
+  private CompletableFuture<ReportAnswer> read(ReportQuery.Builder query) {
+    // A query fails only if its site was retired a moment ago.
+    return runtime.completeOnTimeout(
+        reports.read(query.build()).exceptionally(unknownSite -> LATE), LATE, PATIENCE);
+  }
+}
