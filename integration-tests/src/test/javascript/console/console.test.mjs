@@ -8,7 +8,7 @@ import { after, afterEach, test } from "node:test";
 import { promisify } from "node:util";
 import { LAN_HOST, launchBrowser } from "./browser.mjs";
 import { startProxy } from "./proxy.mjs";
-import { sampleResponses } from "./sample-mesh.mjs";
+import { sampleFleet, sampleResponses } from "./sample-mesh.mjs";
 
 const [nodeUrl, setup] = process.argv.slice(2);
 const { viewerKey, clientKey, operatorKey, launcher, nodeAddress, spareEngine, sparePorts, scratch } =
@@ -559,6 +559,17 @@ test("draws 100 nodes apart, distant sites further away, with traffic, transfers
   await follow("Jobs");
   await sees(/june.*detector.*3 of 8.*0.75 of about 2/, page.getByRole("row"));
   await sees(/frankfurt.*1.25.*virginia.*excluded: it cannot/, page.getByRole("table", { name: "Sites of job june" }));
+});
+
+test("shows a thousand sites as squares, and reads their nodes by the page", async () => {
+  responses["admin/v1/mesh"] = sampleFleet(1000);
+  await open();
+  await follow("Mesh");
+  await sees("1800 of 2000 nodes alive at 1000 sites", page.getByRole("heading"));
+  await sees("Page 1 of 40", page.locator("main"));
+  await page.locator(".site-grid a.good").nth(899).waitFor();
+  await Promise.all([page.waitForRequest(/mesh\?limit=50&offset=50$/), follow("Next")]);
+  await Promise.all([page.waitForRequest(/filter=site%3Dship-0$/), page.locator(".site-grid a.bad").first().click()]);
 });
 
 test("works by keyboard, in light and dark, and on a phone", async (context) => {

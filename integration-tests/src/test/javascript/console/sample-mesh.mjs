@@ -141,3 +141,10 @@ export function sampleResponses(size) {
     "admin/v1/explain": { router: "hot_cold", model: "detector", version: 1, chosen: chosen.node_id, holders, changes },
   };
 }
+
+/** Returns the first page of a fleet with two nodes at each site, of which every tenth is away. */
+export function sampleFleet(size) {
+  const sites = Array.from({ length: size }, (_, i) => ({ site: `ship-${i}`, nodes: 2, alive: i % 10 ? 2 : 0 }));
+  const nodes = Array.from({ length: 50 }, (_, index) => sampleNode(index, 50));
+  return { nodes, sites: [], totals: { matching: 2 * size, sites, models: ["detector"] } };
+}

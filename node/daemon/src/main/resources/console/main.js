@@ -9,6 +9,7 @@ import { restoreSignIn, signOut } from "./keys/sign-in.js";
 import { currentKeys, useKeys } from "./keys/store.js";
 import { KeysView, ReadOnlyNotice, SignInCard, SignInView } from "./keys/view.js";
 import { MachinesView } from "./machines/view.js";
+import { useMesh } from "./mesh/paging.js";
 import { parseMesh } from "./mesh/snapshot.js";
 import { MeshView } from "./mesh/view.js";
 import { ModelsView } from "./models/view.js";
@@ -29,6 +30,8 @@ import { WhyView } from "./why/view.js";
 
 /** Listing jobs may ask other nodes, and the set of views rarely changes. */
 const USE_POLL_MILLIS = 60_000;
+
+const MAX_PROBLEMS = 2000;
 
 /** A view with `needs` is in the bar only if the mesh has one of those things. */
 const VIEWS = [
@@ -62,7 +65,7 @@ const WAITING = {
 const WITHOUT_READING = [KeysView, SignInView, TryView];
 const LISTING_PROBLEMS = [MachinesView, OverviewView];
 
-const hasSeveralSites = ({ nodes }) => new Set(nodes.map(({ site }) => site)).size > 1;
+const hasSeveralSites = ({ sites }) => sites.length > 1;
 
 async function readUses() {
   const [{ kinds }, { jobs }] = await Promise.all([
@@ -89,10 +92,10 @@ function viewNamed(name, mesh) {
 }
 
 /** Reads the mesh. If the node refuses the sign-in, drops that and tells `onEnded` why. */
-async function readMesh(onEnded) {
+async function readMesh(query, onEnded) {
   const { operator } = currentKeys();
   try {
-    return parseMesh(await read("admin/v1/mesh"));
+    return parseMesh(await read("admin/v1/mesh", { query }));
   } catch (error) {
     if (error.status === 403 && operator && operator === currentKeys().operator) {
       const expired = error.message.startsWith("the sign-in");
@@ -107,8 +110,9 @@ function Console() {
   const { view, parameters } = useRoute();
   const { operator, viewer } = useKeys();
   const [ended, setEnded] = useState();
-  const mesh = usePoll(() => readMesh(setEnded));
-  const problems = usePoll(() => read("admin/v1/problems"), null, MEDIUM_POLL_MILLIS);
+  const mesh = useMesh((query) => readMesh(query, setEnded), view, parameters);
+  const listing = { summary: true, kind: parameters.problem, limit: MAX_PROBLEMS };
+  const problems = usePoll(() => read("admin/v1/problems", { query: listing }), listing, MEDIUM_POLL_MILLIS);
   const views = usePlacedViews(mesh.data, problems.data);
   const current = viewNamed(view, mesh.data);
   useEffect(() => {

@@ -27,7 +27,7 @@ export function scopeQuery({ hours, from, to, site, region }) {
 /** Lists the regions and sites as `region=NAME` and `site=NAME`, including the chosen one. */
 function places(mesh, reports, chosen) {
   const all = [
-    ...(mesh?.nodes.map((node) => ({ site: node.site })) ?? []),
+    ...(mesh?.sites ?? []),
     ...(mesh?.siteReports ?? []),
     ...reports,
     chosen,

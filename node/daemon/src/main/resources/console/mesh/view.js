@@ -3,11 +3,13 @@
 import { count, duration, includesText, latency, rate, sum } from "../ui/format.js";
 import { Heading, Polled } from "../ui/page.js";
 import { html, useState } from "../ui/preact.js";
-import { link } from "../ui/route.js";
+import { link, navigate } from "../ui/route.js";
 import { Table } from "../ui/table.js";
-import { Search, Usage } from "../ui/widgets.js";
+import { Form, Search, Usage } from "../ui/widgets.js";
 import { MeshMap } from "./map.js";
 import { Health, NodeDetails, NodeLink } from "./node-details.js";
+import { isFleet, PAGE_NODES, pageOf } from "./paging.js";
+import { SiteGrid } from "./site-grid.js";
 
 const usage = (share) => html`
   <${Usage} share=${share} />
@@ -48,8 +50,9 @@ const COLUMNS = [
 
 export function MeshView({ mesh, parameters }) {
   const show = (data) => html`
-    <${Nodes}
+    <${isFleet(data) ? Fleet : Nodes}
       key=${parameters.filter}
+      parameters=${parameters}
       initialFilter=${parameters.filter}
       mesh=${data}
       selected=${data.byId.get(parameters.node)}
@@ -83,6 +86,51 @@ function Nodes({ mesh, selected, initialFilter = "" }) {
     </div>
     <section class="card">
       <${Table} label="Nodes" columns=${COLUMNS} rows=${nodes} descendingBy="Health" />
+    </section>
+  `;
+}
+
+/** Shows all sites, and the page of nodes that the node has filtered and ordered. */
+function Fleet({ mesh, selected, parameters }) {
+  const { filter = "" } = parameters;
+  const page = pageOf(parameters);
+  const pages = Math.max(1, Math.ceil(mesh.matching / PAGE_NODES));
+  // The answering node and the selected one follow the page, if they are not on it.
+  const rows = mesh.listed.slice(0, Math.max(0, Math.min(PAGE_NODES, mesh.matching - (page - 1) * PAGE_NODES)));
+  const total = (field) => sum(mesh.sites, (site) => site[field]);
+  const turn = (to, text) =>
+    to >= 1 &&
+    to <= pages &&
+    html`
+      <a href=${link("mesh", { filter, page: to })}>${text}</a>
+    `;
+  return html`
+    <div class="with-aside">
+      <section class="card">
+        <h2>${total("alive")} of ${total("nodes")} nodes alive at ${count(mesh.sites.length, "site")}</h2>
+        <${SiteGrid} sites=${mesh.sites} filter=${filter} />
+      </section>
+      <${NodeDetails} selected=${selected} mesh=${mesh} />
+    </div>
+    <section class="card">
+      <div class="row spread">
+        <h2>${count(mesh.matching, "node")}, the worst first</h2>
+        <${Form} onSubmit=${(fields) => navigate("mesh", fields)}>
+          <input
+            type="search"
+            name="filter"
+            aria-label="Filter nodes"
+            placeholder="Node, site or model"
+            defaultValue=${filter}
+          />
+        <//>
+      </div>
+      <${Table} label="Nodes" columns=${COLUMNS} rows=${rows} pageRows=${PAGE_NODES} empty="No node matches." />
+      <p class="row">
+        ${turn(page - 1, "Previous")}
+        <span class="muted">Page ${page} of ${pages}</span>
+        ${turn(page + 1, "Next")}
+      </p>
     </section>
   `;
 }

@@ -15,7 +15,8 @@ export const Severity = ({ severity }) => html`
 const needingAction = (poll) => poll.data?.problems.filter(({ severity }) => severity !== "info") ?? [];
 
 /** Returns the address of the view that shows a problem's subject, if there is one. */
-function subjectLink({ kind, subject }) {
+function subjectLink({ kind, subject, count: grouped }) {
+  if (grouped) return link("overview", { problem: kind });
   if (kind === "drift") return link("drift", { model: subject.replace(/\/(in|out)put$/, "") });
   if (/^(model-(down|short)|rollout|version)/.test(kind)) return link("models", { model: subject });
   if (/^(node|site)-/.test(kind)) return link("mesh", { filter: subject });
@@ -46,7 +47,7 @@ function ProblemItem({ problem }) {
   `;
 }
 
-export function Problems({ problems, missing }) {
+export function Problems({ problems, missing, kind }) {
   const [limit, setLimit] = useState(SHOWN_PROBLEMS);
   const calm = missing.length
     ? html`
@@ -75,6 +76,12 @@ export function Problems({ problems, missing }) {
         problems.length > limit &&
         html`
           <button onClick=${() => setLimit(Infinity)}>Show all ${problems.length}</button>
+        `
+      }
+      ${
+        kind &&
+        html`
+          <a href=${link("overview")}>Only ${kind} is listed. Show all kinds</a>
         `
       }
       <${Notices} tone="muted" texts=${missing.map((part) => `Unknown: ${part}`)} />

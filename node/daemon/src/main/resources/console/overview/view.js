@@ -19,7 +19,7 @@ export function OverviewView({ mesh, problems, parameters }) {
   const history = usePoll(() => readHistory(scopeOf(parameters)), scopeOf(parameters), SLOW_POLL_MILLIS);
   const { by = "site", model = "" } = parameters;
   const set = (name) => (value) => navigate("overview", { ...parameters, [name]: value });
-  const held = mesh.data?.nodes.flatMap((node) => node.info.models.map(({ name }) => name)) ?? [];
+  const held = mesh.data?.modelNames ?? [];
   const models = [...new Set([...held, model])].filter(Boolean).sort();
   const show = ({ answer, outages, events }) => html`
     <${Graphs} answer=${answer} by=${by} outages=${outages} />
@@ -40,7 +40,7 @@ export function OverviewView({ mesh, problems, parameters }) {
     <${Polled}
       poll=${problems}
       show=${(data) => html`
-        <${Problems} ...${data} />
+        <${Problems} ...${data} kind=${parameters.problem} />
       `}
     />
     <${ScopeControls}

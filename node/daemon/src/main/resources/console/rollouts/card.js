@@ -10,6 +10,12 @@ import { link } from "../ui/route.js";
 import { Table } from "../ui/table.js";
 import { Meter, WithCode } from "../ui/widgets.js";
 
+const MAX_NAMED_SITES = 12;
+
+const nameSome = (sites) =>
+  sites.slice(0, MAX_NAMED_SITES).join(", ") +
+  (sites.length > MAX_NAMED_SITES ? ` and ${sites.length - MAX_NAMED_SITES} more` : "");
+
 const TONES = {
   RUNNING: "info",
   TRIAL: "info",
@@ -23,7 +29,7 @@ const WAVE_COLUMNS = [
   {
     title: "Wave",
     cell: ({ id, sites }) => html`
-      <p>${id}: ${sites.join(", ") || "all other sites"}</p>
+      <p>${id}: ${nameSome(sites) || "all other sites"}</p>
     `,
   },
   {

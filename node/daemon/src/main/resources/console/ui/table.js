@@ -11,9 +11,9 @@ const compare = (a, b) => (typeof a === "string" ? compareText(a, b) : a - b);
  * A column is `{title, cell, sortBy}`; `sortBy` is optional. Each row has an `id`.
  * The column whose title is `descendingBy` gives the initial order. The text `empty` replaces a table without rows.
  */
-export function Table({ label, columns, rows, descendingBy, empty }) {
+export function Table({ label, columns, rows, descendingBy, empty, pageRows = PAGE_ROWS }) {
   const [order, setOrder] = useState({ title: descendingBy, sign: -1 });
-  const [limit, setLimit] = useState(PAGE_ROWS);
+  const [limit, setLimit] = useState(pageRows);
   if (empty && rows.length === 0)
     return html`
       <p class="muted">${empty}</p>
