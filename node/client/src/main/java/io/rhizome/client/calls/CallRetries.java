@@ -3,6 +3,8 @@ package io.rhizome.client.calls;
 
 import io.grpc.Status;
 import io.rhizome.gossip.Backoff;
+import io.rhizome.node.protocol.Reason;
+import io.rhizome.node.protocol.Reasons;
 import java.util.function.Consumer;
 
 /**
@@ -14,9 +16,6 @@ public final class CallRetries {
   private static final int MAX_TRIES = 8;
   private static final int MAX_STARTING_TRIES = 40;
   private static final Backoff PAUSE_MILLIS = new Backoff(250, 8_000);
-
-  /** The words with which a node reports that the job store of its site is not open yet. */
-  private static final String STORE_STARTING = "the job store is starting";
 
   private final Pause pause;
   private final Consumer<String> report;
@@ -44,9 +43,11 @@ public final class CallRetries {
   }
 
   /** Waits and returns true if the call should be retried. Otherwise returns false immediately. */
-  public boolean awaitRetry(Status status) throws InterruptedException {
+  public boolean awaitRetry(Exception failure) throws InterruptedException {
+    Status status = Status.fromThrowable(failure);
     String reason = String.valueOf(status.getDescription());
-    int most = reason.contains(STORE_STARTING) ? MAX_STARTING_TRIES : MAX_TRIES;
+    int most =
+        Reasons.of(failure).contains(Reason.JOB_STORE_STARTING) ? MAX_STARTING_TRIES : MAX_TRIES;
     if (status.getCode() != Status.Code.UNAVAILABLE || tries >= most) {
       return false;
     }

@@ -43,7 +43,7 @@ public final class JobDownload {
         }
         return;
       } catch (StatusException e) {
-        if (!retries.awaitRetry(e.getStatus())) {
+        if (!retries.awaitRetry(e)) {
           throw e;
         }
       } catch (IOException | InterruptedException | RuntimeException e) {

@@ -33,7 +33,7 @@ public final class JobFollower {
         }
         return last;
       } catch (StatusException e) {
-        if (!retries.awaitRetry(e.getStatus())) {
+        if (!retries.awaitRetry(e)) {
           throw e;
         }
       }

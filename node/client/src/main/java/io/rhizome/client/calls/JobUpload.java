@@ -53,12 +53,8 @@ public final class JobUpload {
                 .setFirstItem(resuming && !spec.getDryRun() ? arrived(spec.getId()) : 0)
                 .build();
         return sendOnce(now, input);
-      } catch (StatusException e) {
-        if (!retries.awaitRetry(e.getStatus())) {
-          throw e;
-        }
-      } catch (StatusRuntimeException e) {
-        if (!retries.awaitRetry(e.getStatus())) {
+      } catch (StatusException | StatusRuntimeException e) {
+        if (!retries.awaitRetry(e)) {
           throw e;
         }
       }

@@ -5,11 +5,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A failed load or inference. The message is meant for the client. */
 public final class InferenceException extends Exception {
-  /** The start of errors for an input whose working memory is lacking. */
-  public static final String LONG_INPUT = "an input of this length takes about ";
-
-  /** The start of errors for a value that a model's encoder of categories does not know. */
-  public static final String UNKNOWN_CATEGORY = "an input has an unknown category";
 
   private static final long serialVersionUID = 1L;
 
@@ -37,16 +32,41 @@ public final class InferenceException extends Exception {
     CLOSED
   }
 
-  private final Code code;
-
-  public InferenceException(Code code, String message) {
-    super(message);
-    this.code = code;
+  /** A cause that callers tell apart within a {@link Code}. */
+  public enum Detail {
+    NONE,
+    /** The working memory for an input of this length is lacking. */
+    LONG_INPUT,
+    /** A model's encoder of categories does not know a value. */
+    UNKNOWN_CATEGORY,
+    /** An input is no image of any known format. */
+    NO_IMAGE
   }
 
+  private final Code code;
+  private final Detail detail;
+
+  public InferenceException(Code code, String message) {
+    this(code, message, null);
+  }
+
+  /** Creates a failure with the detail of its cause, if that has one. */
   public InferenceException(Code code, String message, @Nullable Throwable cause) {
+    this(
+        code,
+        cause instanceof InferenceException inner ? inner.detail : Detail.NONE,
+        message,
+        cause);
+  }
+
+  public InferenceException(Code code, Detail detail, String message, @Nullable Throwable cause) {
     super(message, cause);
     this.code = code;
+    this.detail = detail;
+  }
+
+  public Detail detail() {
+    return detail;
   }
 
   public Code code() {

@@ -2,15 +2,15 @@
 package io.rhizome.node.jobs;
 
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** A failed job operation. The message gives the cause and the remedy. */
 public final class JobException extends Exception {
-  /** The message while a site's store starts, which it does when a job needs it. */
-  public static final String STARTING = "the job store is starting";
 
   private static final long serialVersionUID = 1;
 
   private final Code code;
+  private final boolean storeStarting;
 
   /** The kind of failure. */
   public enum Code {
@@ -31,13 +31,27 @@ public final class JobException extends Exception {
   }
 
   public JobException(Code code, String message) {
-    super(message);
-    this.code = code;
+    this(code, message, null, false);
   }
 
   public JobException(Code code, String message, Throwable cause) {
+    this(code, message, cause, cause instanceof JobException inner && inner.storeStarting);
+  }
+
+  private JobException(
+      Code code, String message, @Nullable Throwable cause, boolean storeStarting) {
     super(message, cause);
     this.code = code;
+    this.storeStarting = storeStarting;
+  }
+
+  /** Creates the error of a site whose store starts, which it does when a job needs it. */
+  public static JobException storeStarting() {
+    return new JobException(Code.UNAVAILABLE, "the job store is starting", null, true);
+  }
+
+  public boolean isStoreStarting() {
+    return storeStarting;
   }
 
   public Code code() {

@@ -4,7 +4,7 @@ package io.rhizome.node.policy;
 import java.util.concurrent.CompletionException;
 
 /** Reports that a proposal was not committed, or that its outcome is unknown. */
-public final class PolicyException extends Exception {
+public class PolicyException extends Exception {
   private static final long serialVersionUID = 1;
 
   private static final String UNSURE = "the change may or may not be committed; ";

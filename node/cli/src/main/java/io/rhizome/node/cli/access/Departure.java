@@ -2,7 +2,6 @@
 package io.rhizome.node.cli.access;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
@@ -19,6 +18,7 @@ import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
+import io.rhizome.node.protocol.OlderNodes;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.DrainNodeRequest;
 import io.rhizome.v1.ModelHeld;
@@ -261,8 +261,7 @@ public final class Departure {
                   .build());
       return Outcome.REVOKED;
     } catch (StatusRuntimeException e) {
-      if (e.getStatus().getCode() == Status.Code.PERMISSION_DENIED
-          && ErrorText.of(e).contains("replace its own key")) {
+      if (OlderNodes.lacksDepartures(e.getStatus())) {
         print.accept("a voter runs an earlier release, in which only an operator removes a node");
         return Outcome.UNTOLD;
       }

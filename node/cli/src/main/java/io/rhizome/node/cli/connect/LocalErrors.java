@@ -8,6 +8,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.request.api.openai.ApiRoute;
 import io.rhizome.node.request.api.openai.ApiStyle;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -43,6 +44,7 @@ final class LocalErrors {
   static HttpHeaders grpcTrailers(ServingError error) {
     return HttpHeaders.builder()
         .addInt(GRPC_STATUS, error.code().grpc().value())
+        .add(Reasons.NAME, error.reasonHeader())
         .add("grpc-message", error.message().replaceAll("[^ -~]|%", "?"))
         .build();
   }

@@ -376,7 +376,7 @@ final class PassedRequest implements RoamingRequest.Exchange<EntryConnection> {
         if (kept == null) {
           answer.close();
         } else if (this.equals(answering)) {
-          endKept(kept, kept.breakAtEnd().orElse(null));
+          endKept(kept, kept.breakAtEnd().map(ServingError::message).orElse(null));
         }
       }
     }

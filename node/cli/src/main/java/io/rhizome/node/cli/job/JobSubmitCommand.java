@@ -14,6 +14,7 @@ import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.ProgressBar;
+import io.rhizome.node.protocol.OlderNodes;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.JobInfo;
@@ -180,7 +181,7 @@ final class JobSubmitCommand implements Callable<Integer> {
       return new JobUpload(client, ProgressBar.on(err), CallRetries.sleeping(err::println))
           .send(wanted, items, fresh);
     } catch (StatusException e) {
-      if (dryRun && String.valueOf(e.getStatus().getDescription()).startsWith("job id ''")) {
+      if (dryRun && OlderNodes.lacksDryRuns(e.getStatus())) {
         throw new ConfigException(
             "--dry-run needs a node of release 0.4 or later; nothing was submitted");
       }

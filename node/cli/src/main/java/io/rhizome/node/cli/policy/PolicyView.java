@@ -220,16 +220,16 @@ public final class PolicyView implements AutoCloseable {
       try {
         return client.proposals().propose(request).getVersion();
       } catch (StatusRuntimeException e) {
-        if (snapshot().version() > 0 || !waitForFounding(e.getStatus())) {
+        if (snapshot().version() > 0 || !waitForFounding(e)) {
           throw e;
         }
       }
     }
   }
 
-  private boolean waitForFounding(Status status) {
+  private boolean waitForFounding(StatusRuntimeException failure) {
     try {
-      return founding.awaitRetry(status);
+      return founding.awaitRetry(failure);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

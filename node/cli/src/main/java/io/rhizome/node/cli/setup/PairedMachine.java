@@ -73,8 +73,7 @@ public record PairedMachine(UserMesh mesh, PrintWriter out) {
       try {
         admitted = admission.request(directory, tried);
       } catch (JoinClient.RefusedException e) {
-        boolean taken = String.valueOf(e.getMessage()).contains("'" + tried + "' is taken");
-        if (taken && name.isEmpty() && number < MAX_NAMESAKES) {
+        if (e.isNameTaken() && name.isEmpty() && number < MAX_NAMESAKES) {
           continue;
         }
         throw e;

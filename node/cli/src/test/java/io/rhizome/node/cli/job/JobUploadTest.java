@@ -15,6 +15,8 @@ import io.rhizome.node.cli.FakeNode;
 import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.request.ports.grpc.ErrorTrailers;
+import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.v1.JobSpec;
 import java.io.ByteArrayInputStream;
 import java.io.PrintWriter;
@@ -84,13 +86,16 @@ class JobUploadTest {
   @Test
   void reportsAndWaitsForAStartingJobStore() throws Exception {
     CallRetries retries = new CallRetries(waits::add, new PrintWriter(err)::println);
-    Status starting = Status.UNAVAILABLE.withDescription(JobException.STARTING);
+    ServingError error = ServingError.of(JobException.storeStarting());
+    Exception starting =
+        Status.UNAVAILABLE.withDescription(error.message()).asException(ErrorTrailers.of(error));
 
     for (int i = 0; i < 30; i++) {
       assertThat(retries.awaitRetry(starting)).isTrue();
     }
     assertThat(err.toString()).isEqualTo("waiting: the job store is starting\n");
-    assertThat(retries.awaitRetry(Status.UNAVAILABLE.withDescription("no majority"))).isFalse();
+    assertThat(retries.awaitRetry(Status.UNAVAILABLE.withDescription("no majority").asException()))
+        .isFalse();
   }
 
   @Test

@@ -4,6 +4,7 @@ package io.rhizome.node.cli.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.Status;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.options.UserMesh;
@@ -159,8 +160,9 @@ class PairedMachineTest {
   private PairedMachine.Admitted admit(Path directory, String name) throws IOException {
     assertThat(directory).isDirectory();
     if (taken.contains(name)) {
+      String why = "the name '%s' is taken, by Node/x; choose another".formatted(name);
       throw new JoinClient.RefusedException(
-          "the name '%s' is taken, by Node/x; choose another".formatted(name), new IOException());
+          why, Status.PERMISSION_DENIED.withDescription(why).asRuntimeException());
     }
     return new PairedMachine.Admitted(SEED, List.of(SEED));
   }

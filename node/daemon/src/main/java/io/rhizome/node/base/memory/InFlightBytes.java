@@ -2,6 +2,7 @@
 package io.rhizome.node.base.memory;
 
 import io.netty.util.internal.PlatformDependent;
+import io.rhizome.node.protocol.OlderNodes;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.Queue;
@@ -32,8 +33,6 @@ public final class InFlightBytes {
 
   /** The additional time that a client gets to read each response byte: 1 MB/s. */
   private static final long NANOS_PER_BYTE = 1_000;
-
-  private static final String FULL = "requests in flight hold all";
 
   private final long limit;
 
@@ -97,11 +96,6 @@ public final class InFlightBytes {
   /** The number of bytes held. */
   public long held() {
     return held.get();
-  }
-
-  /** Recognises the {@linkplain Hold#refusal refusal} of a node. */
-  public static boolean isRefusal(@Nullable String text) {
-    return text != null && text.startsWith(FULL);
   }
 
   /** Returns an empty reservation for a fully received request, which is never evicted. */
@@ -204,7 +198,7 @@ public final class InFlightBytes {
 
     /** The error message for a failed reservation. */
     public String refusal() {
-      return FULL + " of the " + limit + " bytes that this node gives them";
+      return OlderNodes.MEMORY_FULL + " of the " + limit + " bytes that this node gives them";
     }
 
     /** Releases part of the reservation. */

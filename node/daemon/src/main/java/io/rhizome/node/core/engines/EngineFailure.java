@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.engines;
 
+import io.rhizome.node.protocol.Reason;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,13 +11,14 @@ import org.jspecify.annotations.Nullable;
  * @param message a readable description. Clients see it, so it lacks the engine's address.
  * @param retryNanos the suggested retry delay of an overloaded engine, or 0
  * @param response what the engine answered, if that is for the client to see
+ * @param reasons the causes that a program may act on
  */
 public record EngineFailure(
-    Kind kind, String message, long retryNanos, @Nullable ErrorResponse response) {
-  /**
-   * Part of the message of a {@linkplain #declined declined} request. Errors cross nodes as text.
-   */
-  public static final String DECLINED = " cannot answer this with ";
+    Kind kind,
+    String message,
+    long retryNanos,
+    @Nullable ErrorResponse response,
+    Set<Reason> reasons) {
 
   /** The stage that a request had reached. */
   public enum Kind {
@@ -31,6 +34,17 @@ public record EngineFailure(
     CANCELLED
   }
 
+  /** Creates a failure without reasons. */
+  public EngineFailure(
+      Kind kind, String message, long retryNanos, @Nullable ErrorResponse response) {
+    this(kind, message, retryNanos, response, Set.of());
+  }
+
+  /** Creates the failure of an engine that broke off its answer. */
+  public static EngineFailure brokeOff(String message) {
+    return new EngineFailure(Kind.BROKEN, message, 0, null, Set.of(Reason.ENGINE_BROKE));
+  }
+
   /** Creates a failure that the node found, without a response of the engine. */
   public EngineFailure(Kind kind, String message, long retryNanos) {
     this(kind, message, retryNanos, null);
@@ -41,7 +55,12 @@ public record EngineFailure(
    * node {@linkplain EngineRequest#insisting insists}.
    */
   public static EngineFailure declined(String who, String model, String why) {
-    return new EngineFailure(Kind.UNSUITABLE, who + DECLINED + "'" + model + "': " + why, 0);
+    return new EngineFailure(
+        Kind.UNSUITABLE,
+        who + " cannot answer this with '" + model + "': " + why,
+        0,
+        null,
+        Set.of(Reason.ENGINE_DECLINED));
   }
 
   public static EngineFailure noEngine(String model) {
@@ -65,7 +84,7 @@ public record EngineFailure(
 
   /** Returns this failure with the engine's response in another form. */
   public EngineFailure with(@Nullable ErrorResponse other) {
-    return new EngineFailure(kind, message, retryNanos, other);
+    return new EngineFailure(kind, message, retryNanos, other, reasons);
   }
 
   /** Ends a request that no engine has received, and returns its call. */

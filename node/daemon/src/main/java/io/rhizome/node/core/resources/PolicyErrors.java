@@ -8,15 +8,16 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyException.Code;
 import io.rhizome.node.policy.PolicySource;
+import io.rhizome.node.protocol.Reason;
+import io.rhizome.node.protocol.Reasons;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.util.Set;
 
 /** Converts {@link PolicyException}s to and from gRPC statuses. */
 public final class PolicyErrors {
   private static final Metadata.Key<String> CODE =
       Metadata.Key.of("rhizome-policy-code", Metadata.ASCII_STRING_MARSHALLER);
-
-  private static final String NO_VOTE = " has no vote";
 
   private PolicyErrors() {}
 
@@ -43,9 +44,11 @@ public final class PolicyErrors {
 
   /** Returns the status with which a node without a vote turns a follower away. */
   public static StatusRuntimeException noVote(NodeId self) {
+    Metadata trailers = new Metadata();
+    trailers.put(Reasons.KEY, Reasons.format(Status.Code.UNAVAILABLE, Set.of(Reason.NO_VOTE)));
     return Status.UNAVAILABLE
-        .withDescription("node " + self.shortName() + NO_VOTE)
-        .asRuntimeException();
+        .withDescription("node " + self.shortName() + " has no vote")
+        .asRuntimeException(trailers);
   }
 
   /** Decodes the failure of a call to a voter, as {@link PolicySource#propose} reports it. */
@@ -62,7 +65,8 @@ public final class PolicyErrors {
         return new PolicyException(code, message);
       }
     }
-    if (status.getCause() instanceof ConnectException || message.endsWith(NO_VOTE)) {
+    if (status.getCause() instanceof ConnectException
+        || Reasons.of(answer).contains(Reason.NO_VOTE)) {
       return new ConnectException(message);
     }
     return switch (status.getCode()) {

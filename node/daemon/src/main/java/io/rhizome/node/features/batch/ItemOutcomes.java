@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.batch;
 
-import io.rhizome.node.executor.InferenceException;
-import io.rhizome.node.features.engines.EngineErrors;
 import io.rhizome.node.jobs.site.ItemRunner.Failed;
 import io.rhizome.node.jobs.site.ItemRunner.Faulted;
 import io.rhizome.node.jobs.site.ItemRunner.Later;
 import io.rhizome.node.jobs.site.ItemRunner.Outcome;
+import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.request.serving.reply.ServingError;
-import io.rhizome.node.request.serving.reply.StreamReply;
 
 /** Decides whether an error fails a job's item, counts against it, or only makes it wait. */
 final class ItemOutcomes {
@@ -21,13 +19,12 @@ final class ItemOutcomes {
     return switch (error.code()) {
       case INVALID, UNSUITABLE, TOO_LARGE, MODEL_FAILED, INTERNAL -> new Failed(why);
       case UNAVAILABLE, MAY_HAVE_RUN ->
-          EngineErrors.reportsFault(why)
-              ? new Faulted(why, EngineErrors.reportsBreakdown(why))
+          error.has(Reason.ENGINE_BROKE) || error.has(Reason.ENGINE_REFUSED)
+              ? new Faulted(why, error.has(Reason.ENGINE_BROKE))
               : new Later(why);
       case DEADLINE_EXCEEDED ->
-          why.contains(StreamReply.SILENT_ENGINE) ? new Faulted(why, true) : new Later(why);
-      case OVERLOADED ->
-          why.contains(InferenceException.LONG_INPUT) ? new Faulted(why, true) : new Later(why);
+          error.has(Reason.ENGINE_SILENT) ? new Faulted(why, true) : new Later(why);
+      case OVERLOADED -> error.has(Reason.INPUT_TOO_LONG) ? new Faulted(why, true) : new Later(why);
       default -> new Later(why);
     };
   }

@@ -5,7 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.jobs.JobException;
-import io.rhizome.node.request.ports.grpc.RetryHint;
+import io.rhizome.node.request.ports.grpc.ErrorTrailers;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import org.slf4j.Logger;
@@ -32,6 +32,6 @@ final class JobErrors {
   static StatusException toStatus(ServingError error) {
     return Status.fromCode(error.code().grpc())
         .withDescription(error.message())
-        .asException(RetryHint.trailers(error));
+        .asException(ErrorTrailers.of(error));
   }
 }

@@ -19,7 +19,7 @@ import io.rhizome.node.request.api.json.JsonLines;
 import io.rhizome.node.request.ports.rest.BodyUnpacker;
 import io.rhizome.node.request.ports.rest.RestErrors;
 import io.rhizome.node.request.ports.rest.RestGuard;
-import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.ServingError;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -142,7 +142,7 @@ final class JobSubmit implements Subscriber<HttpObject> {
   private void onEvicted() {
     then(
         () -> {
-          throw new RefusedException(ErrorCode.OVERLOADED, hold.refusal());
+          throw new RefusedException(ServingError.memoryFull(hold));
         });
   }
 

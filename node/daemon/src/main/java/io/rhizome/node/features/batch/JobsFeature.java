@@ -14,7 +14,6 @@ import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.placement.JobCopies;
 import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.jobs.Job;
-import io.rhizome.node.jobs.JobException;
 import io.rhizome.node.jobs.JobTimer;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.NoJobs;
@@ -22,6 +21,7 @@ import io.rhizome.node.jobs.cluster.IgniteSite;
 import io.rhizome.node.jobs.cluster.IsolatedIgnite;
 import io.rhizome.node.jobs.cluster.SiteNode;
 import io.rhizome.node.jobs.cluster.SitePeer;
+import io.rhizome.node.jobs.cluster.StoreFault;
 import io.rhizome.node.jobs.journal.JobsDirectory;
 import io.rhizome.node.jobs.journal.Journal;
 import io.rhizome.node.jobs.site.JobContext;
@@ -216,7 +216,10 @@ public final class JobsFeature implements Feature {
   /** Returns why this node accepts no part of another site's job; empty if it does. */
   private String refusal() {
     return enabled
-        ? site.warning().filter(fault -> !fault.equals(JobException.STARTING)).orElse("")
+        ? site.warning()
+            .filter(fault -> fault.kind() != StoreFault.Kind.STARTING)
+            .map(StoreFault::message)
+            .orElse("")
         : "jobs are off there";
   }
 
@@ -280,7 +283,7 @@ public final class JobsFeature implements Feature {
           .ifPresent(
               fault ->
                   problems.add(
-                      ProblemKind.JOBS_UNAVAILABLE.ofThisNode(fault, IgniteSite.remedy(fault))));
+                      ProblemKind.JOBS_UNAVAILABLE.ofThisNode(fault.message(), fault.remedy())));
       unwrittenSummary.get().ifPresent(problems::add);
       lateJobs.get().ifPresent(problems::add);
     }

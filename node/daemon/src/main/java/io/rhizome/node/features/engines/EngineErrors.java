@@ -5,8 +5,10 @@ import com.linecorp.armeria.common.HttpStatus;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineFailure.Kind;
 import io.rhizome.node.core.engines.ErrorResponse;
+import io.rhizome.node.protocol.Reason;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -55,35 +57,7 @@ public final class EngineErrors {
   /** The status that vLLM, SGLang and llama.cpp repeat in an error. */
   private static final Pattern STATUS_IN_BODY = Pattern.compile("\"code\": ?([45]\\d\\d)\\b");
 
-  /** Follows the name of an engine that broke off, for example because it crashed. */
-  static final String CLOSED_EARLY = " closed the connection before the end of its answer";
-
-  /** Follows the name of an engine that gave up an answer, for example because it stops. */
-  static final String ABORTED = " aborted its answer";
-
-  /** Matches the failures of an engine that got the request and was not overloaded. */
-  private static final Pattern FAULT =
-      Pattern.compile(" answered (?!429|503)[45]\\d\\d |" + CLOSED_EARLY + "|" + ABORTED);
-
-  /** Matches the failures that may pass, unlike those for a wrong path or key. */
-  private static final Pattern BREAKDOWN =
-      Pattern.compile(" answered 50[024] |" + CLOSED_EARLY + "|" + ABORTED);
-
   private EngineErrors() {}
-
-  /** Returns whether a request's error reports a fault from which the engine may recover. */
-  public static boolean reportsBreakdown(String message) {
-    return BREAKDOWN.matcher(message).find();
-  }
-
-  /**
-   * Returns whether a request's error says that an engine got the request and failed on it. The
-   * error's code does not tell that from an absent engine or a lost node. Its message does, because
-   * it quotes each attempt, also those at other nodes and at nodes of older releases.
-   */
-  public static boolean reportsFault(String message) {
-    return FAULT.matcher(message).find();
-  }
 
   /**
    * The failure that an error response stands for; empty if the client is to get it at once.
@@ -104,7 +78,15 @@ public final class EngineErrors {
     String why = "the engine answered %s: %s".formatted(HttpStatus.valueOf(status), excerpt);
     // The client would take a refusal of the node's key for one of its own.
     ErrorResponse response = refusesKey(status) ? null : forClient(kind, error);
-    return Optional.of(new EngineFailure(kind, why, retryNanos(error), response));
+    return Optional.of(new EngineFailure(kind, why, retryNanos(error), response, reasons(status)));
+  }
+
+  private static Set<Reason> reasons(int status) {
+    return switch (status) {
+      case 429, 503 -> Set.of();
+      case 500, 502, 504 -> Set.of(Reason.ENGINE_BROKE);
+      default -> Set.of(Reason.ENGINE_REFUSED);
+    };
   }
 
   private static boolean refusesKey(int status) {

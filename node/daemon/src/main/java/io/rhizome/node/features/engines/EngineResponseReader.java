@@ -174,7 +174,7 @@ final class EngineResponseReader implements EngineConnection.Receiver, StreamHan
       return EngineErrors.failure(new ErrorResponse(status, headers, body));
     }
     return WholeAnswers.isAborted(body)
-        ? Optional.of(new EngineFailure(Kind.BROKEN, "the engine" + EngineErrors.ABORTED, 0))
+        ? Optional.of(EngineFailure.brokeOff("the engine aborted its answer"))
         : Optional.empty();
   }
 
@@ -185,7 +185,7 @@ final class EngineResponseReader implements EngineConnection.Receiver, StreamHan
 
   @Override
   public void onBroken() {
-    fail(Kind.BROKEN, "the engine" + EngineErrors.CLOSED_EARLY);
+    fail(EngineFailure.brokeOff("the engine closed the connection before the end of its answer"));
   }
 
   /** Closes the connection, and fails without the chunks that still wait. */
@@ -199,8 +199,12 @@ final class EngineResponseReader implements EngineConnection.Receiver, StreamHan
   }
 
   private void fail(Kind kind, String why) {
+    fail(new EngineFailure(kind, why, 0));
+  }
+
+  private void fail(EngineFailure cause) {
     connection = null;
-    failure = new EngineFailure(kind, why, 0);
+    failure = cause;
     forward();
   }
 

@@ -91,7 +91,7 @@ final class HealthEvents {
     return health.judge(
         input.topic(),
         switch (error.code()) {
-          case INVALID -> Fit.of(error.message());
+          case INVALID -> Fit.of(error.reasons());
           case TOO_LARGE -> Fit.DOUBTFUL;
           default -> Fit.FAULTY;
         });

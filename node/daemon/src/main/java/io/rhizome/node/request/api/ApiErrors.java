@@ -31,8 +31,8 @@ public final class ApiErrors {
   public static ServingError of(Throwable failure) {
     Throwable cause = unwrap(failure);
     String message = String.valueOf(cause.getMessage());
-    if (cause instanceof MalformedException) {
-      return new ServingError(ErrorCode.INVALID, message);
+    if (cause instanceof MalformedException malformed) {
+      return new ServingError(ErrorCode.INVALID, message).because(malformed.reasons());
     }
     if (cause instanceof RefusedException refused) {
       return refused.error();

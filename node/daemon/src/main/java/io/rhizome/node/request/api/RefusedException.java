@@ -9,8 +9,7 @@ import io.rhizome.node.request.serving.reply.ServingError;
 public final class RefusedException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  private final ErrorCode code;
-  private final long retryNanos;
+  private final transient ServingError error;
 
   public RefusedException(ErrorCode code, String message) {
     this(new ServingError(code, message));
@@ -18,8 +17,7 @@ public final class RefusedException extends Exception {
 
   public RefusedException(ServingError error) {
     super(error.message());
-    this.code = error.code();
-    this.retryNanos = error.retryNanos();
+    this.error = error.with(null);
   }
 
   /** Creates the rejection of an oversized request. */
@@ -35,12 +33,12 @@ public final class RefusedException extends Exception {
   /** Reserves memory for a request, or rejects the request as overloaded. */
   public static void reserveOrThrow(InFlightBytes.Hold hold, long bytes) throws RefusedException {
     if (!hold.grow(bytes)) {
-      throw new RefusedException(ErrorCode.OVERLOADED, hold.refusal());
+      throw new RefusedException(ServingError.memoryFull(hold));
     }
   }
 
   /** Returns the answer for the client. */
   public ServingError error() {
-    return new ServingError(code, String.valueOf(getMessage()), retryNanos);
+    return error;
   }
 }

@@ -97,7 +97,7 @@ final class CollectedAnswer implements StreamReply {
       bytes.writeBytes(chunk);
       call.request(1);
     } else {
-      fail(new ServingError(ErrorCode.OVERLOADED, hold.refusal()));
+      fail(ServingError.memoryFull(hold));
     }
   }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
-import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.ErrorResponse;
+import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.scheduler.DispatchError;
@@ -26,7 +26,7 @@ final class EngineRefusals {
       response = response == null ? next : response.or(next);
       count++;
     } else if (error.code() == ErrorCode.UNSUITABLE) {
-      declined |= error.message().contains(EngineFailure.DECLINED);
+      declined |= error.has(Reason.ENGINE_DECLINED);
       count++;
     }
   }

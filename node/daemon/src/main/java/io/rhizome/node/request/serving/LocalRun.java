@@ -249,7 +249,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
   @Override
   public void onFailed(InferenceException failure) {
     node.admission().ended(ticket, timing.ranNanos());
-    fail(new ServingError(ErrorCode.of(failure.code()), String.valueOf(failure.getMessage())));
+    fail(ServingError.of(failure));
   }
 
   private void fail(ServingError error) {

@@ -6,6 +6,8 @@ import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
+import io.rhizome.node.protocol.Reason;
+import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.view.RouterPayloads;
@@ -61,6 +63,9 @@ abstract class RequestExecution implements DispatchDriver.Port {
   private long retryNanos = Long.MAX_VALUE;
   private boolean ended;
 
+  /** The reasons of all failed attempts. */
+  private Set<Reason> reasons = Set.of();
+
   /**
    * Creates an execution; {@link #start} runs it.
    *
@@ -112,6 +117,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
   final void restart(Request next, Dispatch dispatch) {
     request = next;
     finalError = null;
+    reasons = Set.of();
     rejections = 0;
     unsuitableCount = 0;
     unsuitable = null;
@@ -255,7 +261,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     // The attempt may have executed. Report that, or the entry node would retry a request that is
     // not idempotent.
     if (!request.isEntering() && error.mayHaveRun() && code.outcome() == Outcome.REFUSED) {
-      return new ServingError(ErrorCode.MAY_HAVE_RUN, error.message());
+      return new ServingError(ErrorCode.MAY_HAVE_RUN, error.message()).because(reasons);
     }
     // Policy may allow the request on another node, so the entry node should retry.
     if (code == ErrorCode.FORBIDDEN && !request.isEntering()) {
@@ -265,12 +271,13 @@ abstract class RequestExecution implements DispatchDriver.Port {
       retryNanos = Math.min(retryNanos, error.retryNanos());
     }
     long retry = code.retryLater() && retryNanos != Long.MAX_VALUE ? retryNanos : 0;
-    return new ServingError(code, message, retry);
+    return new ServingError(code, message, retry).because(reasons);
   }
 
   /** Handles a failed attempt. {@code report} is null unless a peer sent one. */
   void onFailure(Attempt attempt, ServingError error, @Nullable HopReport report) {
     if (driver.isPending(attempt)) {
+      reasons = Reasons.union(reasons, error.reasons());
       if (error.code().failure() == Failure.Kind.FINAL) {
         finalError = error;
       }

@@ -371,7 +371,7 @@ public final class Serving {
       String why = "this node is " + lag / 1_000_000 + " ms behind with its work";
       return new ServingError(ErrorCode.OVERLOADED, why, Math.min(MAX_RETRY_NANOS, 2 * lag));
     }
-    return hold.grow(bytes) ? null : new ServingError(ErrorCode.OVERLOADED, hold.refusal());
+    return hold.grow(bytes) ? null : ServingError.memoryFull(hold);
   }
 
   /** Creates the dispatch for a request that falls back to another model version. */

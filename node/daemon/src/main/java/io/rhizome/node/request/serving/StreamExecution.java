@@ -10,6 +10,7 @@ import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
+import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.request.serving.reply.Continuation;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -29,6 +30,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -123,9 +125,11 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
       watchIdle();
       return;
     }
-    String who = wanted > 0 ? StreamReply.SILENT_ENGINE : "the client took nothing for ";
+    String who = wanted > 0 ? "the engine sent nothing for " : "the client took nothing for ";
     String why = who + node.streamIdleNanos() / 1_000_000_000 + " s";
-    end(new ServingError(ErrorCode.DEADLINE_EXCEEDED, why));
+    end(
+        new ServingError(ErrorCode.DEADLINE_EXCEEDED, why)
+            .because(wanted > 0 ? Set.of(Reason.ENGINE_SILENT) : Set.of()));
   }
 
   @Override
@@ -270,9 +274,10 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
   }
 
   private void onCompleted(Attempt attempt, @Nullable HopReport report) {
-    Optional<String> broken = recovery == null ? Optional.empty() : recovery.answer().breakAtEnd();
+    Optional<ServingError> broken =
+        recovery == null ? Optional.empty() : recovery.answer().breakAtEnd();
     if (broken.isPresent()) {
-      onFailure(attempt, new ServingError(ErrorCode.MAY_HAVE_RUN, broken.get()), report);
+      onFailure(attempt, broken.get(), report);
     } else if (onAnswer(attempt, report)) {
       closeStream();
       if (recovery != null) {
@@ -356,7 +361,8 @@ final class StreamExecution extends RequestExecution implements StreamHandle {
               errorCode(failure.kind()),
               failure.message(),
               failure.retryNanos(),
-              failure.response());
+              failure.response(),
+              failure.reasons());
       context.execute(() -> onFailure(this, error, null));
     }
   }

@@ -144,11 +144,14 @@ final class StreamRecovery {
       state = State.ALL;
       return new Retry(message, new TreeSet<>());
     }
+    broken = broken.because(error.reasons());
     return fail(Continuation.Outcome.NO_ENGINE, error.message());
   }
 
   private Next fail(Continuation.Outcome outcome, String why) {
     counters.addBrokenStream(outcome);
-    return new Fail(new ServingError(broken.code(), broken.message() + "; not continued: " + why));
+    return new Fail(
+        new ServingError(broken.code(), broken.message() + "; not continued: " + why)
+            .because(broken.reasons()));
   }
 }

@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.node.jobs.site.ItemRunner.Failed;
 import io.rhizome.node.jobs.site.ItemRunner.Faulted;
 import io.rhizome.node.jobs.site.ItemRunner.Later;
+import io.rhizome.node.protocol.OlderNodes;
+import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,7 +31,7 @@ class ItemOutcomesTest {
     "OVERLOADED, node-2: an input of this length takes about 6144 MiB of memory, true"
   })
   void anEnginesFailureCountsAgainstTheItem(ErrorCode code, String why, boolean mayPass) {
-    assertThat(ItemOutcomes.of(new ServingError(code, why))).isEqualTo(new Faulted(why, mayPass));
+    assertThat(ItemOutcomes.of(ofOlderNode(code, why))).isEqualTo(new Faulted(why, mayPass));
   }
 
   @ParameterizedTest
@@ -42,6 +45,20 @@ class ItemOutcomesTest {
     "OVERLOADED, http://a answered 500 Internal Server Error; http://b has 256 requests already"
   })
   void anItemWaitsWhileEnginesAreAbsentOrOverloaded(ErrorCode code, String why) {
-    assertThat(ItemOutcomes.of(new ServingError(code, why))).isEqualTo(new Later(why));
+    assertThat(ItemOutcomes.of(ofOlderNode(code, why))).isEqualTo(new Later(why));
+  }
+
+  @Test
+  void theReasonDecidesAndNotTheWords() {
+    String quote = "the prompt says: the engine answered 500 ";
+    ServingError error = new ServingError(ErrorCode.UNAVAILABLE, quote);
+
+    assertThat(ItemOutcomes.of(error)).isEqualTo(new Later(quote));
+    assertThat(ItemOutcomes.of(error.because(Set.of(Reason.ENGINE_REFUSED))))
+        .isEqualTo(new Faulted(quote, false));
+  }
+
+  private static ServingError ofOlderNode(ErrorCode code, String why) {
+    return new ServingError(code, why).because(OlderNodes.reasonsIn(why));
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.ErrorResponse;
+import io.rhizome.node.protocol.OlderNodes;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -21,8 +22,12 @@ class EngineErrorsTest {
 
   @ParameterizedTest
   @CsvSource({"404,true", "405,true", "500,true", "502,true", "504,true", "429,false", "503,false"})
-  void recognizesFaultsInItsOwnMessages(int status, boolean fault) {
-    assertThat(EngineErrors.reportsFault(failure(status, "").message())).isEqualTo(fault);
+  void givesTheReasonsThatOlderNodesPutIntoWords(int status, boolean fault) {
+    EngineFailure failure = failure(status, "");
+
+    assertThat(failure.reasons())
+        .hasSize(fault ? 1 : 0)
+        .isEqualTo(OlderNodes.reasonsIn(failure.message()));
   }
 
   @ParameterizedTest

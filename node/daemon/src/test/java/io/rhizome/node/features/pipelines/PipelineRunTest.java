@@ -14,12 +14,14 @@ import io.rhizome.node.core.resources.PipelineSpec;
 import io.rhizome.node.features.pipelines.sources.SourceInput;
 import io.rhizome.node.features.pipelines.steps.StepResult;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +32,14 @@ import org.junit.jupiter.api.Test;
 
 class PipelineRunTest {
   private static final String NOT_RUN = "no step may run";
+  private static final Map<String, Reason> REASONS =
+      Map.of(
+          "the payload is not JSON",
+          Reason.NOT_A_READING,
+          "the payload has no field 'rms'",
+          Reason.NOT_A_READING,
+          "the payload lacks the field 'peak'",
+          Reason.INCOMPLETE_READING);
   private static final StepResult RESULT =
       new StepResult(
           true,
@@ -141,7 +151,7 @@ class PipelineRunTest {
     if (error.isEmpty()) {
       nextCall().complete(RESULT);
     } else if (!error.equals(NOT_RUN)) {
-      nextCall().completeExceptionally(new MalformedException(error));
+      nextCall().completeExceptionally(new MalformedException(REASONS.get(error), error, null));
     }
     await().until(() -> acknowledged.contains(id));
   }

@@ -15,6 +15,7 @@ import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
+import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
@@ -27,6 +28,7 @@ import io.rhizome.scheduler.NodeView.Standing;
 import io.rhizome.scheduler.Request;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -187,6 +189,27 @@ class ServingTest {
     assertThat(client.error().code()).isEqualTo(ErrorCode.OVERLOADED);
     assertThat(client.error().message()).contains("queue full", "full too", "a OVERLOADED");
     assertThat(client.error().code().retryLater()).isTrue();
+  }
+
+  @Test
+  void theClientGetsTheReasonsOfAllAttempts() {
+    mesh.holdsHere(1);
+    mesh.holds(A, Status.ALIVE, 1);
+    ServingFixture.Client client = mesh.request(List.of());
+
+    mesh.runs
+        .get(0)
+        .fail(
+            new InferenceException(
+                Code.OUT_OF_MEMORY, InferenceException.Detail.LONG_INPUT, "too long", null));
+    mesh.sent
+        .get(0)
+        .result()
+        .onFailure(
+            new ServingError(ErrorCode.OVERLOADED, "full").because(Set.of(Reason.MEMORY_FULL)),
+            report(Outcome.OVERLOADED));
+
+    assertThat(client.error().reasonHeader()).isEqualTo("overloaded,input_too_long,memory_full");
   }
 
   @Test

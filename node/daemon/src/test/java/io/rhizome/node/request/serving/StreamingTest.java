@@ -13,6 +13,7 @@ import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
+import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.stats.ModelCounters;
@@ -22,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -117,7 +119,8 @@ class StreamingTest {
 
     assertThat(client.error())
         .isEqualTo(
-            new ServingError(ErrorCode.DEADLINE_EXCEEDED, "the engine sent nothing for 600 s"));
+            new ServingError(ErrorCode.DEADLINE_EXCEEDED, "the engine sent nothing for 600 s")
+                .because(Set.of(Reason.ENGINE_SILENT)));
     assertThat(engine.cancelled).isTrue();
   }
 
@@ -206,7 +209,8 @@ class StreamingTest {
         .get(0)
         .result
         .onFailure(
-            new ServingError(ErrorCode.UNSUITABLE, declined.message()), report(Outcome.REFUSED));
+            new ServingError(ErrorCode.UNSUITABLE, declined.message()).because(declined.reasons()),
+            report(Outcome.REFUSED));
 
     assertThat(mesh.engines.calls.get(1).request.insists()).isTrue();
     mesh.engines

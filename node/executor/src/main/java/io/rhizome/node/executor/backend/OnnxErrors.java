@@ -4,6 +4,7 @@ package io.rhizome.node.executor.backend;
 import ai.onnxruntime.OrtException;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.InferenceException.Detail;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -23,8 +24,9 @@ final class OnnxErrors {
     if (String.valueOf(e.getMessage()).contains("Unknown Category and zeros = 0")) {
       return new InferenceException(
           Code.INVALID_ARGUMENT,
-          "%s: send only values that the model was trained with, or train it with OneHotEncoder(handle_unknown=\"ignore\"). %s"
-              .formatted(InferenceException.UNKNOWN_CATEGORY, brief(e)),
+          Detail.UNKNOWN_CATEGORY,
+          "an input has an unknown category: send only values that the model was trained with, or train it with OneHotEncoder(handle_unknown=\"ignore\"). %s"
+              .formatted(brief(e)),
           e);
     }
     return new InferenceException(code(e, Code.MODEL_FAILED), brief(e), e);

@@ -166,7 +166,7 @@ final class WarmUp {
       }
       String why = String.valueOf(e.getMessage());
       // A model with categories is right to refuse zeros and empty texts.
-      if (!why.startsWith(InferenceException.UNKNOWN_CATEGORY)) {
+      if (e.detail() != InferenceException.Detail.UNKNOWN_CATEGORY) {
         throw unloadable(resident.manifest(), sizes, why, e);
       }
     }

@@ -3,6 +3,7 @@ package io.rhizome.node.executor.local;
 
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.InferenceException.Detail;
 import io.rhizome.node.executor.StopSignal;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -62,9 +63,10 @@ final class WorkingMemory {
     if (bytes > total) {
       throw new InferenceException(
           Code.INVALID_ARGUMENT,
-          InferenceException.LONG_INPUT
-              + "%d MiB of memory, but this machine or its control group has %d MiB in all; send a shorter one, or load the model on a larger node"
-                  .formatted(bytes >> 20, total >> 20));
+          Detail.LONG_INPUT,
+          "an input of this length takes about %d MiB of memory, but this machine or its control group has %d MiB in all; send a shorter one, or load the model on a larger node"
+              .formatted(bytes >> 20, total >> 20),
+          null);
     }
     try {
       awaitTurn(stop);
@@ -72,9 +74,10 @@ final class WorkingMemory {
       if (bytes > free) {
         throw new InferenceException(
             Code.OUT_OF_MEMORY,
-            InferenceException.LONG_INPUT
-                + "%d MiB of memory, but this machine or its control group has %d MiB left; send a shorter one, or load the model on a larger node"
-                    .formatted(bytes >> 20, Math.max(0, free >> 20)));
+            Detail.LONG_INPUT,
+            "an input of this length takes about %d MiB of memory, but this machine or its control group has %d MiB left; send a shorter one, or load the model on a larger node"
+                .formatted(bytes >> 20, Math.max(0, free >> 20)),
+            null);
       }
       return call.run();
     } finally {

@@ -54,11 +54,10 @@ record EncodedImage(
   /** Parses the header and validates the file's structure, without decoding or copying. */
   static EncodedImage parse(ByteBuffer file) throws ImageException {
     if (!PngFile.is(file) && !JpegFile.is(file) && !WebpFile.is(file)) {
-      throw new ImageException(
-          MediaFormat.of(file)
-              .filter(MediaFormat::isImage)
-              .map(MediaFormat::advice)
-              .orElse(ImageException.NO_IMAGE));
+      throw MediaFormat.of(file)
+          .filter(MediaFormat::isImage)
+          .map(format -> new ImageException(format.advice()))
+          .orElseGet(ImageException::noImage);
     }
     return walk(file, null);
   }

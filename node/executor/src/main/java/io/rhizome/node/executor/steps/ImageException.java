@@ -1,23 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import io.rhizome.node.executor.InferenceException.Detail;
+import org.jspecify.annotations.Nullable;
+
 /** An invalid or unsupported image. The message is meant for the client. */
 public final class ImageException extends Exception {
-  /** Ends the message for a file that is no image of any known format. */
-  public static final String NO_IMAGE = "neither PNG nor JPEG nor WebP";
 
   private static final long serialVersionUID = 1L;
 
+  private final Detail detail;
+
   ImageException(String message) {
-    super(message);
+    this(Detail.NONE, message, null);
   }
 
   ImageException(String message, Throwable cause) {
+    this(Detail.NONE, message, cause);
+  }
+
+  private ImageException(Detail detail, String message, @Nullable Throwable cause) {
     super(message, cause);
+    this.detail = detail;
+  }
+
+  /** Creates the error for a file that is no image of any known format. */
+  static ImageException noImage() {
+    return new ImageException(Detail.NO_IMAGE, "neither PNG nor JPEG nor WebP", null);
+  }
+
+  public Detail detail() {
+    return detail;
   }
 
   /** Returns a copy whose message includes the image's index in the request. */
   ImageException ofImage(int index) {
-    return new ImageException("image " + index + ": " + getMessage(), this);
+    return new ImageException(detail, "image " + index + ": " + getMessage(), this);
   }
 }

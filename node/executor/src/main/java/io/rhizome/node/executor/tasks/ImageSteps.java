@@ -113,7 +113,7 @@ public final class ImageSteps implements ModelTask {
       return answer.of(images.sizes(), model.run(List.of(pixels)));
     } catch (ImageException e) {
       String message = "input '" + encoded.name() + "': " + e.getMessage();
-      throw new InferenceException(Ffmpeg.codeOf(e), message, e);
+      throw new InferenceException(Ffmpeg.codeOf(e), e.detail(), message, e);
     }
   }
 

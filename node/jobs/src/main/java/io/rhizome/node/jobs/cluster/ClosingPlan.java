@@ -219,11 +219,11 @@ final class ClosingPlan {
   }
 
   /** Returns a warning if too few of the summary's nodes are live to open the store. */
-  Optional<String> quorumWarning(long nowNanos) {
+  Optional<StoreFault> quorumWarning(long nowNanos) {
     int counted = summary.nodes().size();
     return hasQuorum() || nowNanos - minoritySinceNanos < MINORITY_NANOS
         ? Optional.empty()
-        : Optional.of(StartFailure.tooFewNodes(counted - missingNodes, counted));
+        : Optional.of(StoreFault.tooFewNodes(counted - missingNodes, counted));
   }
 
   private boolean hasQuorum() {

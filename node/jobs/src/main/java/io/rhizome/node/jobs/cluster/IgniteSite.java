@@ -2,7 +2,6 @@
 package io.rhizome.node.jobs.cluster;
 
 import io.rhizome.node.jobs.JobException;
-import io.rhizome.node.jobs.JobException.Code;
 import io.rhizome.node.jobs.JobId;
 import io.rhizome.node.jobs.JobLoop;
 import io.rhizome.node.jobs.JobStatus;
@@ -150,19 +149,18 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     if (access == Access.GRANTED && now.store() != null) {
       return now.store();
     }
-    throw new JobException(
-        StartFailure.isFull(now.reason()) ? Code.FULL : Code.UNAVAILABLE, now.reason());
+    throw now.reason().toException();
   }
 
   private Current memberState() {
     StoreMember now = member;
     return now == null
-        ? Current.without(Stage.STARTING, generation.get(), JobException.STARTING)
+        ? Current.without(Stage.STARTING, generation.get(), StoreFault.STARTING)
         : now.current();
   }
 
   /** Returns why the store is unavailable although it is needed, or why it could not open. */
-  public synchronized Optional<String> warning() {
+  public synchronized Optional<StoreFault> warning() {
     if (isClosedOrReopeningNormally()) {
       return plan.quorumWarning(nanoTime.getAsLong());
     }
@@ -177,11 +175,6 @@ public final class IgniteSite implements JobStores, AutoCloseable {
     return Optional.ofNullable(summaryFault)
         .filter(fault -> nanoTime.getAsLong() - fault.atNanos() < SUMMARY_FAULT_NANOS)
         .map(WriteFault::reason);
-  }
-
-  /** Returns the remedy for a {@link #warning}. */
-  public static String remedy(String warning) {
-    return StartFailure.remedy(warning);
   }
 
   @Override

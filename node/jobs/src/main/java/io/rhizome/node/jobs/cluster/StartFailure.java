@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.cluster;
 
-import io.rhizome.node.jobs.JobException;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -76,32 +75,25 @@ public enum StartFailure {
     return reason;
   }
 
-  /** Returns the reason of a store that lacks its quorum. */
-  static String tooFewNodes(int here, int counted) {
-    return "the job store waits for more of its nodes: %d of %d are here".formatted(here, counted);
+  static StoreFault.Kind kindOf(Throwable error) {
+    return kindOf(all(error));
   }
 
-  /** Returns the remedy for a store that is closed for the given reason. */
-  static String remedy(String reason) {
-    String all = reason.toLowerCase(Locale.ROOT);
+  /** Classifies a message of Ignite or of the operating system. */
+  static StoreFault.Kind kindOf(String message) {
+    String all = message.toLowerCase(Locale.ROOT);
+    if (all.contains(OTHER_VERSION)) {
+      return StoreFault.Kind.OTHER_VERSION;
+    }
     if (isFull(all)) {
-      return "free space on the disk of the node's directory; the store then opens by itself";
+      return StoreFault.Kind.DISK_FULL;
     }
-    if (all.contains("cannot be written") || TRANSIENT.stream().anyMatch(all::contains)) {
-      return "make the node's directory writable; the store then opens by itself";
+    if (TRANSIENT.stream().anyMatch(all::contains)) {
+      return StoreFault.Kind.UNWRITABLE;
     }
-    if (TAKEN_PORT.stream().anyMatch(all::contains)) {
-      return "stop the program that has the port, or choose free ones with the settings jobs.port and jobs.dataPort and restart the node";
-    }
-    if (all.contains("another ignite version")) {
-      return "upgrade all nodes of the site to one release";
-    }
-    if (all.contains("more of its nodes") || all.contains("cut off")) {
-      return "jobs wait until a majority of the site's nodes can reach each other; start the absent ones, and open jobs.port and jobs.dataPort between them; if they are gone for good, see 'Rebuilding the store' in docs/reference/job-store.md";
-    }
-    return reason.equals(JobException.STARTING) || all.contains("joins the rest")
-        ? "wait a minute; if it lasts, open jobs.port and jobs.dataPort between the site's nodes"
-        : "the node tries again by itself; its log has the details in the lines with 'jobs:'";
+    return TAKEN_PORT.stream().anyMatch(all::contains)
+        ? StoreFault.Kind.PORT_TAKEN
+        : StoreFault.Kind.OTHER;
   }
 
   private static String all(Throwable error) {

@@ -78,8 +78,8 @@ final class StoreMember implements AutoCloseable {
       @Nullable JobStore store,
       Site site,
       Optional<ClusterStatus> status,
-      String reason) {
-    static Current without(Stage stage, long generation, String reason) {
+      StoreFault reason) {
+    static Current without(Stage stage, long generation, StoreFault reason) {
       Site none = new Site(generation, new TreeSet<>(), new TreeSet<>());
       return new Current(stage, null, none, Optional.empty(), reason);
     }
@@ -103,7 +103,7 @@ final class StoreMember implements AutoCloseable {
     this.starter = starter;
     this.nanoTime = nanoTime;
     this.generation = generation;
-    this.current = Current.without(Stage.STARTING, generation.get(), JobException.STARTING);
+    this.current = Current.without(Stage.STARTING, generation.get(), StoreFault.STARTING);
     this.host = node.host().get();
     this.plan = plan();
     this.pausedUntilNanos = nanoTime.getAsLong();
@@ -129,19 +129,20 @@ final class StoreMember implements AutoCloseable {
     try {
       Cluster now = cluster;
       if (now != null && now.failure() != null) {
-        restart("Ignite failed: " + now.failure());
+        restart(
+            StartFailure.kindOf(String.valueOf(now.failure())), "Ignite failed: " + now.failure());
       } else if (nanoTime.getAsLong() - pausedUntilNanos >= 0) {
         executePlan(now, neighbours);
       }
     } catch (IOException | RuntimeException e) {
-      pause("the job store failed: " + e.getMessage());
+      pause(new StoreFault(StartFailure.kindOf(e), "the job store failed: " + e.getMessage()));
     }
   }
 
   /** Forgets the store object, which a deactivation makes useless. The next tick makes another. */
   void dropStore() {
     current =
-        new Current(Stage.STARTING, null, current.site(), current.status(), JobException.STARTING);
+        new Current(Stage.STARTING, null, current.site(), current.status(), StoreFault.STARTING);
   }
 
   /** Returns whether the member has all results that it is to have. */
@@ -168,8 +169,8 @@ final class StoreMember implements AutoCloseable {
       return;
     }
     switch (action.kind()) {
-      case RESTART -> restart("this node was cut off from its site");
-      case YIELD -> restart("this node joins the rest of its site");
+      case RESTART -> restart(StoreFault.Kind.NO_MAJORITY, "this node was cut off from its site");
+      case YIELD -> restart(StoreFault.Kind.REJOINING, "this node joins the rest of its site");
       case MERGE -> merge(now);
       case ACTIVATE -> now.activate();
       case COUNT -> {
@@ -195,7 +196,7 @@ final class StoreMember implements AutoCloseable {
               null,
               site(status),
               Optional.of(status),
-              StartFailure.tooFewNodes(status.here(), status.counted().size()));
+              StoreFault.tooFewNodes(status.here(), status.counted().size()));
       return;
     }
     files.setBaselineChanges(now.baselineChanges());
@@ -221,11 +222,11 @@ final class StoreMember implements AutoCloseable {
               current.store(),
               site(status),
               Optional.of(status),
-              JobException.STARTING);
+              StoreFault.STARTING);
       importPending = !importResults(now, store);
     }
     Stage stage = store == null ? Stage.STARTING : Stage.SERVING;
-    current = new Current(stage, store, site(status), Optional.of(status), JobException.STARTING);
+    current = new Current(stage, store, site(status), Optional.of(status), StoreFault.STARTING);
   }
 
   private Site site(ClusterStatus status) {
@@ -238,9 +239,7 @@ final class StoreMember implements AutoCloseable {
   private boolean checkDisk() {
     Optional<String> fault = files.probe();
     fault.ifPresent(
-        reason ->
-            pause(
-                "the job store cannot be written: " + reason, Stage.BLOCKED, PAUSE_NANOS.first()));
+        reason -> pause(StoreFault.unwritable(reason), Stage.BLOCKED, PAUSE_NANOS.first()));
     return fault.isEmpty();
   }
 
@@ -268,7 +267,7 @@ final class StoreMember implements AutoCloseable {
         log.warn("jobs: the store is damaged: {}", StartFailure.reason(e));
         setAside(false);
       } else {
-        pause("the job store did not start: " + StartFailure.reason(e));
+        pause(StoreFault.of("the job store did not start", e));
       }
     }
   }
@@ -288,7 +287,7 @@ final class StoreMember implements AutoCloseable {
       if (StartFailure.isOfMachine(e)
           || files.probe().isPresent()
           || ++unreadable < MAX_UNREADABLE) {
-        pause("the job store cannot export its results: " + StartFailure.reason(e));
+        pause(StoreFault.of("the job store cannot export its results", e));
         return;
       }
       log.warn(
@@ -341,16 +340,19 @@ final class StoreMember implements AutoCloseable {
     } catch (JobException e) {
       log.warn("jobs: results of this part could not be read: {}", e.getMessage());
     }
-    restart("this node joins the rest of its site");
+    restart(StoreFault.Kind.REJOINING, "this node joins the rest of its site");
     if (files.isFounded()) {
       setAside(exported);
     }
   }
 
-  private void restart(String reason) {
+  private void restart(StoreFault.Kind kind, String reason) {
     log.info("jobs: the store is restarting: {}", reason);
     current =
-        Current.without(Stage.RETRYING, generation.get(), "the job store is restarting: " + reason);
+        Current.without(
+            Stage.RETRYING,
+            generation.get(),
+            new StoreFault(kind, "the job store is restarting: " + reason));
     Cluster old = cluster;
     cluster = null;
     if (old != null) {
@@ -362,15 +364,15 @@ final class StoreMember implements AutoCloseable {
     }
   }
 
-  private void pause(String reason) {
+  private void pause(StoreFault reason) {
     pause(reason, Stage.RETRYING, pauseNanos);
     pauseNanos = PAUSE_NANOS.next(pauseNanos);
   }
 
   /** Schedules a retry. Logs the reason if it has changed. */
-  private void pause(String reason, Stage stage, long nanos) {
+  private void pause(StoreFault reason, Stage stage, long nanos) {
     if (!reason.equals(current.reason())) {
-      log.warn("jobs: {}", reason);
+      log.warn("jobs: {}", reason.message());
     }
     current = Current.without(stage, generation.get(), reason);
     pausedUntilNanos = nanoTime.getAsLong() + nanos;

@@ -217,8 +217,8 @@ final class ClosingTest {
       site.pass(MINUTE);
       assertThat(node.warning()).isEmpty();
       site.step();
-      assertThat(node.warning().orElseThrow()).contains("1 of 3");
-      assertThat(IgniteSite.remedy(node.warning().orElseThrow()))
+      assertThat(node.warning().orElseThrow().message()).contains("1 of 3");
+      assertThat(node.warning().orElseThrow().remedy())
           .contains("start the absent ones", "Rebuilding the store");
       assertThat(node.closedJobs()).isPresent();
 
@@ -242,7 +242,7 @@ final class ClosingTest {
     site.pass(Duration.ofSeconds(5));
 
     assertThat(site.node("c").isOpening()).isFalse();
-    assertThat(site.node("c").warning())
+    assertThat(site.node("c").warning().map(StoreFault::message))
         .hasValueSatisfying(text -> assertThat(text).contains("waits for more"));
   }
 
@@ -314,7 +314,7 @@ final class ClosingTest {
 
     site.node("b").use();
     site.pass(Duration.ofSeconds(5));
-    assertThat(site.node("b").warning())
+    assertThat(site.node("b").warning().map(StoreFault::message))
         .hasValueSatisfying(text -> assertThat(text).contains("cannot be written"));
     assertThat(site.node("b").closedJobs()).as("its peers may change the jobs").isEmpty();
     Files.delete(obstacle);
@@ -334,7 +334,7 @@ final class ClosingTest {
     site.pass(MINUTE.multipliedBy(2));
     assertThat(node.closedJobs().orElseThrow()).containsOnlyKeys(FIRST.id());
     assertThat(node.isOpening()).isFalse();
-    assertThat(node.warning())
+    assertThat(node.warning().map(StoreFault::message))
         .hasValueSatisfying(text -> assertThat(text).contains("cannot be written"));
 
     site.start("b");

@@ -39,7 +39,7 @@ final class RevokedNodesTest {
     site.start("x");
     site.pass(Duration.ofMinutes(5));
     assertThat(former).exists();
-    assertThat(site.node("x").warning().orElseThrow()).contains("Address already in use");
+    assertThat(site.node("x").warning().orElseThrow().message()).contains("Address already in use");
 
     site.crash("x");
     site.portTaken = false;

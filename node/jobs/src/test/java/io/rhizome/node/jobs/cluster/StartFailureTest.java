@@ -32,14 +32,16 @@ final class StartFailureTest {
 
   @Test
   void eachCauseOfAClosedStoreHasItsOwnRemedy() {
-    assertThat(StartFailure.remedy("the job store did not start: Address already in use"))
+    assertThat(
+            StoreFault.of(
+                    "the job store did not start",
+                    new IllegalStateException("Address already in use"))
+                .remedy())
         .contains("jobs.port", "has the port");
-    assertThat(StartFailure.remedy("the job store cannot be written: No space left on device"))
-        .contains("free space");
-    assertThat(StartFailure.remedy("the job store cannot be written: Read-only file system"))
-        .contains("writable");
-    assertThat(StartFailure.remedy("the job store waits for more of its nodes: 1 of 3 are here"))
-        .contains("majority");
-    assertThat(StartFailure.remedy("the job store failed: odd")).contains("log");
+    assertThat(StoreFault.unwritable("No space left on device").remedy()).contains("free space");
+    assertThat(StoreFault.unwritable("Read-only file system").remedy()).contains("writable");
+    assertThat(StoreFault.tooFewNodes(1, 3).remedy()).contains("majority");
+    assertThat(StoreFault.of("the job store failed", new IllegalStateException("odd")).remedy())
+        .contains("log");
   }
 }

@@ -26,6 +26,8 @@ import io.rhizome.node.core.identity.enrollment.TokenKey;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.link.ConnectionTimeouts;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.protocol.Reason;
+import io.rhizome.node.protocol.Reasons;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,6 +72,11 @@ public final class JoinClient {
     public RefusedException(String message, Throwable cause) {
       super(message, cause);
     }
+
+    public boolean isNameTaken() {
+      return getCause() instanceof StatusRuntimeException refusal
+          && Reasons.of(refusal).contains(Reason.NAME_TAKEN);
+    }
   }
 
   public JoinClient(Identity self, JoinToken token, Tunnels tunnels, NodeRuntime runtime) {
@@ -103,7 +110,7 @@ public final class JoinClient {
               ask(seed, name, labels, Duration.ofSeconds((1L << round) - 1)));
         } catch (StatusRuntimeException e) {
           String why = reason(e);
-          if (isFinal(e.getStatus())) {
+          if (isFinal(e)) {
             throw new RefusedException(seed.getAddress() + " refuses: " + why, e);
           }
           progress.accept(seed.getAddress() + ": " + why);
@@ -123,10 +130,10 @@ public final class JoinClient {
   }
 
   /** Returns whether every other seed would reject the request too. */
-  private static boolean isFinal(Status status) {
-    return switch (status.getCode()) {
+  private static boolean isFinal(StatusRuntimeException refusal) {
+    return switch (refusal.getStatus().getCode()) {
       case PERMISSION_DENIED, INVALID_ARGUMENT ->
-          !String.valueOf(status.getDescription()).startsWith("there is no such token");
+          !Reasons.of(refusal).contains(Reason.UNKNOWN_TOKEN);
       default -> false;
     };
   }

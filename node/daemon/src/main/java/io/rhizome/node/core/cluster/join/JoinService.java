@@ -2,6 +2,7 @@
 package io.rhizome.node.core.cluster.join;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
@@ -19,6 +20,7 @@ import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.JoinDenial;
 import io.rhizome.node.core.identity.enrollment.JoinHandler;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.mesh.CallingPeer;
@@ -27,8 +29,10 @@ import io.rhizome.node.core.resources.PolicyErrors;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.protocol.Reasons;
 import java.security.PublicKey;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
@@ -91,6 +95,13 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
 
   private static StatusRuntimeException status(Throwable failure) {
     Throwable cause = PolicyException.cause(failure);
+    if (cause instanceof JoinDenial denial) {
+      Metadata trailers = new Metadata();
+      trailers.put(Reasons.KEY, Reasons.format(denial.code(), Set.of(denial.reason())));
+      return Status.PERMISSION_DENIED
+          .withDescription(denial.getMessage())
+          .asRuntimeException(trailers);
+    }
     return cause instanceof StatusRuntimeException status ? status : PolicyErrors.toStatus(cause);
   }
 

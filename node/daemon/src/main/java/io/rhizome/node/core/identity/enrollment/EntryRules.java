@@ -8,6 +8,7 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.protocol.Reason;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -30,7 +31,8 @@ final class EntryRules {
     for (ResourceKey other : remaining(policy, proposal, key.kind())) {
       Resource held = policy.resources().get(other);
       if (held != null && !other.equals(key) && named(other, held.body(), entry.name())) {
-        throw MeshRules.denied(
+        throw new JoinDenial(
+            Reason.NAME_TAKEN,
             "the name '%s' is taken, by %s; choose another".formatted(entry.name(), other));
       }
     }

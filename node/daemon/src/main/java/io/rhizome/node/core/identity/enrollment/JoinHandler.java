@@ -23,6 +23,7 @@ import java.security.PublicKey;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -140,8 +141,22 @@ public final class JoinHandler {
                   ? CompletableFuture.runAsync(() -> {}, runtime.delayed(PAUSE))
                       .thenComposeAsync(
                           paused -> attempt(joiner, statement, request, left - 1), blocking)
-                  : CompletableFuture.failedFuture(cause);
+                  : CompletableFuture.failedFuture(withReason(cause, proposal));
             });
+  }
+
+  /** The voters answer with words only, so this node finds the reason in its own policy. */
+  private Throwable withReason(Throwable failure, Proposal proposal) {
+    if (failure instanceof PolicyException refused && refused.code() == Code.DENIED) {
+      Change entry = proposal.changes().get(0);
+      try {
+        EntryRules.checkPut(
+            store.snapshot(), proposal, entry.key(), Objects.requireNonNull(entry.body()));
+      } catch (PolicyException own) {
+        return own;
+      }
+    }
+    return failure;
   }
 
   private Proposal proposal(PublicKey joiner, JoinStatement statement, JoinRequest request)

@@ -13,6 +13,7 @@ import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.protocol.Reason;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +53,8 @@ final class JoinRules {
   static TokenBody token(PolicySnapshot policy, ResourceKey key) throws PolicyException {
     Resource resource = policy.resources().get(key);
     if (resource == null) {
-      throw MeshRules.denied("there is no such token; it was deleted, or is another mesh's");
+      throw new JoinDenial(
+          Reason.UNKNOWN_TOKEN, "there is no such token; it was deleted, or is another mesh's");
     }
     return TokenBody.parse(key, resource.body());
   }

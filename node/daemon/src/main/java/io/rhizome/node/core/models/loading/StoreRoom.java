@@ -250,9 +250,9 @@ public final class StoreRoom {
         .isEmpty();
   }
 
+  /** The error for too many versions has this remedy already. */
   private ModelException withRemedy(ModelException full) {
-    return freedBytes(candidates(true)) == 0
-            || String.valueOf(full.getMessage()).contains("model gc")
+    return freedBytes(candidates(true)) == 0 || inventory.freeSlots() <= 0
         ? full
         : new ModelException(
             Code.FULL,

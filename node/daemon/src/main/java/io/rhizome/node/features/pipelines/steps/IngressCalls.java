@@ -204,7 +204,7 @@ public final class IngressCalls implements StepRun.Calls, Cancellable {
 
     @Override
     public void fail(ServingError error) {
-      response.completeExceptionally(new RefusedException(error.code(), error.message()));
+      response.completeExceptionally(new RefusedException(error));
     }
 
     void expire() {

@@ -12,15 +12,16 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.google.protobuf.ByteString;
-import io.rhizome.node.executor.steps.ImageException;
 import io.rhizome.node.executor.steps.MediaFormat;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Makes a model's inputs from the fields of a JSON payload. Without a list of fields, each input is
@@ -35,14 +36,6 @@ public final class PayloadFields {
   private static final int MAX_INCLUDED_CHARS = 4_096;
 
   private static final int MAX_WORD_BYTES = 64;
-
-  // These begin the errors that Fit tells apart. An error reaches the pipeline as a text.
-  private static final String NOT_JSON = "the payload is not JSON";
-  private static final String EMPTY = "the payload is empty";
-  private static final String MEDIA = "the input is an image or a recording";
-  private static final String NO_FIELD = "the payload has no field";
-  private static final String LACKS_FIELD = "the payload lacks the field";
-  private static final String TOO_LONG = "the payload is too long";
 
   private static final JsonMapper JSON =
       JsonMapper.builder()
@@ -60,13 +53,12 @@ public final class PayloadFields {
     /** It is a reading with unusable values. */
     FAULTY;
 
-    /** Judges a payload by the error that it got. */
-    public static Fit of(String error) {
-      if (List.of(NOT_JSON, EMPTY, MEDIA, NO_FIELD).stream().anyMatch(error::startsWith)
-          || error.endsWith(ImageException.NO_IMAGE)) {
+    /** Judges a payload by the reasons of its error. */
+    public static Fit of(Set<Reason> reasons) {
+      if (reasons.contains(Reason.NOT_A_READING) || reasons.contains(Reason.NOT_AN_IMAGE)) {
         return FOREIGN;
       }
-      return error.startsWith(LACKS_FIELD) || error.startsWith(TOO_LONG) ? DOUBTFUL : FAULTY;
+      return reasons.contains(Reason.INCOMPLETE_READING) ? DOUBTFUL : FAULTY;
     }
   }
 
@@ -128,12 +120,18 @@ public final class PayloadFields {
   private static JsonNode parse(ByteString payload, String model) throws MalformedException {
     if (MediaFormat.isDecoded(payload.asReadOnlyByteBuffer())) {
       throw new MalformedException(
-          MEDIA + ", but model '" + model + "' takes tensors; push it with --preprocess");
+          Reason.NOT_A_READING,
+          "the input is an image or a recording, but model '"
+              + model
+              + "' takes tensors; push it with --preprocess",
+          null);
     }
     if (payload.size() > MAX_BYTES) {
       throw new MalformedException(
-          "%s: it has %d bytes, and JSON may have %d"
-              .formatted(TOO_LONG, payload.size(), MAX_BYTES));
+          Reason.INCOMPLETE_READING,
+          "the payload is too long: it has %d bytes, and JSON may have %d"
+              .formatted(payload.size(), MAX_BYTES),
+          null);
     }
     // Firmware in C often sends the end of its string too.
     int end = payload.size();
@@ -144,19 +142,19 @@ public final class PayloadFields {
     try {
       JsonNode root = JSON.readTree(text.newInput());
       if (root.isMissingNode()) {
-        throw new MalformedException(EMPTY);
+        throw new MalformedException(Reason.NOT_A_READING, "the payload is empty", null);
       }
       return root;
     } catch (IOException e) {
       if (end <= MAX_WORD_BYTES && TensorRows.number(text.toStringUtf8()).isPresent()) {
         return TextNode.valueOf(text.toStringUtf8());
       }
+      if (e instanceof JsonProcessingException json
+          && json.getOriginalMessage().startsWith("Duplicate field")) {
+        throw new MalformedException("the payload has two fields of one name; send each once", e);
+      }
       throw new MalformedException(
-          e instanceof JsonProcessingException json
-                  && json.getOriginalMessage().startsWith("Duplicate field")
-              ? "the payload has two fields of one name; send each once"
-              : NOT_JSON + ", which model '" + model + "' needs",
-          e);
+          Reason.NOT_A_READING, "the payload is not JSON, which model '" + model + "' needs", e);
     }
   }
 
@@ -165,10 +163,12 @@ public final class PayloadFields {
     names.forEach(name -> fields.add(find(root, name, name)));
     List<Field> missing = fields.stream().filter(field -> field.value().isMissingNode()).toList();
     if (!missing.isEmpty()) {
+      boolean none = missing.size() == fields.size();
       throw new MalformedException(
-          "%s '%s'; source.fields names the fields to read"
-              .formatted(
-                  missing.size() == fields.size() ? NO_FIELD : LACKS_FIELD, missing.get(0).name()));
+          none ? Reason.NOT_A_READING : Reason.INCOMPLETE_READING,
+          "the payload %s '%s'; source.fields names the fields to read"
+              .formatted(none ? "has no field" : "lacks the field", missing.get(0).name()),
+          null);
     }
     return fields;
   }

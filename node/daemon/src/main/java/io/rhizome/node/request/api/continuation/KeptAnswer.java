@@ -12,9 +12,12 @@ import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.JsonRequestBody;
 import io.rhizome.node.protocol.HopReport.Outcome;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.request.api.openai.AnswerRelay;
 import io.rhizome.node.request.api.openai.EventSplitter;
 import io.rhizome.node.request.serving.reply.Continuation;
+import io.rhizome.node.request.serving.reply.ErrorCode;
+import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
 import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.text.Excerpt;
@@ -26,6 +29,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -304,13 +308,18 @@ public final class KeptAnswer implements Continuation {
   }
 
   @Override
-  public Optional<String> breakAtEnd() {
+  public Optional<ServingError> breakAtEnd() {
     return switch (state) {
-      case FAILED -> Optional.of("the engine reported an error in its answer");
-      case ABORTED -> Optional.of("the engine aborted its answer");
-      case OPEN -> endsInRest() ? Optional.empty() : Optional.of(AnswerRelay.ENDED_EARLY);
+      case FAILED -> Optional.of(broken("the engine reported an error in its answer"));
+      case ABORTED ->
+          Optional.of(broken("the engine aborted its answer").because(Set.of(Reason.ENGINE_BROKE)));
+      case OPEN -> endsInRest() ? Optional.empty() : Optional.of(broken(AnswerRelay.ENDED_EARLY));
       default -> Optional.empty();
     };
+  }
+
+  private static ServingError broken(String why) {
+    return new ServingError(ErrorCode.MAY_HAVE_RUN, why);
   }
 
   /** Returns whether the last event has come without its line ends. */

@@ -3,6 +3,7 @@ package io.rhizome.node.request.api.openai;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import java.nio.charset.StandardCharsets;
@@ -100,6 +101,7 @@ public enum ApiStyle {
   /** The headers of an error response, by lower-case name. */
   public Map<String, String> errorHeaders(ServingError error) {
     SortedMap<String, String> headers = new TreeMap<>(Map.of("content-type", "application/json"));
+    headers.put(Reasons.NAME, error.reasonHeader());
     if (error.code().retryLater()) {
       long seconds = (error.retryNanos() + SECOND_NANOS - 1) / SECOND_NANOS;
       headers.put("retry-after", Long.toString(Math.max(1, seconds)));

@@ -100,6 +100,6 @@ public final class AccessGuard implements ServerInterceptor {
     ServingError error = ServingError.of(refusal);
     call.close(
         Status.fromCode(error.code().grpc()).withDescription(error.message()),
-        RetryHint.trailers(error));
+        ErrorTrailers.of(error));
   }
 }

@@ -177,7 +177,7 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   }
 
   private Metadata trailers(@Nullable ServingError error) {
-    Metadata trailers = RetryHint.trailers(error);
+    Metadata trailers = ErrorTrailers.of(error);
     access.policyAge().ifPresent(age -> trailers.put(POLICY_AGE, age));
     return trailers;
   }
@@ -300,7 +300,12 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
     } catch (MalformedException | AccessException e) {
       ServingError error = ApiErrors.of(e);
       observer.onError(
-          error.code().grpc().toStatus().withDescription(error.message()).asException());
+          error
+              .code()
+              .grpc()
+              .toStatus()
+              .withDescription(error.message())
+              .asException(ErrorTrailers.of(error)));
       return;
     } catch (ModelException e) {
       observer.onError(ModelResponses.toStatus(e));

@@ -58,12 +58,12 @@ public final class ModelResponses {
           .grpc()
           .toStatus()
           .withDescription(refused.error().message())
-          .asException(RetryHint.trailers(refused.error()));
+          .asException(ErrorTrailers.of(refused.error()));
     }
     if (cause instanceof ModelException failure) {
       return status(failure.code())
           .withDescription(failure.getMessage())
-          .asException(RetryHint.trailers(ApiErrors.of(failure)));
+          .asException(ErrorTrailers.of(ApiErrors.of(failure)));
     }
     log.error("unexpected error in a model operation", cause);
     return Status.INTERNAL.withDescription("internal error").asException();

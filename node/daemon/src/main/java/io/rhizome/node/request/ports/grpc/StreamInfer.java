@@ -16,7 +16,6 @@ import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.protocol.inference.ModelStreamInferResponse;
 import io.rhizome.node.request.ingress.ResponseParts;
-import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.tensors.InferMessage;
@@ -188,7 +187,7 @@ final class StreamInfer implements ServerCallHandler<byte[], InputStream> {
         if (stream.memory.grow(encoded.length)) {
           end(encoded);
         } else {
-          fail(new ServingError(ErrorCode.OVERLOADED, stream.memory.refusal()));
+          fail(ServingError.memoryFull(stream.memory));
         }
       } catch (IOException e) {
         throw new UncheckedIOException(e);

@@ -153,7 +153,7 @@ final class BodyReader implements Subscriber<HttpObject> {
   }
 
   private void onEvicted() {
-    refuse(new RefusedException(ErrorCode.OVERLOADED, hold.refusal()));
+    refuse(new RefusedException(ServingError.memoryFull(hold)));
   }
 
   @Override

@@ -13,6 +13,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.cors.CorsService;
 import io.netty.util.NetUtil;
 import io.rhizome.node.core.access.PortAuthenticator;
+import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.text.Excerpt;
@@ -64,7 +65,10 @@ final class OriginGuard implements DecoratingHttpServiceFunction {
             .allowRequestMethods(HttpMethod.GET, HttpMethod.POST)
             .allowAllRequestHeaders(true)
             .exposeHeaders(
-                InferEndpoint.JSON_BYTES, InferEndpoint.POLICY_AGE, HttpHeaderNames.RETRY_AFTER)
+                InferEndpoint.JSON_BYTES,
+                InferEndpoint.POLICY_AGE,
+                HttpHeaderNames.RETRY_AFTER,
+                Reasons.NAME)
             .newDecorator());
     server.decorator(guard);
   }

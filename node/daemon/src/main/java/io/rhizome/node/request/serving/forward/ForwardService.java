@@ -28,11 +28,13 @@ import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RawMessages;
 import io.rhizome.node.protocol.RawUnary;
+import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.request.serving.InboundRequest;
 import io.rhizome.node.request.serving.InboundStream;
 import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.reply.GrpcReply;
+import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
@@ -43,6 +45,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives requests that peers forward. Validates each against its hop metadata and passes it to
@@ -150,7 +153,7 @@ public final class ForwardService {
         new InboundRequest(
             message, request, arrived + budget, loops.timers(), serving.caller(headers));
     GrpcReply reply =
-        new GrpcReply(call, error -> trailers(serving.report(request, error, arrived)));
+        new GrpcReply(call, error -> trailers(serving.report(request, error, arrived), error));
     Cancellable running =
         hop.priority() == HopMetadata.UNCOUNTED
             ? serving.serveUncounted(inbound, reply)
@@ -181,13 +184,13 @@ public final class ForwardService {
         new GrpcStreamReply(
             call,
             headers.containsKey(GrpcStreamReply.TAKES_ERRORS),
-            error -> trailers(serving.report(request, error, arrived))));
+            error -> trailers(serving.report(request, error, arrived), error)));
   }
 
   private void refuse(ServerCall<?, ?> call, MalformedException why, long arrivedNanos) {
     call.close(
         Status.INVALID_ARGUMENT.withDescription(why.getMessage()),
-        trailers(serving.reportMalformed(arrivedNanos)));
+        trailers(serving.reportMalformed(arrivedNanos), null));
   }
 
   private Request request(HopMetadata hop, int bytes) {
@@ -221,9 +224,12 @@ public final class ForwardService {
     return hop;
   }
 
-  private static Metadata trailers(HopReport report) {
+  private static Metadata trailers(HopReport report, @Nullable ServingError error) {
     Metadata trailers = new Metadata();
     trailers.put(HopReport.KEY, report.encode());
+    if (error != null) {
+      trailers.put(Reasons.KEY, error.reasonHeader());
+    }
     return trailers;
   }
 }

@@ -4,13 +4,15 @@ package io.rhizome.node.request.serving.forward;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.Reason;
+import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.request.serving.Forwarder.Failures;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,11 +49,13 @@ class PeerFailures extends ClientStreamTracer.Factory {
   void reportFailure(Status status, Metadata trailers, Failures result) {
     HopReport report = report(trailers);
     String description = status.getDescription() == null ? "" : status.getDescription();
+    Set<Reason> reasons = Reasons.of(status, trailers);
     if (report != null) {
       ErrorCode code = ErrorCode.ofPeer(report.outcome(), status.getCode());
-      result.onFailure(new ServingError(code, description, report.retryNanos(), response), report);
-    } else if (InFlightBytes.isRefusal(description)) {
-      result.onFailure(new ServingError(ErrorCode.OVERLOADED, description), null);
+      result.onFailure(
+          new ServingError(code, description, report.retryNanos(), response, reasons), report);
+    } else if (reasons.contains(Reason.MEMORY_FULL)) {
+      result.onFailure(new ServingError(ErrorCode.OVERLOADED, description).because(reasons), null);
     } else if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED) {
       // A transport rejected the message size. Another node would do the same.
       result.onFailure(

@@ -45,7 +45,7 @@ public interface Continuation {
   byte[] pass(byte[] chunk);
 
   /** Returns how the answer is broken, if its bytes end here. */
-  Optional<String> breakAtEnd();
+  Optional<ServingError> breakAtEnd();
 
   /** The weights of the engine that began the answer; empty if unknown. */
   String weights();

@@ -36,7 +36,7 @@ public final class GrpcReply implements Reply {
     try (response) {
       int bytes = response.available();
       if (!memory.grow(bytes)) {
-        fail(new ServingError(ErrorCode.OVERLOADED, memory.refusal()));
+        fail(ServingError.memoryFull(memory));
         return;
       }
       call.sendHeaders(new Metadata());

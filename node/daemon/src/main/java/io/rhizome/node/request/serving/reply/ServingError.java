@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving.reply;
 
+import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.core.engines.ErrorResponse;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.jobs.JobException;
+import io.rhizome.node.protocol.Reason;
+import io.rhizome.node.protocol.Reasons;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,10 +18,21 @@ import org.jspecify.annotations.Nullable;
  *     characters because it is sent in headers
  * @param retryNanos the delay after which a retry may succeed; 0 if unknown
  * @param response the engine's own error, which HTTP clients get in place of the code and message
+ * @param reasons the causes that a program may act on, those of all attempts included
  */
 public record ServingError(
-    ErrorCode code, String message, long retryNanos, @Nullable ErrorResponse response) {
+    ErrorCode code,
+    String message,
+    long retryNanos,
+    @Nullable ErrorResponse response,
+    Set<Reason> reasons) {
   private static final int MAX_MESSAGE = 1_000;
+
+  /** Creates an error without reasons. */
+  public ServingError(
+      ErrorCode code, String message, long retryNanos, @Nullable ErrorResponse response) {
+    this(code, message, retryNanos, response, Set.of());
+  }
 
   /** Creates an error without an engine's response. */
   public ServingError(ErrorCode code, String message, long retryNanos) {
@@ -30,7 +46,39 @@ public record ServingError(
 
   /** Returns this error with an engine's response. */
   public ServingError with(@Nullable ErrorResponse engineResponse) {
-    return new ServingError(code, message, retryNanos, engineResponse);
+    return new ServingError(code, message, retryNanos, engineResponse, reasons);
+  }
+
+  /** Returns this error with further reasons. */
+  public ServingError because(Set<Reason> more) {
+    return new ServingError(code, message, retryNanos, response, Reasons.union(reasons, more));
+  }
+
+  public boolean has(Reason reason) {
+    return reasons.contains(reason);
+  }
+
+  /** Returns the value of the header or trailer {@link Reasons#NAME}. */
+  public String reasonHeader() {
+    return Reasons.format(code, reasons);
+  }
+
+  /** Creates the error of a node whose memory for requests is taken. */
+  public static ServingError memoryFull(InFlightBytes.Hold refused) {
+    return new ServingError(ErrorCode.OVERLOADED, refused.refusal())
+        .because(Set.of(Reason.MEMORY_FULL));
+  }
+
+  /** Converts the failure of a model's run. */
+  public static ServingError of(InferenceException failure) {
+    Set<Reason> reasons =
+        switch (failure.detail()) {
+          case LONG_INPUT -> Set.of(Reason.INPUT_TOO_LONG);
+          case NO_IMAGE -> Set.of(Reason.NOT_AN_IMAGE);
+          case NONE, UNKNOWN_CATEGORY -> Set.of();
+        };
+    return new ServingError(ErrorCode.of(failure.code()), String.valueOf(failure.getMessage()))
+        .because(reasons);
   }
 
   /** Converts an access denial. */
@@ -41,7 +89,8 @@ public record ServingError(
 
   /** Converts the failure of a job operation. */
   public static ServingError of(JobException refusal) {
-    return new ServingError(ErrorCode.of(refusal.code()), String.valueOf(refusal.getMessage()));
+    return new ServingError(ErrorCode.of(refusal.code()), String.valueOf(refusal.getMessage()))
+        .because(refusal.isStoreStarting() ? Set.of(Reason.JOB_STORE_STARTING) : Set.of());
   }
 
   public ServingError {

@@ -24,9 +24,6 @@ public interface StreamReply {
    */
   String ENGINE_MICROS = "rhizome-engine-micros";
 
-  /** The start of the error for an engine that hangs. Errors cross nodes as text only. */
-  String SILENT_ENGINE = "the engine sent nothing for ";
-
   /**
    * An engine began to answer.
    *

@@ -9,8 +9,10 @@ import io.rhizome.mesh.v1.JoinRequest;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.node.protocol.Reason;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,6 +62,19 @@ final class JoinHandlerTest {
     mesh.wallMillis.addAndGet(61_000);
     assertThatThrownBy(() -> mesh.join(token, joiner, "node-3"))
         .hasMessageContaining("the token expired at");
+  }
+
+  @Test
+  void saysByItsReasonThatANameIsTaken() {
+    TokenKey token = mesh.token(1);
+
+    assertThatThrownBy(() -> mesh.join(token, joiner, "node-1"))
+        .satisfies(
+            failure ->
+                assertThat(PolicyException.cause(failure))
+                    .isInstanceOfSatisfying(
+                        JoinDenial.class,
+                        denial -> assertThat(denial.reason()).isEqualTo(Reason.NAME_TAKEN)));
   }
 
   @Test

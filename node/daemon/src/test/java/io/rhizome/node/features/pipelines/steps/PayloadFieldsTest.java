@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
+import io.rhizome.node.request.api.ApiErrors;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
@@ -127,7 +128,6 @@ class PayloadFieldsTest {
     assertThatThrownBy(() -> request(payload, "a b", "-1 2"))
         .satisfies(
             error ->
-                assertThat(PayloadFields.Fit.of(String.valueOf(error.getMessage())))
-                    .isEqualTo(fit));
+                assertThat(PayloadFields.Fit.of(ApiErrors.of(error).reasons())).isEqualTo(fit));
   }
 }

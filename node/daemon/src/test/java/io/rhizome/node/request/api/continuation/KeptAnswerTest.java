@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.EngineRequest;
+import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.request.api.openai.ApiRoute;
 import io.rhizome.node.request.serving.reply.Continuation;
 import io.rhizome.node.request.serving.reply.StreamReply;
@@ -123,7 +124,7 @@ class KeptAnswerTest {
 
     assertThat(pass(answer, token("a") + FINISH.replace("stop", "abort") + DONE))
         .isEqualTo(token("a"));
-    assertThat(answer.breakAtEnd()).contains("the engine aborted its answer");
+    assertThat(answer.breakAtEnd().orElseThrow().reasons()).containsExactly(Reason.ENGINE_BROKE);
     assertThat(answer.remainder()).isEmpty();
     assertThat(answer.hasOwnEnd()).isFalse();
   }

@@ -476,6 +476,7 @@ class RestServerTest {
     String body = new String(answer.body(), UTF_8);
     assertThat(answer.statusCode()).as(body).isEqualTo(status);
     assertThat(answer.headers().firstValue("content-type")).contains("application/json");
+    assertThat(answer.headers().firstValue("rhizome-reason")).isPresent();
     JsonNode json = RestFixture.json(answer);
     assertThat(json.size()).isEqualTo(1);
     assertThat(json.path("error").asText()).contains(word);

@@ -15,6 +15,8 @@ import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.node.protocol.HopReport.Outcome;
+import io.rhizome.node.protocol.Reason;
+import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.request.serving.Forwarder;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -23,6 +25,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -76,6 +79,8 @@ class PeerStreamTest {
     }
   }
 
+  private boolean sendsReasons = true;
+
   private StreamCaller call(ServerServiceDefinition service) throws Exception {
     server =
         InProcessServerBuilder.forName("peer").directExecutor().addService(service).build().start();
@@ -97,7 +102,7 @@ class PeerStreamTest {
         new StreamHandler(
             (request, prompt, headers, call) -> {
               requests.add(request);
-              reply = new GrpcStreamReply(call, true, error -> trailers());
+              reply = new GrpcStreamReply(call, true, this::trailers);
               return new StreamHandle() {
                 @Override
                 public void request(int chunks) {
@@ -116,9 +121,12 @@ class PeerStreamTest {
             .build());
   }
 
-  private static Metadata trailers() {
+  private Metadata trailers(@Nullable ServingError error) {
     Metadata trailers = new Metadata();
     trailers.put(HopReport.KEY, REPORT.encode());
+    if (error != null && sendsReasons) {
+      trailers.put(Reasons.KEY, error.reasonHeader());
+    }
     return trailers;
   }
 
@@ -235,5 +243,27 @@ class PeerStreamTest {
     }
 
     assertThat(result.events).containsExactly("broken true");
+  }
+
+  @Test
+  void takesAPeersReasonsFromItsTrailerAndNotFromItsWords() throws Exception {
+    call();
+
+    reply()
+        .fail(
+            new ServingError(ErrorCode.UNAVAILABLE, "the engine aborted its answer")
+                .because(Set.of(Reason.ENGINE_SILENT)));
+
+    assertThat(result.errors.get(0).reasons()).containsExactly(Reason.ENGINE_SILENT);
+  }
+
+  @Test
+  void readsTheWordsOfAnOlderPeer() throws Exception {
+    sendsReasons = false;
+    call();
+
+    reply().fail(new ServingError(ErrorCode.UNAVAILABLE, "the engine aborted its answer"));
+
+    assertThat(result.errors.get(0).reasons()).containsExactly(Reason.ENGINE_BROKE);
   }
 }
