@@ -321,6 +321,7 @@ final class WorstBodyIT {
         "{\"model\":\"%s\",\"action\":\"start\",\"spec\":{\"duration\":\"1s\"}}".formatted(TENSORS);
     String plan = "{\"yaml\":\"kind: Tenant\\nname: a\\nspec: {}\"}";
     List<Body> named = WorstBodies.json("{\"name\":\"" + SPARE + "\"}", "/name", "/version");
+    List<Body> ofOllama = WorstBodies.json("{\"model\":\"a\"}", "/model", "/source");
     List<Body> located = WorstBodies.json("{\"url\":\"a\"}", "/url");
     List<Body> parameters = WorstBodies.json("{\"ready\":true}", "/parameters");
     return List.of(
@@ -333,6 +334,16 @@ final class WorstBodyIT {
             SMALL,
             "",
             named),
+        new Route(
+            "POST /admin/v1/nodes/{node}/remove",
+            own + "/remove",
+            Needs.OPERATOR,
+            SMALL,
+            "",
+            named),
+        client("POST /api/pull", SPARE, SMALL, "", ofOllama),
+        client("POST /api/copy", SPARE, SMALL, "", ofOllama),
+        client("DELETE /api/delete", SPARE, SMALL, "", ofOllama),
         new Route(
             "POST /admin/v1/nodes/{node}/pause",
             own + "/pause",

@@ -24,7 +24,7 @@ public final class RateCap {
   }
 
   /** Nanoseconds until something may be sent; 0 for now. */
-  synchronized long waitNanos(long nowNanos) {
+  public synchronized long waitNanos(long nowNanos) {
     if (bytesPerSecond == 0) {
       return 0;
     }
@@ -35,11 +35,11 @@ public final class RateCap {
   }
 
   /** The size above which one request would make the rate uneven. */
-  long burstBytes() {
+  public long burstBytes() {
     return bytesPerSecond == 0 ? Long.MAX_VALUE : (long) (bytesPerSecond * BURST_SECONDS);
   }
 
-  synchronized void spend(long bytes) {
+  public synchronized void spend(long bytes) {
     tokens -= bytes;
   }
 }

@@ -34,6 +34,7 @@ import io.rhizome.node.features.engines.EngineStatus;
 import io.rhizome.node.features.engines.EnginesFeature;
 import io.rhizome.node.features.entries.EntriesFeature;
 import io.rhizome.node.features.frigate.FrigateFeature;
+import io.rhizome.node.features.ollama.OllamaFeature;
 import io.rhizome.node.features.overview.NodeStatus;
 import io.rhizome.node.features.overview.OverviewFeature;
 import io.rhizome.node.features.pairing.PairingFeature;
@@ -186,7 +187,8 @@ public final class Node implements AutoCloseable {
     OverviewFeature overview = add(new OverviewFeature(node, sites, events));
     cluster.certificates.watchClock(overview::problems);
     add(new DriftFeature(node, overview.reports()));
-    add(new AdminFeature(node, placement, overview));
+    OllamaFeature ollama = add(new OllamaFeature(node, requests.engines, placement));
+    add(new AdminFeature(node, placement, overview, ollama.models()));
     add(new ConsoleFeature(node, () -> httpEndpoint().port()));
 
     add(new TrustFeature(node, requests.local.source(), cluster.certificates));

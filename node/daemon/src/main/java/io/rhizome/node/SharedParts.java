@@ -34,6 +34,7 @@ import io.rhizome.node.features.drift.DriftContext;
 import io.rhizome.node.features.engines.EnginesContext;
 import io.rhizome.node.features.entries.EntriesContext;
 import io.rhizome.node.features.frigate.FrigateContext;
+import io.rhizome.node.features.ollama.OllamaContext;
 import io.rhizome.node.features.overview.OverviewContext;
 import io.rhizome.node.features.pairing.PairingContext;
 import io.rhizome.node.features.pipelines.PipelinesContext;
@@ -116,6 +117,7 @@ record SharedParts(
         EnginesContext,
         EntriesContext,
         FrigateContext,
+        OllamaContext,
         OverviewContext,
         PairingContext,
         PipelinesContext,

@@ -13,6 +13,7 @@ import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.manifest.OnnxFile;
 import io.rhizome.store.FileTrees;
 import io.rhizome.text.ConfigException;
+import io.rhizome.v1.LoadModelRequest;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.URI;
@@ -35,6 +36,7 @@ import picocli.CommandLine.Spec;
     name = "pull",
     description = {
       "Download a model from Hugging Face or a web server, sign it and push it to a node.",
+      "A name such as llama3.2:3b goes into the node's Ollama, from a peer or else from its registry.",
       "Uses HF_TOKEN or the token of hf auth login, HF_ENDPOINT, HTTPS_PROXY and NO_PROXY."
     })
 final class ModelPullCommand implements Callable<Integer> {
@@ -46,7 +48,8 @@ final class ModelPullCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "SOURCE",
-      description = "hf://OWNER/NAME, hf://OWNER/NAME@REVISION, or the https:// address of a file.")
+      description =
+          "hf://OWNER/NAME, hf://OWNER/NAME@REVISION, the https:// address of a file, or Ollama's name of a model.")
   String source = "";
 
   @Option(names = "--name", description = "The model's name (default: that of the source).")
@@ -82,6 +85,9 @@ final class ModelPullCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
+    if (!source.contains("://")) {
+      return pullIntoOllama();
+    }
     HubClient hub =
         HubClient.of(System.getenv(), Authorities.readCa("--source-ca", sourceCa), err()::println);
     Path folder;
@@ -106,6 +112,19 @@ final class ModelPullCommand implements Callable<Integer> {
       FileTrees.delete(folder);
     }
     return status;
+  }
+
+  private int pullIntoOllama() throws Exception {
+    for (String option :
+        List.of("--name", "--file", "--sha256", "--input", "--output", "--param")) {
+      if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
+        throw new ConfigException(
+            "'%s' is taken for a model of Ollama, which needs no %s; for a model on Hugging Face, write hf://OWNER/NAME"
+                .formatted(source, option));
+      }
+    }
+    LoadModelRequest request = LoadModelRequest.newBuilder().setName(source).setPull(true).build();
+    return new ModelLoad(spec, request, false).runOn(publisher.target);
   }
 
   /** Downloads the model file, its other parts or external weights, and its task files. */

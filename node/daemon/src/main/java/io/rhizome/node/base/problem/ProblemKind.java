@@ -23,6 +23,10 @@ public enum ProblemKind {
   VERSION_CONFLICT(
       Severity.WARNING,
       "two different models have the same name and version, or engines have different weights under one name"),
+  OLLAMA_UNREADABLE(
+      Severity.WARNING,
+      "a peer asked for a model of the node's Ollama, whose [files](ollama.md#ollama-under-its-own-account) the node cannot read"),
+  OLLAMA_COPY(Severity.WARNING, "the node failed to copy a model into its Ollama for a Placement"),
   STORE_FULL(Severity.WARNING, "the node's store of models has no room"),
   PLACEMENT_RULE(
       Severity.WARNING, "the node lacks the rule that a Placement names, or the rule fails"),

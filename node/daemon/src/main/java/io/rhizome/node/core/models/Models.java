@@ -8,6 +8,7 @@ import io.rhizome.node.core.models.download.ModelDownloads;
 import io.rhizome.node.core.models.download.ModelFetcher;
 import io.rhizome.node.core.models.download.ModelPorts;
 import io.rhizome.node.core.models.download.RunningFetches;
+import io.rhizome.node.core.models.download.SharedTransfers;
 import io.rhizome.node.core.models.download.TransferCounters;
 import io.rhizome.node.core.models.download.TransferPeers;
 import io.rhizome.node.core.models.download.TransferRules;
@@ -584,6 +585,18 @@ public final class Models implements ReadyModels, AutoCloseable {
   /** The counters of model bytes exchanged with peers. */
   public TransferCounters transfers() {
     return transfers;
+  }
+
+  /** The limits and counters of transfers, for the models of engines. */
+  public SharedTransfers sharedTransfers() {
+    return fetcher.shared();
+  }
+
+  /**
+   * Shows the transfer of an engine's model as a {@link #runningLoad}, until the step is closed.
+   */
+  public LoadTracker.Step trackLoad(String model, Consumer<LoadProgress> listener) {
+    return tracker.begin(model, listener);
   }
 
   /** The fetch or load that is under way. */

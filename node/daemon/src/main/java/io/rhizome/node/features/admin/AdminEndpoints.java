@@ -17,6 +17,7 @@ import io.rhizome.v1.GetOverviewRequest;
 import io.rhizome.v1.LoadModelRequest;
 import io.rhizome.v1.NodeQuery;
 import io.rhizome.v1.PauseNodeRequest;
+import io.rhizome.v1.RemoveModelRequest;
 import io.rhizome.v1.UnloadModelRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -51,6 +52,7 @@ public final class AdminEndpoints {
 
     routes.adminPost("nodes/{node}/load", routes.admin().open(this::load));
     routes.adminPost("nodes/{node}/unload", routes.admin().open(this::unload));
+    routes.adminPost("nodes/{node}/remove", routes.admin().open(this::remove));
     routes.adminPost("nodes/{node}/pause", routes.admin().open(this::pause));
   }
 
@@ -91,12 +93,13 @@ public final class AdminEndpoints {
   }
 
   private CompletableFuture<JsonNode> load(ServiceRequestContext ctx, JsonNode body) {
-    RequestFields fields = new RequestFields(body, "name", "version", "device");
+    RequestFields fields = new RequestFields(body, "name", "version", "device", "pull");
     LoadModelRequest request =
         LoadModelRequest.newBuilder()
             .setName(fields.requiredText("name"))
             .setVersion(fields.whole("version"))
             .setDevice(fields.text("device"))
+            .setPull(fields.flag("pull"))
             .build();
     return routes.call(
         withProof(ctx, AdminServiceGrpc.getLoadModelMethod(), request)::loadModel, request);
@@ -111,6 +114,17 @@ public final class AdminEndpoints {
             .build();
     return routes.call(
         withProof(ctx, AdminServiceGrpc.getUnloadModelMethod(), request)::unloadModel, request);
+  }
+
+  private CompletableFuture<JsonNode> remove(ServiceRequestContext ctx, JsonNode body) {
+    RequestFields fields = new RequestFields(body, "name", "version");
+    RemoveModelRequest request =
+        RemoveModelRequest.newBuilder()
+            .setName(fields.requiredText("name"))
+            .setVersion(fields.whole("version"))
+            .build();
+    return routes.call(
+        withProof(ctx, AdminServiceGrpc.getRemoveModelMethod(), request)::removeModel, request);
   }
 
   private CompletableFuture<JsonNode> pause(ServiceRequestContext ctx, JsonNode body) {

@@ -4,6 +4,7 @@ package io.rhizome.node.features.admin;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.ollama.OllamaModels;
 import io.rhizome.node.features.overview.OverviewFeature;
 import io.rhizome.node.features.placement.PlacementFeature;
 import io.rhizome.node.request.api.NamedModels;
@@ -18,7 +19,11 @@ public final class AdminFeature implements Feature {
   private final AdminContext node;
   private final AdminService service;
 
-  public AdminFeature(AdminContext node, PlacementFeature placement, OverviewFeature overview) {
+  public AdminFeature(
+      AdminContext node,
+      PlacementFeature placement,
+      OverviewFeature overview,
+      OllamaModels ollama) {
     this.node = node;
     String region = node.advertisement().labels().getOrDefault("region", "");
     service =
@@ -26,6 +31,7 @@ public final class AdminFeature implements Feature {
             node.proofs(),
             node.models(),
             new NamedModels(node.models(), node.names(), node.serving().missing()),
+            ollama,
             node.membership(),
             node.members(),
             node.status(),

@@ -10,12 +10,14 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.core.models.support.LoadProgress;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.features.ollama.OllamaModels;
 import io.rhizome.node.features.overview.MeshOverview;
 import io.rhizome.node.features.overview.NodePage;
 import io.rhizome.node.features.placement.PushWarnings;
@@ -87,6 +89,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final OperatorProofs proofs;
   private final Models models;
   private final NamedModels named;
+  private final OllamaModels ollama;
   private final Supplier<MembershipView> membership;
   private final KnownMembers members;
   private final Supplier<StatusResponse> status;
@@ -102,6 +105,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       OperatorProofs proofs,
       Models models,
       NamedModels named,
+      OllamaModels ollama,
       Supplier<MembershipView> membership,
       KnownMembers members,
       Supplier<StatusResponse> status,
@@ -116,6 +120,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     this.proofs = proofs;
     this.models = models;
     this.named = named;
+    this.ollama = ollama;
     this.membership = membership;
     this.members = members;
     this.status = status;
@@ -247,16 +252,36 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     }
     LoadReport report = new LoadReport((ServerCallStreamObserver<LoadModelProgress>) observer);
     ModelResponses.onCompletion(
-        named.load(request.getName(), request.getVersion(), device, report::onProgress),
-        loaded -> report.end(null),
-        report::end);
+        load(request, device, report::onProgress), loaded -> report.end(null), report::end);
+  }
+
+  private CompletableFuture<?> load(
+      LoadModelRequest request, @Nullable DeviceChoice device, Consumer<LoadProgress> progress) {
+    String name = request.getName();
+    if (!request.getPull() && !isOfOllama(name, request.getVersion())) {
+      return named.load(name, request.getVersion(), device, progress);
+    }
+    if (device != null) {
+      return CompletableFuture.failedFuture(
+          new ModelException(
+              ModelException.Code.INVALID,
+              "Ollama chooses the device of its models; leave out --device "
+                  + request.getDevice()));
+    }
+    return request.getPull() ? ollama.pull(name, false, progress) : ollama.load(name, progress);
+  }
+
+  private boolean isOfOllama(String name, long version) {
+    return version <= EngineResidency.VERSION && ollama.has(name);
   }
 
   @Override
   public void unloadModel(
       UnloadModelRequest request, StreamObserver<UnloadModelResponse> observer) {
     ModelResponses.answer(
-        named.unload(request.getName(), request.getVersion()),
+        isOfOllama(request.getName(), request.getVersion())
+            ? ollama.unload(request.getName())
+            : named.unload(request.getName(), request.getVersion()),
         count -> UnloadModelResponse.newBuilder().setUnloaded(count).build(),
         observer);
   }
@@ -265,7 +290,9 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   public void removeModel(
       RemoveModelRequest request, StreamObserver<RemoveModelResponse> observer) {
     ModelResponses.answer(
-        named.remove(request.getName(), request.getVersion()),
+        isOfOllama(request.getName(), request.getVersion())
+            ? ollama.remove(request.getName())
+            : named.remove(request.getName(), request.getVersion()),
         count -> RemoveModelResponse.newBuilder().setRemoved(count).build(),
         observer);
   }

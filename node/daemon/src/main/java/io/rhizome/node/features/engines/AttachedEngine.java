@@ -207,6 +207,11 @@ final class AttachedEngine {
                 : known.listed());
   }
 
+  /** Makes a probe due at the next tick. */
+  synchronized void probeSoon() {
+    health.probeSoon(clock.getAsLong());
+  }
+
   /** Probes the engine now. Blocks for a few seconds at most. */
   void probe() {
     applyReport(inspector.inspect(false).join());

@@ -120,6 +120,13 @@ final class EngineAdvertiser {
         : held;
   }
 
+  /** Returns whether an engine is on this machine, and not a tunnel's end to another site. */
+  boolean isLocal(AttachedEngine engine) {
+    String site = engine.settings.site();
+    return hosts.isOnThisMachine(engine.settings.address())
+        && (site.isEmpty() || site.equals(ownSite(membership.get())));
+  }
+
   private static String ownSite(MembershipView members) {
     Member self = members.members().get(members.self());
     return self == null ? "" : self.state().labels().getOrDefault("site", "");

@@ -108,7 +108,8 @@ final class EngineHttp implements AutoCloseable {
     return reader.page();
   }
 
-  private void exchange(
+  /** Sends a request whose response a receiver reads on the given loop. */
+  void exchange(
       EventLoop loop,
       EngineAddress engine,
       String key,

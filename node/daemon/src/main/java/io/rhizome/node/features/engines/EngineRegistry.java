@@ -15,6 +15,7 @@ import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.core.engines.UnloadRequest;
 import io.rhizome.node.core.models.AbsentHolders;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.executor.devices.Gpu;
@@ -63,6 +64,7 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
 
   private volatile boolean usedBefore;
   private volatile Runnable onUse = () -> {};
+  private volatile Consumer<String> onUnloaded = model -> {};
 
   /**
    * The dependencies on the rest of the node.
@@ -199,6 +201,21 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     return store.engines().stream().map(statuses::status).toList();
   }
 
+  /** The attached Ollamas, for the management of their models. */
+  public List<AttachedOllama> ollamas() {
+    return store.engines().stream()
+        .filter(engine -> engine.known().report().kind() == EngineKind.OLLAMA)
+        .map(
+            engine ->
+                new AttachedOllama(engine, http, advertiser.isLocal(engine), () -> tick(engine)))
+        .toList();
+  }
+
+  /** Sets the callback that gets the name of each model that a client has stopped here. */
+  public void onUnloaded(Consumer<String> callback) {
+    onUnloaded = callback;
+  }
+
   List<String> urls() {
     return store.engines().stream().map(engine -> engine.settings.address().toString()).toList();
   }
@@ -260,9 +277,7 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     usedBefore = used;
     used = false;
     started.tick();
-    for (AttachedEngine engine : store.watched()) {
-      engine.tick(advertiser::advertise, model -> offers.isServedBesides(engine, model));
-    }
+    store.watched().forEach(this::tick);
     boolean before = yielding;
     // Work for which one GPU is enough leaves the others free.
     int busyPercent = ports.gpus().get().stream().mapToInt(Gpu::busyPercent).min().orElse(0);
@@ -272,6 +287,10 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     if (yielding != before || advertiser.isStale()) {
       advertiser.advertise();
     }
+  }
+
+  private void tick(AttachedEngine engine) {
+    engine.tick(advertiser::advertise, model -> offers.isServedBesides(engine, model));
   }
 
   @Override
@@ -313,7 +332,11 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
   @Override
   public StreamHandle call(
       String model, EngineRequest request, Requester requester, EngineListener reply) {
-    return router.call(model, request, requester, reply);
+    EngineListener watched =
+        UnloadRequest.matches(request)
+            ? new UnloadWatch(reply, () -> onUnloaded.accept(model))
+            : reply;
+    return router.call(model, request, requester, watched);
   }
 
   @Override

@@ -127,6 +127,9 @@ final class OllamaInspector {
     ListedModels models = new ListedModels();
     for (JsonNode entry : list) {
       String name = entry.path("id").asText();
+      if (AttachedOllama.isArriving(name)) {
+        continue;
+      }
       JsonNode run = running.get(name);
       List<String> able = capabilities.getOrDefault(entry, List.of());
       models.add(

@@ -100,6 +100,15 @@ public final class LivePlacementPolicy implements PlacementPolicy, Failover {
     return !enforced.all().isEmpty();
   }
 
+  /** Returns the rule of the enforced documents that name a model without a wildcard. */
+  Optional<PlacementRule> ruleThatNames(String model) {
+    PlacementDocuments documents = enforced;
+    return documents.applyingTo(model).stream()
+            .anyMatch(document -> !document.protects() && !document.spec().model().contains("*"))
+        ? documents.rule(model)
+        : Optional.empty();
+  }
+
   boolean isCached(String model) {
     return enforced.isCached(model);
   }

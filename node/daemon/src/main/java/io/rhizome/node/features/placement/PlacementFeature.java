@@ -12,6 +12,7 @@ import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.placement.Obstacle;
+import io.rhizome.scheduler.placement.PlacementRule;
 import io.rhizome.scheduler.placement.PlacementRule.RolloutVersions;
 import io.rhizome.store.Manifest;
 import java.io.IOException;
@@ -114,6 +115,11 @@ public final class PlacementFeature implements Feature {
 
   public PushWarnings pushWarnings() {
     return pushWarnings;
+  }
+
+  /** Returns the rule of the enforced Placements that name a model without a wildcard. */
+  public Optional<PlacementRule> ruleThatNames(String model) {
+    return rules.ruleThatNames(model);
   }
 
   @Override

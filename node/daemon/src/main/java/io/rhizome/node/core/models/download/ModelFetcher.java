@@ -86,6 +86,11 @@ public final class ModelFetcher implements AutoCloseable {
     this.transfers = transfers;
   }
 
+  /** The limits and counters that other transfers share with this fetcher. */
+  public SharedTransfers shared() {
+    return new SharedTransfers(peers, cap, transfers);
+  }
+
   /** The versions of a model that usable peers advertise; counter 0 stands for any. */
   public NavigableSet<ModelVersion> advertised(String name, long counter) {
     NavigableSet<ModelVersion> versions = new TreeSet<>();

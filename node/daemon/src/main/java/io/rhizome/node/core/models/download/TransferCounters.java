@@ -9,7 +9,7 @@ public final class TransferCounters {
   private final LongAdder served = new LongAdder();
 
   /** Counts bytes received from a peer. */
-  void addFetched(long bytes) {
+  public void addFetched(long bytes) {
     fetched.add(bytes);
   }
 

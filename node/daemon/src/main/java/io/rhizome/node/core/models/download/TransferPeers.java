@@ -47,24 +47,32 @@ public final class TransferPeers {
 
   /** The usable peers that advertise a manifest: this site's first, then by price and distance. */
   List<NodeId> holders(Digest manifest) {
-    String here = siteOf(self());
     return usable().stream()
         .filter(peer -> advertises(peer, manifest))
-        .sorted(
-            Comparator.comparing((Member peer) -> !site(peer).equals(here))
-                .thenComparingDouble(peer -> price(here, peer, 1))
-                .thenComparingLong(TransferPeers::distance))
+        .sorted(nearestFirst())
         .map(Member::id)
         .toList();
   }
 
+  /** Orders peers as sources: this site's first, then by price and distance. */
+  public Comparator<Member> nearestFirst() {
+    String here = siteOf(self());
+    return Comparator.comparing((Member peer) -> !site(peer).equals(here))
+        .thenComparingDouble(peer -> price(here, peer, 1))
+        .thenComparingLong(TransferPeers::distance);
+  }
+
+  /** Returns whether the cap of the link to a peer allows so many bytes. */
+  public boolean isWithinCap(Member peer, long bytes) {
+    return price(siteOf(self()), peer, bytes) < Double.MAX_VALUE;
+  }
+
   /** Returns a manifest, unless each of its holders is behind a link whose cap is too small. */
   public SignedManifest requireHolderWithinCap(SignedManifest manifest) throws ModelException {
-    String here = siteOf(self());
     long bytes = manifest.manifest().files().stream().mapToLong(Manifest.File::bytes).sum();
     if (usable().stream()
         .filter(peer -> advertises(peer, manifest.id()))
-        .noneMatch(peer -> price(here, peer, bytes) < Double.MAX_VALUE)) {
+        .noneMatch(peer -> isWithinCap(peer, bytes))) {
       throw new ModelException(
           ModelException.Code.FORBIDDEN,
           "no holder of %s is behind a link whose cap allows %d bytes".formatted(manifest, bytes));

@@ -56,7 +56,12 @@ public final class LoadTracker {
 
   /** Begins a step that passes its progress on to a listener. */
   public Step begin(SignedManifest manifest, Consumer<LoadProgress> listener) {
-    Step step = new Step(manifest.manifest().name(), listener);
+    return begin(manifest.manifest().name(), listener);
+  }
+
+  /** The same for a model that has no manifest in the store. */
+  public Step begin(String model, Consumer<LoadProgress> listener) {
+    Step step = new Step(model, listener);
     steps.addFirst(step);
     return step;
   }

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiFunction;
 
 /** Authorization, input and error handling for the routes below {@code /admin/v1}. */
 public final class AdminCalls {
@@ -76,6 +77,23 @@ public final class AdminCalls {
   /** Serves callers that have a permission, or an operator's proof for the method and path. */
   public HttpService guarded(Permission permission, Handler handler) {
     return guard.of(permission, serve(handler, new Memory(inFlight, PARSED_BYTES_PER_BYTE)));
+  }
+
+  /** Like {@link #guarded}, for a call with a JSON body whose handler makes the whole response. */
+  public HttpService responding(
+      Permission permission, BiFunction<ServiceRequestContext, JsonNode, HttpResponse> handler) {
+    Memory memory = new Memory(inFlight, PARSED_BYTES_PER_BYTE);
+    return guard.of(
+        permission,
+        (ctx, request) ->
+            HttpResponse.of(
+                BodyReader.read(ctx, request, memory.budget(), BODY)
+                    .thenCompose(
+                        body ->
+                            parse(body, memory)
+                                .thenApply(input -> handler.apply(ctx, input))
+                                .whenComplete((response, failure) -> body.release()))
+                    .exceptionally(this::respond)));
   }
 
   /** Serves any caller. The handler must not keep the parsed body after it returns. */

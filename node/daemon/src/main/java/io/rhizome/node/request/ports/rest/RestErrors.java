@@ -143,7 +143,7 @@ public final class RestErrors implements ServerErrorHandler {
     if (status.equals(HttpStatus.NOT_FOUND)
         && headers != null
         && headers.path().startsWith("/api/")) {
-      return call + "no such path; pull, create, copy and remove models on the engine's machine";
+      return call + "no such path; create and publish models on the engine's machine";
     }
     if (status.equals(HttpStatus.NOT_FOUND)) {
       return call

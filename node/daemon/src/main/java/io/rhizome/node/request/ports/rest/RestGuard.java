@@ -19,14 +19,22 @@ import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.text.InputException;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Authorizes HTTP requests before their bodies are read. */
 public final class RestGuard {
   /** The alternative to the {@code authorization} header. */
   static final AsciiString API_KEY = AsciiString.cached("x-api-key");
+
+  private static final List<AsciiString> PROXY_HEADERS =
+      Stream.of(
+              "forwarded", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip")
+          .map(AsciiString::cached)
+          .toList();
 
   private static final AttributeKey<Caller> CALLER =
       AttributeKey.valueOf(RestGuard.class, "CALLER");
@@ -92,6 +100,23 @@ public final class RestGuard {
   /** Returns the credentials of an authorized request. */
   public static ClientCredentials credentials(ServiceRequestContext ctx) {
     return Objects.requireNonNull(ctx.attr(CREDENTIALS), "a guard comes first");
+  }
+
+  /** Returns whether an authorized request is that of a program on this machine, without a key. */
+  public static boolean isOnThisMachine(ServiceRequestContext ctx) {
+    return caller(ctx).role() == null
+        && PortAuthenticator.isLoopback(ctx.remoteAddress())
+        && !isProxied(ctx.request().headers());
+  }
+
+  /** Returns whether a reverse proxy says that it has passed a request on. */
+  static boolean isProxied(RequestHeaders headers) {
+    for (AsciiString name : PROXY_HEADERS) {
+      if (headers.contains(name)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns the caller of an authorized request. */

@@ -7,8 +7,7 @@ import java.util.regex.Pattern;
 /** Says where to go instead, for the paths of OpenAI's and Ollama's APIs that nodes do not have. */
 final class Signposts {
   static final Pattern BATCHES = Pattern.compile("/v1/(files|batches|uploads)([/?].*)?");
-  private static final Pattern MANAGEMENT =
-      Pattern.compile("/api/(pull|push|create|copy|delete|blobs)([/?].*)?");
+  private static final Pattern MANAGEMENT = Pattern.compile("/api/(push|create|blobs)([/?].*)?");
 
   private static final Pattern WITHOUT_V1 =
       Pattern.compile("/(models|responses|embeddings|completions|files|batches)([/?].*)?");
@@ -26,7 +25,7 @@ final class Signposts {
     }
     if (MANAGEMENT.matcher(path).matches()) {
       return Optional.of(
-          "nodes do not manage the models of engines: run this on the engine's machine, which `rhizome model where MODEL` leads to; `ollama list` has the models that are here");
+          "nodes neither create nor publish models: run this on the engine's machine, which `rhizome model where MODEL` leads to; `ollama list` has the models that are here");
     }
     if (path.startsWith(OLLAMA_BELOW_V1)) {
       return Optional.of("Ollama's clients take the node's address without /v1");

@@ -208,8 +208,8 @@ class EngineEndpointTest {
               "/v1/files/f/content",
               "/v1/batches?limit=1",
               "/v1/batches/b/cancel",
-              "/api/pull",
-              "/api/delete")) {
+              "/api/push",
+              "/api/create")) {
         HttpResponse<byte[]> answer =
             node.begin(node.to(path).method(method, BodyPublishers.noBody()).build())
                 .get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);

@@ -47,6 +47,7 @@ import io.rhizome.node.features.console.WaitingSignIns;
 import io.rhizome.node.features.diagnosis.ProblemService;
 import io.rhizome.node.features.drift.DriftEndpoints;
 import io.rhizome.node.features.engines.EngineEndpoints;
+import io.rhizome.node.features.ollama.OllamaEndpoints;
 import io.rhizome.node.features.overview.ReportEndpoints;
 import io.rhizome.node.features.pairing.PairingEndpoints;
 import io.rhizome.node.features.pipelines.PipelineEndpoints;
@@ -253,6 +254,13 @@ final class RestFixture implements AutoCloseable {
                           .add(),
                   routes -> new AdminEndpoints(routes).add(),
                   routes -> new EngineEndpoints(routes).add(),
+                  routes ->
+                      new OllamaEndpoints(
+                              routes,
+                              () -> {
+                                throw new AssertionError("there is no Ollama");
+                              })
+                          .add(),
                   routes -> DriftEndpoints.add(routes, new DriftServiceGrpc.AsyncService() {}),
                   new ConsoleEndpoints(
                           new WaitingSignIns(() -> new ClockReading(0, 0)),

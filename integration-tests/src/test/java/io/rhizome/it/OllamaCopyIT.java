@@ -1,0 +1,309 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/**
+ * Models travel between two real Ollamas, each beside its own node. {@code RHIZOME_REAL_ENGINES}
+ * names a directory that {@code .ci/install-engines} filled. Without it the tests are skipped, and
+ * say so. No test pulls a name that a peer lacks, so Ollama calls no registry.
+ */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class OllamaCopyIT {
+  private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final String MODEL = "smol:135m";
+
+  /** The same weights with another system prompt. */
+  private static final String VARIANT = "pirate:135m";
+
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private final List<Process> ollamas = new ArrayList<>();
+  private final List<String> urls = new ArrayList<>();
+  private LocalMesh mesh;
+  private Path installed;
+
+  @BeforeAll
+  void start() throws IOException, InterruptedException {
+    installed = Path.of(System.getenv().getOrDefault("RHIZOME_REAL_ENGINES", "")).toAbsolutePath();
+    if (!Files.exists(installed.resolve("smol-q8.gguf"))) {
+      String why = "it needs RHIZOME_REAL_ENGINES from .ci/install-engines";
+      System.out.println("SKIPPED OllamaCopyIT: " + why);
+      Assumptions.abort(why);
+    }
+    mesh = LocalMesh.create(Checkout.find(), 2);
+    mesh.useQuickJit();
+    Path all = installed.resolve("models");
+    try (Stream<Path> files = Files.walk(all)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        Path copy = models(1).resolve(all.relativize(file));
+        Files.createDirectories(copy.getParent());
+        Files.copy(file, copy);
+      }
+    }
+    startOllama(1);
+    startOllama(2);
+    mesh.node(1).start("--set", "engines=" + ollama(1));
+    // The limit leaves time to cut a copy.
+    mesh.node(2).start("--set", "engines=" + ollama(2), "--set", "transfer.maxRate=30000000");
+    mesh.awaitReady();
+    await(() -> digest(node(2), MODEL).isPresent());
+    ObjectNode variant = JSON.createObjectNode().put("model", VARIANT).put("from", MODEL);
+    assertThat(
+            send("POST", ollama(1) + "/api/create", variant.put("system", "Arr.").toString())
+                .body())
+        .contains("success");
+    await(() -> digest(node(2), VARIANT).isPresent());
+    await(() -> mesh.operate(2, "engine", "ls").out().contains("Ollama"));
+  }
+
+  private void startOllama(int i) throws IOException {
+    urls.add("http://127.0.0.1:" + PortPlan.freeTcpPort());
+    ProcessBuilder builder =
+        new ProcessBuilder(program(), "serve")
+            .redirectErrorStream(true)
+            .redirectOutput(mesh.directory().resolve("ollama-" + i + ".log").toFile());
+    builder
+        .environment()
+        .putAll(
+            Map.of(
+                "HOME", mesh.directory().resolve("home-" + i).toString(),
+                "OLLAMA_HOST", ollama(i),
+                "OLLAMA_MODELS", models(i).toString(),
+                "OLLAMA_NO_CLOUD", "1",
+                "OLLAMA_CONTEXT_LENGTH", "256"));
+    ollamas.add(builder.start());
+  }
+
+  @AfterAll
+  void stop() {
+    for (Process ollama : ollamas) {
+      List<ProcessHandle> runners = ollama.descendants().toList();
+      ollama.destroyForcibly().onExit().join();
+      runners.forEach(ProcessHandle::destroyForcibly);
+    }
+    if (mesh != null) {
+      mesh.close();
+    }
+  }
+
+  @Test
+  @Order(1)
+  void aCopyThatWasCutContinuesAndKeepsTheDigest() throws Exception {
+    HttpRequest pull = request("POST", node(2) + "/api/pull", named(MODEL)).build();
+    try (Stream<String> lines = http.send(pull, BodyHandlers.ofLines()).body()) {
+      assertThat(
+              lines
+                  .map(OllamaCopyIT::json)
+                  .anyMatch(line -> line.path("completed").asLong() > 50_000_000))
+          .isTrue();
+    }
+    await(() -> !get(node(2) + "/admin/v1/mesh").toString().contains("FETCHING"));
+    assertThat(digest(ollama(2), MODEL)).isEmpty();
+
+    List<JsonNode> steps = load(MODEL);
+
+    long total = steps.get(0).path("bytes_total").asLong();
+    assertThat(fetched(steps)).isPositive().isLessThan(total - 40_000_000);
+    assertThat(digest(ollama(2), MODEL)).isPresent().isEqualTo(digest(ollama(1), MODEL));
+    assertThat(names(ollama(2) + "/api/tags")).containsExactly(MODEL);
+    assertThat(names(ollama(2) + "/api/ps")).containsExactly(MODEL);
+    assertThat(bytesIn(models(2))).isLessThan(total + 10_000);
+    assertThat(bytesIn(mesh.node(2).directory().resolve("models"))).isLessThan(total / 10);
+  }
+
+  @Test
+  @Order(2)
+  void ollamaStopUnloadsAllCopies() throws Exception {
+    mesh.operate(1, "model", "load", MODEL);
+    assertThat(names(ollama(1) + "/api/ps")).containsExactly(MODEL);
+    runOllama("stop", MODEL).orThrow();
+    await(() -> names(ollama(1) + "/api/ps").isEmpty() && names(ollama(2) + "/api/ps").isEmpty());
+  }
+
+  @Test
+  @Order(3)
+  void ollamaPullsOnlyNewLayersFromAPeerAndCopiesAndRemovesOnItsOwnMachine() throws Exception {
+    long before = fetchedBytes();
+    runOllama("pull", VARIANT).orThrow();
+    assertThat(fetchedBytes() - before).isBetween(1L, 10_000L);
+    assertThat(digest(ollama(2), VARIANT)).isPresent().isEqualTo(digest(ollama(1), VARIANT));
+
+    runOllama("cp", VARIANT, "mine").orThrow();
+    runOllama("rm", VARIANT).orThrow();
+    assertThat(names(ollama(2) + "/api/tags")).containsExactlyInAnyOrder(MODEL, "mine:latest");
+    assertThat(names(ollama(1) + "/api/tags")).containsExactlyInAnyOrder(MODEL, VARIANT);
+    assertThat(runOllama("rm", VARIANT).err()).contains("is not in this machine's Ollama, but on");
+
+    HttpRequest proxied =
+        request("DELETE", node(2) + "/api/delete", named("mine"))
+            .header("X-Forwarded-For", "192.0.2.1")
+            .build();
+    assertThat(http.send(proxied, BodyHandlers.ofString()).statusCode()).isIn(401, 403);
+    mesh.operate(2, "model", "rm", "mine");
+    assertThat(names(ollama(2) + "/api/tags")).containsExactly(MODEL);
+  }
+
+  @Test
+  @Order(4)
+  void aRouteKeepsAModelAwayAndAPlacementBringsIt() throws Exception {
+    apply("kind: Route\nname: far\nspec: {models: pirate-135m, residencyZones: [moon]}\n");
+    assertThat(mesh.tryToOperate(2, "model", "load", VARIANT).err()).contains("a Route keeps");
+    assertThat(mesh.tryToOperate(2, "model", "pull", VARIANT).err()).contains("a Route keeps");
+    assertThat(digest(ollama(2), VARIANT)).isEmpty();
+
+    apply(
+"""
+kind: Route
+name: far
+spec: {models: other, residencyZones: [moon]}
+---
+kind: Placement
+name: both
+spec: {model: pirate-135m, replicas: {min: 2}}
+""");
+    await(() -> digest(ollama(2), VARIANT).equals(digest(ollama(1), VARIANT)));
+  }
+
+  private void apply(String yaml) throws IOException, InterruptedException {
+    Path file = Files.writeString(mesh.directory().resolve("policy.yaml"), yaml);
+    mesh.operate(2, "apply", "-f", file.toString());
+  }
+
+  private List<JsonNode> load(String model) throws IOException, InterruptedException {
+    return mesh.operate(2, "model", "load", model, "--json")
+        .out()
+        .lines()
+        .map(OllamaCopyIT::json)
+        .toList();
+  }
+
+  private static long fetched(List<JsonNode> steps) {
+    return steps.stream()
+        .mapToLong(step -> step.path("bytes_fetched").asLong())
+        .max()
+        .orElseThrow();
+  }
+
+  private long fetchedBytes() throws IOException, InterruptedException {
+    Matcher metric =
+        Pattern.compile("(?m)^rhizome_transfer_bytes_total\\{.*direction=\"in\".*} (\\S+)$")
+            .matcher(send("GET", node(2) + "/metrics", "").body());
+    assertThat(metric.find()).isTrue();
+    return (long) Double.parseDouble(metric.group(1));
+  }
+
+  /** Runs Ollama's own command against the second node. */
+  private Command runOllama(String... arguments) throws IOException, InterruptedException {
+    List<String> words =
+        new ArrayList<>(
+            List.of("env", "HOME=" + mesh.directory(), "OLLAMA_HOST=" + node(2), program()));
+    words.addAll(List.of(arguments));
+    return Command.run(mesh.directory(), LIMIT, words);
+  }
+
+  private static long bytesIn(Path directory) throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
+      return files.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum();
+    }
+  }
+
+  private Optional<String> digest(String url, String model)
+      throws IOException, InterruptedException {
+    return get(url + "/api/tags")
+        .path("models")
+        .valueStream()
+        .filter(tag -> tag.path("name").asText().equals(model))
+        .map(tag -> tag.path("digest").asText())
+        .findFirst();
+  }
+
+  private List<String> names(String url) throws IOException, InterruptedException {
+    return get(url).path("models").valueStream().map(tag -> tag.path("name").asText()).toList();
+  }
+
+  private JsonNode get(String url) throws IOException, InterruptedException {
+    return json(send("GET", url, "").body());
+  }
+
+  private HttpResponse<String> send(String method, String url, String body)
+      throws IOException, InterruptedException {
+    return http.send(request(method, url, body).build(), BodyHandlers.ofString());
+  }
+
+  private static HttpRequest.Builder request(String method, String url, String body) {
+    return HttpRequest.newBuilder(URI.create(url))
+        .timeout(LIMIT)
+        .method(method, BodyPublishers.ofString(body));
+  }
+
+  private static JsonNode json(String text) {
+    try {
+      return JSON.readTree(text);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void await(Callable<Boolean> condition) {
+    Awaitility.await()
+        .atMost(LIMIT)
+        .pollInterval(Duration.ofMillis(300))
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .until(condition);
+  }
+
+  private static String named(String model) {
+    return JSON.createObjectNode().put("model", model).toString();
+  }
+
+  private String program() {
+    return installed.resolve("ollama/bin/ollama").toString();
+  }
+
+  private Path models(int i) {
+    return mesh.directory().resolve("ollama-" + i);
+  }
+
+  private String ollama(int i) {
+    return urls.get(i - 1);
+  }
+
+  private String node(int i) {
+    return "http://127.0.0.1:" + mesh.node(i).httpPort();
+  }
+}

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.ollama;
+
+import com.google.protobuf.ByteString;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpResponseWriter;
+import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.models.support.LoadProgress;
+import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.features.engines.AttachedOllama;
+import io.rhizome.node.features.ollama.OllamaManifest.Layer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+
+/**
+ * Copies one model into this machine's Ollama. Ollama pulls it under a temporary name, and then
+ * gives it its own. Only a pull keeps the manifest's bytes, and so the model's ID. Blocks; one copy
+ * runs at a time.
+ */
+final class ModelCopy {
+  /** Smaller layers are uploaded, because Ollama's pull takes a second for each layer. */
+  private static final int MAX_UPLOAD_BYTES = 1 << 20;
+
+  /** The time in which Ollama hangs up if it wants only the head of a response. */
+  private static final long HANG_UP_MILLIS = 250;
+
+  /** The time in which Ollama reads a range, unless it hangs. */
+  private static final long READ_SECONDS = 120;
+
+  private final OllamaApi api;
+  private final OllamaManifest manifest;
+  private final LayerReader reader;
+  private final EventLoops loops;
+  private final Consumer<LoadProgress> listener;
+  private final PullProgress progress = new PullProgress();
+
+  ModelCopy(
+      OllamaApi api,
+      OllamaManifest manifest,
+      LayerReader reader,
+      EventLoops loops,
+      Consumer<LoadProgress> listener) {
+    this.api = api;
+    this.manifest = manifest;
+    this.reader = reader;
+    this.loops = loops;
+    this.listener = listener;
+  }
+
+  void run(OllamaName name) throws ModelException, InterruptedException {
+    for (Layer layer : manifest.layers()) {
+      if (OllamaApi.await(api.hasLayer(layer.digest())) || uploadIfSmall(layer)) {
+        progress.set(layer.digest(), layer.bytes(), layer.bytes());
+      }
+    }
+    report();
+    try (LoopbackRegistry registry = new LoopbackRegistry(manifest, loops)) {
+      pull(registry);
+      OllamaApi.await(api.copy(registry.modelName(), name.toString()));
+    }
+    // This includes what a copy left behind whose node crashed in its last moment.
+    for (String listed : OllamaApi.await(api.names())) {
+      if (AttachedOllama.isArriving(listed)) {
+        OllamaApi.await(api.delete(listed));
+      }
+    }
+  }
+
+  private boolean uploadIfSmall(Layer layer) throws ModelException, InterruptedException {
+    if (layer.bytes() > MAX_UPLOAD_BYTES) {
+      return false;
+    }
+    List<ByteString> ranges = new ArrayList<>();
+    reader.read(layer.digest(), 0, layer.bytes(), ranges::add);
+    OllamaApi.await(api.putLayer(layer.digest(), ByteString.copyFrom(ranges).toByteArray()));
+    return true;
+  }
+
+  private void pull(LoopbackRegistry registry) throws ModelException, InterruptedException {
+    CompletableFuture<AttachedOllama.Answer> pull =
+        api.pull(
+            registry.modelName(),
+            true,
+            line -> {
+              if (progress.read(line)) {
+                report();
+              }
+            });
+    var unused = pull.whenComplete((answer, failure) -> registry.endRequests());
+    try {
+      for (var part = registry.next(); part.isPresent(); part = registry.next()) {
+        send(part.get());
+      }
+      AttachedOllama.Answer answer = OllamaApi.await(pull);
+      if (!answer.isOk() && !registry.wasAsked()) {
+        throw new ModelException(
+            ModelException.Code.LOCAL_FAULT,
+            "Ollama does not reach its node at 127.0.0.1 (%s); if either runs in a container, give it the host's network"
+                .formatted(answer.error()));
+      }
+      OllamaApi.await(OllamaApi.requireOk(answer));
+    } finally {
+      // Ollama keeps the bytes that it has if the pull is cancelled.
+      pull.cancel(false);
+    }
+  }
+
+  private void send(LoopbackRegistry.Part part) throws ModelException, InterruptedException {
+    HttpResponseWriter body = part.body();
+    if (!part.ranged()) {
+      var unused = succeeds(body.whenComplete(), HANG_UP_MILLIS, TimeUnit.MILLISECONDS);
+    }
+    if (!body.isOpen()) {
+      return;
+    }
+    reader.read(
+        part.layer().digest(),
+        part.start(),
+        part.end(),
+        data ->
+            body.tryWrite(HttpData.wrap(data.toByteArray()))
+                && succeeds(body.whenConsumed(), READ_SECONDS, TimeUnit.SECONDS));
+    body.close();
+  }
+
+  private static boolean succeeds(CompletableFuture<?> step, long limit, TimeUnit unit)
+      throws InterruptedException {
+    try {
+      step.get(limit, unit);
+      return true;
+    } catch (ExecutionException | TimeoutException | CancellationException e) {
+      return false;
+    }
+  }
+
+  private void report() {
+    long total = manifest.totalBytes();
+    long done = Math.min(total, progress.doneBytes());
+    listener.accept(
+        new LoadProgress(
+            done < total ? LoadProgress.Stage.FETCHING : LoadProgress.Stage.VERIFYING,
+            done,
+            total,
+            reader.receivedBytes(),
+            done < total ? 1 : 0,
+            manifest.id(),
+            EngineResidency.VERSION));
+  }
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.ollama;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.rhizome.node.core.models.support.ModelException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class OllamaFilesTest {
+  private static final String DIGEST = "sha256:" + "ab".repeat(32);
+
+  private static OllamaManifest manifest(String digest, String size) throws ModelException {
+    return OllamaManifest.parse(
+        ByteString.copyFromUtf8(
+            "{\"layers\":[{\"digest\":\"%s\",\"size\":%s}]}".formatted(digest, size)));
+  }
+
+  @Test
+  void findsTheManifestOfEachFormOfName() throws ModelException {
+    Path models = Path.of("m");
+    assertThat(OllamaName.parse("llama3.2").manifestIn(models))
+        .isEqualTo(Path.of("m/manifests/registry.ollama.ai/library/llama3.2/latest"));
+    assertThat(OllamaName.parse("hf.co/owner/Name-GGUF:Q4_K_M").manifestIn(models))
+        .isEqualTo(Path.of("m/manifests/hf.co/owner/Name-GGUF/Q4_K_M"));
+    assertThat(OllamaName.parse("registry.ollama.ai/owner/a:1b")).hasToString("owner/a:1b");
+    assertThat(OllamaName.shorten("library/a:1b")).isEqualTo("a:1b");
+  }
+
+  @Test
+  void refusesNamesAndDigestsThatLeaveTheDirectory() {
+    for (String name : List.of("../a/b", "a/../b", "a:..", "/a", "a\\b", "a/b/c/d", "", "a b")) {
+      assertThatThrownBy(() -> OllamaName.parse(name)).hasMessageContaining("is not the name");
+    }
+    assertThatThrownBy(() -> manifest("../../id_ed25519", "1")).hasMessageContaining("digest");
+  }
+
+  @Test
+  void refusesMalformedManifests() {
+    for (String size : List.of("-1", "1.5", "\"1\"", "null", "1" + "0".repeat(30))) {
+      assertThatThrownBy(() -> manifest(DIGEST, size)).hasMessageContaining("has the size");
+    }
+    for (String text : List.of("", "[]", "{", "{\"layers\":[]}", "{\"layers\":[1]}")) {
+      assertThatThrownBy(() -> OllamaManifest.parse(ByteString.copyFromUtf8(text)))
+          .hasMessageStartingWith("Ollama's manifest is not valid");
+    }
+  }
+
+  @Test
+  void findsTheDirectoryInAModelfile() {
+    String modelfile = "# FROM a:1b\n\nFROM /srv/my models/blobs/%s\nTEMPLATE x\n";
+    assertThat(OllamaDirectory.of(modelfile.formatted(DIGEST.replace(':', '-'))))
+        .contains(new OllamaDirectory(Path.of("/srv/my models")));
+    assertThat(OllamaDirectory.of("FROM a:cloud\n")).isEmpty();
+  }
+
+  @Test
+  void grantsOnlyTheWayToTheModels() {
+    OllamaDirectory directory = new OllamaDirectory(Path.of("/usr/share/ollama/.ollama/models"));
+    assertThat(directory.grantCommand("ann", path -> !path.startsWith("/usr/share/ollama")))
+        .isEqualTo("sudo setfacl -m u:ann:x /usr/share/ollama /usr/share/ollama/.ollama");
+    assertThat(directory.grantCommand("ann", path -> true))
+        .isEqualTo("sudo setfacl -R -m u:ann:rX,d:u:ann:rX /usr/share/ollama/.ollama/models");
+  }
+}
