@@ -2,6 +2,9 @@
 package io.rhizome.node.cli.output;
 
 import java.io.Console;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 
 /** Tells whether a person reads the output, which may then show codes that no log may hold. */
 public final class Terminal {
@@ -15,6 +18,16 @@ public final class Terminal {
       return console != null && (Boolean) Console.class.getMethod("isTerminal").invoke(console);
     } catch (ReflectiveOperationException beforeJava22) {
       // Until then, there is a console only in a terminal.
+      return true;
+    }
+  }
+
+  /** Returns whether standard error goes to the terminal too. Only Linux tells if it does not. */
+  public static boolean showsErrors() {
+    try {
+      return isAttached()
+          && Files.isSameFile(Path.of("/proc/self/fd/1"), Path.of("/proc/self/fd/2"));
+    } catch (IOException otherSystem) {
       return true;
     }
   }

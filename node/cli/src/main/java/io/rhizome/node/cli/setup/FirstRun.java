@@ -12,6 +12,7 @@ import io.rhizome.node.features.engines.EngineStatus;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.RecoveryCode;
 import io.rhizome.node.keys.Roster;
+import io.rhizome.node.request.telemetry.LogFormat;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.FileTrees;
 import java.io.IOException;
@@ -120,6 +121,16 @@ public record FirstRun(UserMesh mesh, PrintWriter out) {
     variables.putIfAbsent("RHIZOME_HTTP_BIND", NodeYaml.PAIRED);
     variables.putIfAbsent("RHIZOME_ENGINE_SEARCH_PORTS", NodeYaml.ENGINE_PORTS);
     return ConfigReport.withoutFile(mesh.settings().resolveSibling(""), variables);
+  }
+
+  /** Keeps log lines away from the codes that a person reads, unless that person wants them. */
+  void divertLog() {
+    Path file = mesh.directory().resolve("node.log");
+    if (Terminal.showsErrors()
+        && System.getenv("RHIZOME_LOG") == null
+        && LogFormat.divertTo(file)) {
+      out.println("its log is in " + file);
+    }
   }
 
   /** Lets later commands find the started node, and prints the next steps. */

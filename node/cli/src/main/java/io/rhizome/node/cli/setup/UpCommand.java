@@ -181,6 +181,7 @@ public final class UpCommand implements Callable<Integer> {
   static int run(FirstRun first, SortedMap<String, String> flags) throws Exception {
     ConfigReport report = first.prepare(System.getenv(), flags);
     report.warnings().forEach(log::warn);
+    first.divertLog();
     Node node = Node.start(report.config());
     KeptFiles.keep(first.mesh().settings(), report.config());
     first.welcome(node, report.config());
