@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.recall;
 
+import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.engines.Weights;
 import io.rhizome.node.core.members.KnownMember;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -23,6 +25,9 @@ final class AbsenceProblems {
   private static final int MAX_OF_A_KIND = 64;
 
   private static final int MAX_NAMED_HOLDERS = 4;
+
+  private static final List<Weights.Source> DESKTOP_ENGINES =
+      List.of(Weights.Source.OLLAMA, Weights.Source.LM_STUDIO, Weights.Source.GGUF);
 
   private AbsenceProblems() {}
 
@@ -68,7 +73,7 @@ final class AbsenceProblems {
     SortedMap<String, SortedSet<String>> holders = new TreeMap<>();
     for (KnownMember node : absent) {
       node.models().stream()
-          .filter(held -> held.state().isServed())
+          .filter(held -> held.state().isServed() && !maySleep(node, held))
           .forEach(
               held ->
                   holders.computeIfAbsent(held.model(), name -> new TreeSet<>()).add(node.name()));
@@ -78,6 +83,17 @@ final class AbsenceProblems {
         .flatMap(node -> node.models().stream())
         .forEach(held -> holders.remove(held.model()));
     return holders;
+  }
+
+  /**
+   * True for the model of a desktop's engine on a node without a site. That is a computer at home,
+   * for which it is usual to sleep, so its own problem is enough.
+   */
+  private static boolean maySleep(KnownMember node, Residency held) {
+    return node.site().isEmpty()
+        && EngineResidency.weights(held)
+            .filter(weights -> DESKTOP_ENGINES.contains(weights.source()))
+            .isPresent();
   }
 
   private static Problem downModel(

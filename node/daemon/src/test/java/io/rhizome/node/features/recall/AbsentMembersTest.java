@@ -12,6 +12,10 @@ import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.SightingList;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.core.engines.EngineModel;
+import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.engines.ModelOrigin;
+import io.rhizome.node.core.engines.Weights;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.members.KnownMember;
@@ -218,6 +222,22 @@ class AbsentMembersTest {
   }
 
   @Test
+  void theModelsOfASleepingComputerWithoutASiteAreNoProblemsOfTheirOwn() {
+    Weights weights = Weights.ofDescription(Weights.Source.OLLAMA, "chat");
+    Residency chat =
+        EngineResidency.of(
+            "chat", "", "laptop", EngineModel.named("chat").withOrigin(ModelOrigin.of(weights)));
+    Observer observer = new Observer(0);
+    observer.hear(SHIP, Status.ALIVE, 1, chat);
+    observer.hear(SHIP, Status.DEAD, 1, chat);
+    List<KnownMember> atSites = observer.members.all();
+    List<KnownMember> atHome = atSites.stream().map(AbsentMembersTest::withoutSite).toList();
+
+    assertThat(AbsenceProblems.of(atHome)).extracting(Problem::kind).containsExactly("node-absent");
+    assertThat(AbsenceProblems.of(atSites)).extracting(Problem::kind).contains("model-down");
+  }
+
+  @Test
   void aModelOfAnEngineIsNotSaidToNeedAPush() {
     Observer observer = new Observer(0);
     String ofEngine = "656e67696e650000" + "ab".repeat(24);
@@ -243,5 +263,12 @@ class AbsentMembersTest {
     assertThat(AbsenceProblems.of(observer.members.all()))
         .extracting(Problem::kind)
         .containsExactly("node-absent");
+  }
+
+
+  private static KnownMember withoutSite(KnownMember node) {
+    SortedMap<String, String> labels = new TreeMap<>(node.labels());
+    labels.remove("site");
+    return new KnownMember(node.id(), node.present(), node.lastSeenMillis(), labels, node.models());
   }
 }
