@@ -54,12 +54,14 @@ import io.rhizome.node.request.telemetry.LogFormat;
 import io.rhizome.node.request.telemetry.Metrics;
 import io.rhizome.plugin.Plugins;
 import io.rhizome.store.Housekeeping;
+import io.rhizome.v1.PairedComputer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * A running node. Starts its subsystems in order and stops them in reverse order.
@@ -80,6 +82,7 @@ public final class Node implements AutoCloseable {
   private final ServingWiring requests;
   private final PendingEvents events;
   private final List<Feature> features = new ArrayList<>();
+  private volatile Supplier<List<PairedComputer>> pairedComputers = List::of;
   private final Relays relays;
   private final MeshServer mesh;
   private final ApiServer api;
@@ -196,7 +199,8 @@ public final class Node implements AutoCloseable {
     pipelines.reportSightings(
         add(new AlertsFeature(node, diagnosis, overview.reports()))::onSighting);
     cluster.isPairing = add(new PairingFeature(node))::hasLiveCode;
-    add(new EntriesFeature(node, () -> httpEndpoint().port(), this::isReady));
+    pairedComputers =
+        add(new EntriesFeature(node, () -> httpEndpoint().port(), this::isReady))::pairedComputers;
   }
 
   private <T extends Feature> T add(T feature) {
@@ -244,7 +248,9 @@ public final class Node implements AutoCloseable {
         requests.forwarder,
         requests.served,
         requests.ingress,
-        () -> cluster.certificates.describe(status.now()),
+        () ->
+            cluster.certificates.describe(
+                status.now().toBuilder().addAllPairedComputers(pairedComputers.get()).build()),
         this::problems,
         events,
         new NodeSecrets(config.data(), System.getenv(), cluster.seal));

@@ -51,7 +51,7 @@ class EngineWordsTest {
     node = InProcessNodes.start(dir, Map.of("engines", ollamaUrl()));
     await()
         .atMost(LIMIT)
-        .untilAsserted(() -> assertThat(run("nodes").out()).contains("smol-135m(idle)"));
+        .untilAsserted(() -> assertThat(run("nodes").out()).contains("smol:135m(idle)"));
   }
 
   private static HttpServer startOllama() throws IOException {
@@ -109,7 +109,7 @@ class EngineWordsTest {
     assertThat(run("status").out()).contains(" Ollama at " + ollamaUrl() + " (ready)\n");
     assertThat(run("model ls").out().lines())
         .containsExactly(
-            "MODEL      READY ON  IDLE ON  AWAY ON", "smol-135m  -         node-1   -");
+            "MODEL      READY ON  IDLE ON  AWAY ON", "smol:135m  -         node-1   -");
   }
 
   @Test

@@ -77,7 +77,7 @@ final class SettingsPage {
           Map.entry(
               "http.corsOrigins",
               "allowed browser origins, such as `https://app.example` or `*`; a loopback port"
-                  + " also allows local origins and rejects all others"),
+                  + " also allows local origins and desktop apps, and rejects all others"),
           Map.entry("http.key", "that certificate's private key; if unset, it is in the same file"),
           Map.entry(
               "http.plaintext",

@@ -253,7 +253,9 @@ public final class EntryDriver<C> implements AutoCloseable {
     EntryLink link =
         probeLinks.computeIfAbsent(entry, key -> new EntryLink(address(key), credentials(key)));
     link.probe(
-        wantsList ? known.listRequest() : ListEntriesRequest.getDefaultInstance(),
+        (wantsList ? known.listRequest().toBuilder() : ListEntriesRequest.newBuilder())
+            .setMachine(transport.machineName())
+            .build(),
         result ->
             execute(
                 () -> {

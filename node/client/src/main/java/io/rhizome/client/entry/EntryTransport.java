@@ -10,6 +10,11 @@ public interface EntryTransport<C> {
   /** Returns whether the transport needs the entry's HTTP port. */
   boolean needsHttp();
 
+  /** Returns the name under which the entries list this client if it is paired; empty for none. */
+  default String machineName() {
+    return "";
+  }
+
   /** Returns a connection that connects on its first use. */
   C open(EntryPorts ports);
 

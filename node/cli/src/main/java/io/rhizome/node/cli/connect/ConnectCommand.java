@@ -9,16 +9,20 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.mesh.v1.PairingPurpose;
 import io.rhizome.node.cli.options.ApiKeyFile;
 import io.rhizome.node.cli.options.ConnectState;
+import io.rhizome.node.cli.options.SavedPairing;
 import io.rhizome.node.cli.pairing.CodeRedeemer;
 import io.rhizome.node.cli.pairing.LanSearch;
+import io.rhizome.node.cli.setup.ClientService;
 import io.rhizome.node.cli.setup.MachineName;
 import io.rhizome.node.features.pairing.PairingClient;
 import io.rhizome.node.features.pairing.PairingCode;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.request.ports.rest.PageRules;
 import io.rhizome.store.Digest;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -111,20 +115,31 @@ public final class ConnectCommand implements Callable<Integer> {
       description = "A name besides localhost by which clients call the endpoint; repeatable.")
   List<String> hosts = new ArrayList<>();
 
+  @Option(
+      names = "--service",
+      description =
+          "Run a paired endpoint as your systemd service, now and after every boot. Needs no root.")
+  boolean service;
+
   @Override
   public Integer call() throws Exception {
     PrintWriter out = spec.commandLine().getOut();
     InetSocketAddress local = local();
-    PageGuard guard = new PageGuard(origins, hosts);
+    requireOrigins();
+    if (service) {
+      startService(out);
+      return 0;
+    }
     KnownMesh known = ca.isEmpty() ? KnownMesh.NOTHING : KnownMesh.NOTHING.with(Path.of(ca));
     SavedPairing pairing = pairing();
+    PageRules pages = PageRules.ofGateway(origins, hosts, pairing != null);
     NodeAddress seed = pairing == null ? seed() : pairing.entry();
     Credentials credentials =
         new Credentials(pairing == null ? key() : pairing.apiKey(), null, null, known);
     try (EntryDriver<EntryConnection> entries =
             EntryDriver.start(
                 seed, credentials, stateFile(seed), EntryConnection.TRANSPORT, out::println);
-        LocalEndpoint endpoint = LocalEndpoint.start(local, guard, entries)) {
+        LocalEndpoint endpoint = LocalEndpoint.start(local, pages, entries)) {
       if (!local.getAddress().isLoopbackAddress()) {
         spec.commandLine()
             .getErr()
@@ -134,7 +149,9 @@ public final class ConnectCommand implements Callable<Integer> {
       }
       String url = "http://" + new Endpoint(local.getHostString(), endpoint.port());
       if (pairing != null) {
+        announce(local, endpoint.port());
         out.println("OPENAI_BASE_URL=" + url + "/v1");
+        out.println("console: " + url);
       }
       out.println("ready: " + url);
       if (pairing != null && !NodeAddress.isLoopback(seed.endpoint().host())) {
@@ -143,6 +160,48 @@ public final class ConnectCommand implements Callable<Integer> {
       new CountDownLatch(1).await();
     }
     return 0;
+  }
+
+  private void requireOrigins() {
+    for (String origin : origins) {
+      if (!origin.matches("[A-Za-z][A-Za-z0-9+.-]*://[^/*\\s]+")) {
+        throw new ConfigException(
+            "--allow-origin: '%s' is not an origin such as https://app.example".formatted(origin));
+      }
+    }
+  }
+
+  private void startService(PrintWriter out) throws IOException, InterruptedException {
+    ClientService unit = ClientService.requireAvailable();
+    if (pairing() == null) {
+      throw new ConfigException(
+          "--service is for a paired computer, not for the address '%s'; give a code from `rhizome pair`, or nothing if this one is paired"
+              .formatted(address));
+    }
+    List<String> options = new ArrayList<>(List.of("--listen", listen));
+    origins.forEach(origin -> options.addAll(List.of("--allow-origin", origin)));
+    hosts.forEach(host -> options.addAll(List.of("--allow-host", host)));
+    if (state != null) {
+      options.addAll(List.of("--state", state.toAbsolutePath().toString()));
+    }
+    if (!ca.isEmpty()) {
+      options.addAll(List.of("--ca", Path.of(ca).toAbsolutePath().toString()));
+    }
+    unit.start(options, out);
+  }
+
+  /** Lets this user's other commands enter the mesh here. */
+  private void announce(InetSocketAddress local, int port) {
+    InetAddress bound = local.getAddress();
+    try {
+      ConnectState.announce(
+          stateDirectory(),
+          new Endpoint(bound.isAnyLocalAddress() ? "127.0.0.1" : bound.getHostAddress(), port));
+    } catch (IOException e) {
+      spec.commandLine()
+          .getErr()
+          .println("warning: other commands will not find this endpoint: " + e.getMessage());
+    }
   }
 
   /** Finds the nodes again if all have moved, as after the restart of a router. Never returns. */

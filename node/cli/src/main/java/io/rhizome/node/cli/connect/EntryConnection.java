@@ -13,6 +13,7 @@ import io.netty.resolver.DefaultAddressResolverGroup;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.entry.EntryPorts;
 import io.rhizome.client.entry.EntryTransport;
+import io.rhizome.node.cli.setup.MachineName;
 import io.rhizome.node.keys.TlsProfile;
 import java.time.Duration;
 
@@ -21,8 +22,15 @@ import java.time.Duration;
  * after the handshake has verified the entry.
  */
 final class EntryConnection {
+  private static final String MACHINE = MachineName.ofThisHost();
+
   static final EntryTransport<EntryConnection> TRANSPORT =
       new EntryTransport<>() {
+        @Override
+        public String machineName() {
+          return MACHINE;
+        }
+
         @Override
         public boolean needsHttp() {
           return true;

@@ -2,25 +2,24 @@
 package io.rhizome.node.cli.connect;
 
 import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import com.linecorp.armeria.server.cors.CorsService;
 import io.rhizome.client.entry.EntryDriver;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.request.api.ApiErrors;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.ports.rest.ContentGuard;
+import io.rhizome.node.request.ports.rest.OriginGuard;
+import io.rhizome.node.request.ports.rest.PageRules;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -51,7 +50,7 @@ final class LocalEndpoint implements AutoCloseable {
   private final Server server;
 
   private LocalEndpoint(
-      InetSocketAddress address, PageGuard guard, EntryDriver<EntryConnection> entries) {
+      InetSocketAddress address, PageRules pages, EntryDriver<EntryConnection> entries) {
     this.entries = entries;
     ServerBuilder builder =
         Server.builder()
@@ -62,30 +61,17 @@ final class LocalEndpoint implements AutoCloseable {
             .idleTimeout(IDLE_LIMIT)
             .requestTimeoutMillis(0)
             .maxRequestLength(0)
-            .serviceUnder("/", this::serve)
-            .decorator(
-                CorsService.builder(guard::allowsOrigin)
-                    .allowRequestMethods(HttpMethod.GET, HttpMethod.POST)
-                    .allowAllRequestHeaders(true)
-                    .exposeHeaders("retry-after", "inference-header-content-length")
-                    .newDecorator())
-            .decorator(
-                (next, ctx, request) -> {
-                  Optional<String> objection = guard.objection(request.headers());
-                  return objection.isEmpty()
-                      ? next.serve(ctx, request)
-                      : LocalErrors.response(
-                          ctx, new ServingError(ErrorCode.FORBIDDEN, objection.get()));
-                });
+            .serviceUnder("/", this::serve);
+    OriginGuard.addToGateway(builder, pages, LocalErrors::response);
     // An entry of an earlier release does not guard its answers.
     server = ContentGuard.addTo(builder).build();
   }
 
   /** Starts the endpoint, and blocks until it listens. */
   static LocalEndpoint start(
-      InetSocketAddress address, PageGuard guard, EntryDriver<EntryConnection> entries)
+      InetSocketAddress address, PageRules pages, EntryDriver<EntryConnection> entries)
       throws IOException {
-    LocalEndpoint endpoint = new LocalEndpoint(address, guard, entries);
+    LocalEndpoint endpoint = new LocalEndpoint(address, pages, entries);
     try {
       endpoint.server.start().join();
     } catch (CompletionException e) {

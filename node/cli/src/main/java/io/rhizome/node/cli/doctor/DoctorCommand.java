@@ -7,6 +7,7 @@ import com.sun.management.OperatingSystemMXBean;
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.cli.options.ConnectState;
 import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
@@ -69,7 +70,12 @@ public final class DoctorCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     List<CheckResult> results = new ArrayList<>();
     ConfigReport settings = readSettings(results);
-    results.addAll(checkNode(settings));
+    boolean onlyClient =
+        path == null
+            && ConnectState.isOnlyClient()
+            && !Files.exists(Path.of(NodeConfig.FILE))
+            && OtherNodes.ofThisUser().joined().isEmpty();
+    results.addAll(onlyClient ? ClientChecks.run() : checkNode(settings));
     List<CheckResult> engines = EngineChecks.run(settings.read(), System.getenv());
     results.addAll(engines);
     MachineChecks machine = new MachineChecks(ProgramAnswer::of);

@@ -6,10 +6,10 @@ import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.ApiKeyFile;
 import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.core.engines.ModelNaming;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.v1.AttachEngineRequest;
 import io.rhizome.v1.AttachedEngine;
-import io.rhizome.v1.AttachedModel;
 import io.rhizome.v1.ListEnginesRequest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -79,7 +79,7 @@ final class EngineAddCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, StatusException {
-    Identity operator = target.node.operator.load();
+    Identity operator = target.node.loadOperatorOrOwner();
     AttachEngineRequest request =
         AttachEngineRequest.newBuilder()
             .setUrl(url)
@@ -140,7 +140,11 @@ final class EngineAddCommand implements Callable<Integer> {
     String models =
         engine.getModelsList().stream()
             .filter(model -> engine.getOnlyCount() == 0 || model.getHidden().isEmpty())
-            .map(AttachedModel::getName)
+            .map(
+                model ->
+                    ModelNaming.meshName(model.getOwnName()).equals(model.getName())
+                        ? model.getOwnName()
+                        : model.getName())
             .collect(Collectors.joining(", "));
     String state = engine.getProblem().isEmpty() ? "no model yet" : engine.getProblem();
     return "attached %s%s to %s: %s"

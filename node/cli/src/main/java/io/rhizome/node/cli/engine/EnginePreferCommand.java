@@ -30,7 +30,7 @@ final class EnginePreferCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, StatusException {
-    Identity operator = target.node.operator.load();
+    Identity operator = target.node.loadOperatorOrOwner();
     try (NodeClient client = target.connect()) {
       var unused =
           client

@@ -16,6 +16,7 @@ import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.NodeOverview;
 import io.rhizome.v1.NodeQuery;
+import io.rhizome.v1.StatusRequest;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -120,6 +121,7 @@ public final class NodesCommand implements Callable<Integer> {
       }
       table.print(out);
       page.printFooter(out, nodes.getTotal(), PageOption.ROWS);
+      PairedComputerList.print(client.admin().status(StatusRequest.getDefaultInstance()), out);
       return 0;
     }
   }
@@ -195,7 +197,7 @@ public final class NodesCommand implements Callable<Integer> {
   private static String held(ModelHeld held) {
     if (EngineModels.includes(held)) {
       boolean ready = held.getState().equals("READY");
-      return held.getName() + (ready ? "" : "(" + EngineModels.state(held) + ")");
+      return EngineModels.name(held) + (ready ? "" : "(" + EngineModels.state(held) + ")");
     }
     String name = held.getName() + ":" + held.getVersion();
     return held.getState().equals("READY")

@@ -12,6 +12,7 @@ import io.rhizome.v1.AttachedEngine;
 import io.rhizome.v1.Gpu;
 import io.rhizome.v1.ListProblemsRequest;
 import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.PairedComputer;
 import io.rhizome.v1.StatusRequest;
 import io.rhizome.v1.StatusResponse;
 import java.io.PrintWriter;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -84,6 +86,13 @@ public final class StatusCommand implements Callable<Integer> {
             String.join(", ", status.getRelaysList()) + " (peers cannot connect to this node)");
       }
       table.row("members", status.getMembersUsable() + " usable of " + status.getMembersKnown());
+      if (status.getPairedComputersCount() > 0) {
+        table.row(
+            "clients",
+            status.getPairedComputersList().stream()
+                .map(PairedComputer::getName)
+                .collect(Collectors.joining(", ")));
+      }
       table.row("engines", engines(client, status));
       table.row(
           "load",

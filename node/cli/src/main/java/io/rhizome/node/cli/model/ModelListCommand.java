@@ -66,7 +66,9 @@ final class ModelListCommand implements Callable<Integer> {
       for (ModelInfo model : models.getModelsList()) {
         if (EngineResidency.isEngineManifest(model.getManifestId())) {
           ofEngines
-              .computeIfAbsent(model.getName(), name -> new EngineRow())
+              .computeIfAbsent(
+                  model.getOwnName().isEmpty() ? model.getName() : model.getOwnName(),
+                  name -> new EngineRow())
               .add(model, evicted.getOrDefault(model.getManifestId(), Set.of()));
         } else {
           files.add(model);

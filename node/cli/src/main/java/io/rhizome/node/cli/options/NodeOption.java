@@ -7,6 +7,8 @@ import io.rhizome.client.calls.KnownMesh;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.text.ConfigException;
@@ -14,10 +16,13 @@ import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -34,7 +39,7 @@ public final class NodeOption {
       defaultValue = "${env:RHIZOME_NODE:-}",
       description =
           "The node's public gRPC address, HOST:PORT, or a node's name. tls://HOST:PORT#ID accepts"
-              + " the node with that id only (RHIZOME_NODE; default: the node of a plain `rhizome up`, or "
+              + " the node with that id only (RHIZOME_NODE; default: the node of a plain `rhizome up`, the mesh of `rhizome connect CODE`, or "
               + LOCAL
               + ").")
   public String address = "";
@@ -93,11 +98,61 @@ public final class NodeOption {
    * Connects to the node. Makes calls only to resolve a node name. The caller closes the client.
    */
   public NodeClient connect() {
+    if (isForPairedClient()) {
+      return connectAsPairedClient();
+    }
     Credentials credentials = credentials();
     String node = address.isEmpty() ? defaultAddress() : address;
     return node.contains(":")
         ? new NodeClient(NodeAddress.parse(node), credentials)
         : connectByName(credentials);
+  }
+
+  /** True on a computer that has only a pairing, unless the options lead elsewhere. */
+  private boolean isForPairedClient() {
+    return address.isEmpty()
+        && apiKey.isEmpty()
+        && apiKeyFile == null
+        && clientKey == null
+        && operator.chosen().isEmpty()
+        && ConnectState.isOnlyClient()
+        && !ConnectState.listens(Endpoint.parse(LOCAL));
+  }
+
+  /** Prefers the running {@code connect}, which knows the nodes that are up. */
+  private static NodeClient connectAsPairedClient() {
+    Path state = ConnectState.directory(System.getenv());
+    Optional<Endpoint> running = ConnectState.runningAt(state);
+    if (running.isPresent()) {
+      return new NodeClient(
+          new NodeAddress(running.get(), NodeAddress.Transport.PLAIN, null), Credentials.NONE);
+    }
+    try {
+      SavedPairing pairing = SavedPairing.read(state);
+      return new NodeClient(
+          pairing.entry(), new Credentials(pairing.apiKey(), null, null, KnownMesh.NOTHING));
+    } catch (IOException e) {
+      throw new ConfigException("cannot read this machine's pairing: " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * Returns the operator's key. Without one, returns the key of this user's node, with which its
+   * owner may pause it and choose its engines, and lets the rest of the command sign with that.
+   */
+  public Identity loadOperatorOrOwner() throws IOException {
+    Optional<Path> settings =
+        Stream.of(Path.of(NodeConfig.FILE), UserMesh.ofThisUser().settings())
+            .filter(Files::exists)
+            .findFirst();
+    if (operator.chosen().isEmpty() && !Files.exists(operator.file()) && settings.isPresent()) {
+      NodeConfig config = NodeConfig.load(settings.get(), System.getenv(), new TreeMap<>());
+      operator.signWith(
+          Identity.load(
+              config.data().resolve("identity/node.key"),
+              NodeSealing.key(config, System.getenv())));
+    }
+    return operator.load();
   }
 
   /** Resolves the option as a node name, falling back to a host name. */

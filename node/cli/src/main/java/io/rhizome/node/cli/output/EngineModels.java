@@ -16,6 +16,11 @@ public final class EngineModels {
     return EngineResidency.isEngineManifest(held.getManifestId());
   }
 
+  /** Returns the name by which people know a model: its engine's, if that has another. */
+  public static String name(ModelHeld held) {
+    return held.getOwnName().isEmpty() ? held.getName() : held.getOwnName();
+  }
+
   /** Returns "ready", "idle" if the engine loads the model on demand, or "engine away". */
   public static String state(ModelHeld held) {
     return switch (held.getState()) {

@@ -15,7 +15,8 @@ import picocli.CommandLine.Spec;
     name = "pause",
     description = {
       "Stop running new requests on a node, until `rhizome node resume` or a restart.",
-      "Running requests finish. The node stays in the mesh and forwards its clients' " + "requests."
+      "Running requests finish. Then the machine's Ollama and the node unload their language models, and those on GPUs.",
+      "The node stays in the mesh and forwards its clients' requests. Its owner needs no operator key."
     })
 public class PauseCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
@@ -28,14 +29,18 @@ public class PauseCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    Identity operator = target.node.operator.load();
+    Identity operator = target.node.loadOperatorOrOwner();
     return target.onEach(
         spec.commandLine().getErr(),
         (client, prefix) -> {
           var unused =
               client
                   .adminWithProof(operator)
-                  .pauseNode(PauseNodeRequest.newBuilder().setPaused(paused()).build());
+                  .pauseNode(
+                      PauseNodeRequest.newBuilder()
+                          .setPaused(paused())
+                          .setFreeMemory(paused())
+                          .build());
           String done = paused() ? "paused " : "resumed ";
           spec.commandLine().getOut().println(prefix + done + client.address());
           return 0;

@@ -78,7 +78,7 @@ final class LocalNode implements AutoCloseable {
     Path pairing = ConnectState.directory(System.getenv()).resolve(ConnectState.PAIRING);
     if (Files.exists(pairing)) {
       return new ConfigException(
-          "this machine is only a client; stop `rhizome connect` and delete %s. An operator ends its key with `rhizome key rm`"
+          "this machine is only a client; stop `rhizome connect` and its service, if it has one, and delete %s. An operator ends its key with `rhizome key rm`"
               .formatted(pairing));
     }
     return new ConfigException(

@@ -10,6 +10,7 @@ import java.io.PrintWriter;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -17,32 +18,35 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * The systemd service that runs a plain {@code rhizome up} as the machine's owner. The node and its
- * keys stay in their place, so the owner's commands still find them.
+ * The systemd service that runs a plain {@code rhizome up}, or {@code connect}, as the machine's
+ * owner. The node and its keys stay in their place, so the owner's commands still find them.
  *
  * @param root true if the owner is root, whose unit belongs to the system's manager
  */
-record OwnerService(boolean root, Map<String, String> environment) {
-  private static final String NAME = "rhizome";
+record OwnerService(String name, boolean root, Map<String, String> environment) {
+  /** Creates the service of the node. */
+  OwnerService(boolean root, Map<String, String> environment) {
+    this("rhizome", root, environment);
+  }
 
   /** The variables that decide which node runs, and how. */
   private static final Pattern KEPT =
       Pattern.compile(
-          "HOME|PATH|JAVA_HOME|XDG_DATA_HOME|(?i:(https|all|no)_proxy)|RHIZOME_(?!(API_KEY|CA|NODE|OPERATOR_KEY)$)\\w+");
+          "HOME|PATH|JAVA_HOME|XDG_(DATA|STATE)_HOME|(?i:(https|all|no)_proxy)|RHIZOME_(?!(API_KEY|CA|NODE|OPERATOR_KEY)$)\\w+");
 
   static OwnerService ofThisUser() {
     return new OwnerService(Files.isWritable(SystemdUnit.BOOTED), System.getenv());
   }
 
-  private SystemdUnit unit() {
-    return new SystemdUnit(NAME, !root);
+  SystemdUnit unit() {
+    return new SystemdUnit(name, !root);
   }
 
   /** Fails unless this process could start the service. */
   void requireAvailable() throws IOException, InterruptedException {
     if (!Files.isDirectory(SystemdUnit.BOOTED)) {
       throw new ConfigException(
-          "--service needs systemd, which does not run here; leave it out to run the node in this terminal");
+          "--service needs systemd, which does not run here; leave it out to run the command in this terminal");
     }
     if (root && !environment.getOrDefault("SUDO_USER", "root").equals("root")) {
       throw new ConfigException(
@@ -67,14 +71,23 @@ record OwnerService(boolean root, Map<String, String> environment) {
       throw new ConfigException(
           "the node runs already; stop it with Ctrl-C, and run `rhizome up --service`");
     }
+    install(text(launcher(), flags));
+    unit.start(settings, flags);
+    announce(out);
+  }
+
+  void install(String unitFile) throws IOException, InterruptedException {
     Files.createDirectories(file().resolveSibling(""));
     // The variables may hold a proxy's password.
-    DurableFiles.replacePrivate(file(), text(launcher(), flags));
-    unit.systemctl("daemon-reload");
-    unit.start(settings, flags);
-    out.println("the service " + NAME + " runs, and starts " + enableAtBoot());
-    out.println("read its log with: " + unit.logCommand());
-    out.println("end it with: " + unit.command("disable --now"));
+    DurableFiles.replacePrivate(file(), unitFile);
+    unit().systemctl("daemon-reload");
+  }
+
+  /** Tells the owner of the started service. */
+  void announce(PrintWriter out) throws InterruptedException {
+    out.println("the service " + name + " runs, and starts " + enableAtBoot());
+    out.println("read its log with: " + unit().logCommand());
+    out.println("end it with: " + unit().command("disable --now"));
   }
 
   boolean isInstalled() {
@@ -84,7 +97,7 @@ record OwnerService(boolean root, Map<String, String> environment) {
   /** Stops the service, and deletes its unit file. */
   void remove() throws IOException, InterruptedException {
     if (Files.isDirectory(SystemdUnit.BOOTED)) {
-      unit().systemctl("disable", "--now", NAME);
+      unit().systemctl("disable", "--now", name);
     }
     Files.delete(file());
   }
@@ -106,34 +119,42 @@ record OwnerService(boolean root, Map<String, String> environment) {
     String home = environment.getOrDefault("HOME", System.getProperty("user.home"));
     String config = environment.getOrDefault("XDG_CONFIG_HOME", "");
     return root
-        ? Path.of("/etc/systemd/system", NAME + ".service")
-        : Path.of(config.isEmpty() ? home + "/.config" : config, "systemd/user", NAME + ".service");
+        ? Path.of("/etc/systemd/system", name + ".service")
+        : Path.of(config.isEmpty() ? home + "/.config" : config, "systemd/user", name + ".service");
   }
 
   /** Returns the launcher of this installation, whose jars are in {@code lib}. */
-  private static Path launcher() {
+  static Path launcher() {
     String jar = OwnerService.class.getProtectionDomain().getCodeSource().getLocation().toString();
     return Path.of(URI.create(jar)).resolveSibling("../bin/rhizome").normalize();
   }
 
-  /** Returns the unit file. Its limits are explained in {@code rhizome@.service}. */
+  /** Returns the unit file of the node. */
   String text(Path launcher, SortedMap<String, String> flags) {
-    // Only in arguments does systemd expand a dollar sign.
-    StringBuilder start = new StringBuilder(quote(launcher.toString()) + " up");
-    flags.forEach(
-        (key, value) -> start.append(" --set " + quote(key + "=" + value).replace("$", "$$")));
+    List<String> arguments = new ArrayList<>();
+    flags.forEach((key, value) -> arguments.addAll(List.of("--set", key + "=" + value)));
+    return text(launcher, "up", "node", arguments);
+  }
+
+  /** Returns a unit file. Its limits are explained in {@code rhizome@.service}. */
+  String text(Path launcher, String command, String role, List<String> arguments) {
+    StringBuilder start = new StringBuilder(quote(launcher.toString()) + " " + command);
+    for (String word : arguments) {
+      // Only in arguments does systemd expand a dollar sign.
+      start.append(" ").append(word.matches("--[a-z-]+") ? word : quote(word).replace("$", "$$"));
+    }
     StringBuilder variables = new StringBuilder();
     new TreeMap<>(environment)
         .forEach(
-            (name, value) -> {
-              if (KEPT.matcher(name).matches()) {
-                variables.append("Environment=" + quote(name + "=" + value) + "\n");
+            (variable, value) -> {
+              if (KEPT.matcher(variable).matches()) {
+                variables.append("Environment=" + quote(variable + "=" + value) + "\n");
               }
             });
     return """
-        # Written by `rhizome up --service`, which replaces this file.
+        # Written by `rhizome %s --service`, which replaces this file.
         [Unit]
-        Description=Rhizome node
+        Description=Rhizome %s
         Wants=network-online.target
         After=network-online.target
 
@@ -153,7 +174,7 @@ record OwnerService(boolean root, Map<String, String> environment) {
         [Install]
         WantedBy=%s.target
         """
-        .formatted(start, variables, root ? "multi-user" : "default");
+        .formatted(command, role, start, variables, root ? "multi-user" : "default");
   }
 
   /** Quotes a word as systemd.syntax(7) describes, and escapes the specifiers of units. */

@@ -11,6 +11,7 @@ import io.rhizome.client.entry.EntryDriver;
 import io.rhizome.node.Node;
 import io.rhizome.node.cli.InProcessNodes;
 import io.rhizome.node.cli.connect.HashingEngine.Fault;
+import io.rhizome.node.request.ports.rest.PageRules;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -66,7 +67,7 @@ final class ExactAnswersTest {
           LocalEndpoint local =
               LocalEndpoint.start(
                   new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                  new PageGuard(List.of(), List.of()),
+                  PageRules.ofGateway(List.of(), List.of(), true),
                   entries)) {
         List<Integer> ports =
             List.of(holder.httpEndpoint().port(), entry.httpEndpoint().port(), local.port());

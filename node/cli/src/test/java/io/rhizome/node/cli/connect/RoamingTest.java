@@ -24,6 +24,7 @@ import io.rhizome.client.calls.KnownMesh;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.entry.EntryDriver;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.request.ports.rest.PageRules;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -74,7 +75,7 @@ final class RoamingTest {
     endpoint =
         LocalEndpoint.start(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-            new PageGuard(List.of("https://app.example"), List.of("gateway")),
+            PageRules.ofGateway(List.of("https://app.example"), List.of("gateway"), false),
             entries);
     client =
         WebClient.builder("h1c://127.0.0.1:" + endpoint.port())
@@ -209,6 +210,7 @@ final class RoamingTest {
 
     assertThat(status("origin", "https://app.example")).isEqualTo(200);
     assertThat(status(":authority", "gateway:8000")).isEqualTo(200);
+    assertThat(status("origin", "http://" + client.uri().getAuthority())).isEqualTo(200);
     assertThat(status(":authority", "[::1]:8000")).isEqualTo(200);
   }
 

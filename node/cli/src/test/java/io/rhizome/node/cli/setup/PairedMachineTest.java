@@ -155,6 +155,16 @@ class PairedMachineTest {
             "Environment=\"https_proxy=http://u:5%%\\\"@p\"",
             "WantedBy=default.target");
     assertThat(unit).doesNotContain("secret");
+
+    OwnerService client = new OwnerService(ClientService.NAME, false, environment);
+    assertThat(client.file()).hasFileName("rhizome-connect.service");
+    assertThat(
+            client
+                .text(Path.of("/bin/rhizome"), "connect", "client", List.of("--listen", "[::1]:80"))
+                .lines())
+        .contains(
+            "ExecStart=\"/bin/rhizome\" connect --listen \"[::1]:80\"",
+            "Description=Rhizome client");
   }
 
   private PairedMachine.Admitted admit(Path directory, String name) throws IOException {

@@ -11,6 +11,7 @@ import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import java.net.InetAddress;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -164,6 +165,19 @@ public final class Access implements AutoCloseable {
     return !index.keysRequired(true);
   }
 
+  /** Returns whether policy lets in callers on loopback without keys. */
+  boolean isOpenOnLoopback() {
+    return !index.keysRequired(false);
+  }
+
+  /** Returns the keys that pairing codes have given to computers. */
+  public List<ApiKey> pairedKeys() {
+    return index.keys().values().stream()
+        .filter(ApiKey::isPaired)
+        .sorted(Comparator.comparing(ApiKey::id))
+        .toList();
+  }
+
   /**
    * Authenticates a caller.
    *
@@ -194,7 +208,11 @@ public final class Access implements AutoCloseable {
           "API key %s belongs to tenant '%s', which policy does not have; an operator declares it with: rhizome apply"
               .formatted(key.id(), key.tenant()));
     }
-    return new Caller(key.tenant(), key.origin().isEmpty() ? region : key.origin(), key.role());
+    return new Caller(
+        key.tenant(),
+        key.origin().isEmpty() ? region : key.origin(),
+        key.role(),
+        key.isPaired() ? key.id() : "");
   }
 
   /** An operator has every permission, and its requests have no tenant. */

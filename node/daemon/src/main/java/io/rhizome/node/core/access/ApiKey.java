@@ -57,6 +57,16 @@ public record ApiKey(
     }
   }
 
+  /** Returns the name of the key with this id that a pairing code gives to a computer. */
+  public static String pairedName(String id) {
+    return "paired-" + id.substring(0, Math.min(id.length(), 4));
+  }
+
+  /** Returns whether a pairing code has given this key to a computer. Only its name tells. */
+  public boolean isPaired() {
+    return role == Role.CLIENT && tenant.equals(DEFAULT_TENANT) && name.equals(pairedName(id));
+  }
+
   /** Returns the resource key in policy. */
   public ResourceKey key() {
     return new ResourceKey(KIND, id);

@@ -10,8 +10,14 @@ import org.jspecify.annotations.Nullable;
  * @param tenant the tenant whose limits apply; empty if anonymous
  * @param origin the request's origin region; may be empty
  * @param role the key's role; null if anonymous
+ * @param pairedKey the id of the key of a paired computer; empty for other callers
  */
-public record Caller(String tenant, String origin, @Nullable Role role) {
+public record Caller(String tenant, String origin, @Nullable Role role, String pairedKey) {
+  /** Creates a caller that is no paired computer. */
+  public Caller(String tenant, String origin, @Nullable Role role) {
+    this(tenant, origin, role, "");
+  }
+
   /** Creates a caller without a key, for a port that requires none. */
   static Caller anonymous(String origin) {
     return new Caller("", origin, null);

@@ -54,6 +54,14 @@ public record PortAuthenticator(Access access, boolean keysByDefault, boolean tr
           Reason.NO_KEY,
           "other machines need an API key here, although policy is open; send one, or change this node's bind address from auto to 0.0.0.0");
     }
+    // A paired computer sees what the programs on a paired node see. Its code could have made it
+    // one.
+    if (permission == Permission.OBSERVE
+        && trustsLoopback
+        && !caller.pairedKey().isEmpty()
+        && access.isOpenOnLoopback()) {
+      return caller;
+    }
     caller.require(permission);
     if (permission == Permission.INFER) {
       access.requireInference();

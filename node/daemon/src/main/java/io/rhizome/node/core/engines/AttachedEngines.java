@@ -46,6 +46,9 @@ public interface AttachedEngines {
     return false;
   }
 
+  /** Lets each Ollama of this machine unload its models once it is idle, or takes that back. */
+  default void freeMemory(boolean wanted) {}
+
   /** The load of the engines that serve a model. */
   Load load(String model);
 

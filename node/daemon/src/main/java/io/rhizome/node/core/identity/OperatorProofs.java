@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OperatorProofs {
   /**
-   * The methods for which this node's own key counts as an operator's, so that its owner can take
-   * it out of the mesh. They read what every member knows or this node's disk holds, or stop this
-   * node's work. The target of a relayed change verifies a proof of its own.
+   * The methods for which this node's own key counts as an operator's, so that its owner can pause
+   * it, choose its engines, and take it out of the mesh. They read what every member knows or this
+   * node's disk holds, stop this node's work, or do what its settings could. The target of a
+   * relayed change verifies a proof of its own.
    */
   private static final Set<String> OF_THE_OWNER =
       Set.of(
@@ -27,6 +28,10 @@ public final class OperatorProofs {
           "rhizome.v1.AdminService/ListNodes",
           "rhizome.v1.AdminService/PauseNode",
           "rhizome.v1.CommandRelayService/RelayCommand",
+          "rhizome.v1.EngineService/AttachEngine",
+          "rhizome.v1.EngineService/DetachEngine",
+          "rhizome.v1.EngineService/ListEngines",
+          "rhizome.v1.EngineService/PreferEngines",
           "rhizome.v1.JobStoreService/GetStoredJobs",
           "rhizome.v1.PipelineService/HandOver",
           "rhizome.v1.PlacementService/DrainNode",

@@ -18,9 +18,10 @@ public final class AbsentHolders {
   /**
    * A model that an absent node had when it was last seen.
    *
+   * @param name the name of the node
    * @param site empty if the node has none
    */
-  public record Holding(NodeId node, String site, Residency model) {}
+  public record Holding(NodeId node, String name, String site, Residency model) {}
 
   public AbsentHolders(Sightings sightings) {
     this.sightings = sightings;
@@ -33,6 +34,7 @@ public final class AbsentHolders {
 
   private static Stream<Holding> holdings(Sighting last) {
     String site = last.state().labels().getOrDefault("site", "");
-    return last.modelsAway().stream().map(held -> new Holding(last.id(), site, held));
+    String name = last.state().labels().getOrDefault("name", last.id().shortName());
+    return last.modelsAway().stream().map(held -> new Holding(last.id(), name, site, held));
   }
 }

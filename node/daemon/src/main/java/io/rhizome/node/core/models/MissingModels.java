@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,11 +34,12 @@ public final class MissingModels {
   private static final Logger log = LoggerFactory.getLogger(MissingModels.class);
   private static final JsonMapper JSON = JsonMapper.builder().build();
   private static final Set<String> KINDS = Set.of("Model", "Placement");
-  private static final int MAX_SITES = 8;
+  private static final int MAX_NAMES = 8;
 
   private final Supplier<MembershipView> membership;
   private final AbsentHolders absent;
   private volatile Set<Named> named = Set.of();
+  private volatile UnaryOperator<String> shownName = UnaryOperator.identity();
 
   private record Named(String model, long version) {}
 
@@ -48,6 +50,11 @@ public final class MissingModels {
 
   public AbsentHolders absent() {
     return absent;
+  }
+
+  /** Lets errors call the models that are away as their engines do. */
+  public void showNamesBy(UnaryOperator<String> names) {
+    shownName = names;
   }
 
   /** Starts to count the models that policy names as known. */
@@ -88,16 +95,34 @@ public final class MissingModels {
   /** Returns a message if absent nodes or engines had the model, or if policy names it. */
   public Optional<String> whyAway(String model, long version) {
     List<String> sites = sitesOf(model, version).toList();
-    String what = describe(model, version) + " is unavailable: ";
+    String what = describe(shownName.apply(model), version) + " is unavailable: ";
     if (!sites.isEmpty()) {
-      return Optional.of(what + "its holders" + at(sites.stream()) + " are away; try again later");
-    }
-    if (membership
-        .get()
-        .models()
-        .anyMatch(held -> matches(held, model, version) && EngineResidency.isAway(held))) {
+      Stream<String> nodes =
+          absent
+              .all()
+              .filter(holding -> matches(holding.model(), model, version))
+              .map(AbsentHolders.Holding::name);
       return Optional.of(
-          what + "its engine is down, paused or busy with other work; try again later");
+          what
+              + "its holders"
+              + at(sites.stream())
+              + " are away ("
+              + list(nodes)
+              + "); try again later");
+    }
+    String idle =
+        list(
+            membership.get().members().values().stream()
+                .filter(member -> member.status().usable() && hasAway(member, model, version))
+                .map(
+                    member ->
+                        member.state().labels().getOrDefault("name", member.id().shortName())));
+    if (!idle.isEmpty()) {
+      return Optional.of(
+          what
+              + "its engine is down, paused or busy with other work ("
+              + idle
+              + "); try again later");
     }
     return named.contains(new Named(model, version))
         ? Optional.of(what + "policy names it, but no node that is up serves it")
@@ -140,9 +165,19 @@ public final class MissingModels {
     if (names.isEmpty()) {
       return "";
     }
-    String listed = String.join(", ", names.subList(0, Math.min(names.size(), MAX_SITES)));
-    String more = names.size() > MAX_SITES ? " and " + (names.size() - MAX_SITES) + " more" : "";
-    return (names.size() == 1 ? " at site " : " at sites ") + listed + more;
+    return (names.size() == 1 ? " at site " : " at sites ") + list(names.stream());
+  }
+
+  private static String list(Stream<String> all) {
+    List<String> names = all.distinct().sorted().toList();
+    String listed = String.join(", ", names.subList(0, Math.min(names.size(), MAX_NAMES)));
+    return listed
+        + (names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "");
+  }
+
+  private static boolean hasAway(Member member, String model, long version) {
+    return member.state().models().stream()
+        .anyMatch(held -> matches(held, model, version) && EngineResidency.isAway(held));
   }
 
   private static String describe(String model, long version) {

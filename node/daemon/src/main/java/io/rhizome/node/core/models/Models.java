@@ -32,6 +32,7 @@ import io.rhizome.node.core.models.support.ModelOperationQueue;
 import io.rhizome.node.core.models.support.ModelsConfig;
 import io.rhizome.node.core.models.versions.VersionManifests;
 import io.rhizome.node.executor.Batching;
+import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.manifest.ManifestJson;
@@ -317,6 +318,39 @@ public final class Models implements ReadyModels, AutoCloseable {
     } else if (!inventory.isServed(chosen)) {
       inventory.evict(chosen);
     }
+  }
+
+  /**
+   * Evicts the idle GGUF models and models on GPUs, unless policy keeps them in memory. Completes
+   * with false if another is still in use.
+   */
+  public CompletableFuture<Boolean> evictLarge(Consumer<Residency> onEvicted) {
+    return operations.submit(
+        "eviction for a pause",
+        () -> {
+          boolean all = true;
+          for (SignedManifest loaded : List.copyOf(inventory.loaded())) {
+            Manifest manifest = loaded.manifest();
+            boolean large =
+                GgufOptions.isGguf(manifest) || ports.executor().device(loaded.id()).isGpu();
+            if (!large || !inventory.rules(loaded).evictable()) {
+              continue;
+            }
+            if (inventory.use(loaded.id()).close()) {
+              inventory.evict(loaded);
+              engine.unload(loaded);
+              onEvicted.accept(
+                  new Residency(
+                      manifest.name(),
+                      manifest.version(),
+                      loaded.id().toString(),
+                      Residency.State.EVICTED));
+            } else {
+              all = false;
+            }
+          }
+          return all;
+        });
   }
 
   /** Unloads a version unless it is pinned, and completes with true if it did. */

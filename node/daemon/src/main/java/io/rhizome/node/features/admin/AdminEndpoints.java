@@ -131,6 +131,7 @@ public final class AdminEndpoints {
     PauseNodeRequest request =
         PauseNodeRequest.newBuilder()
             .setPaused(new RequestFields(body, "paused").flag("paused"))
+            .setFreeMemory(true)
             .build();
     return routes.call(
         withProof(ctx, AdminServiceGrpc.getPauseNodeMethod(), request)::pauseNode, request);

@@ -39,14 +39,10 @@ public final class AdminFeature implements Feature {
             new LoadSurvey(node.forwarder()),
             overview.overview(),
             node.serving()::nodeLoad,
-            this::pause,
+            new NodePause(node)::apply,
+            node.serving().engineNames()::shownName,
             placement.pushWarnings(),
             node.runtime()::nanos);
-  }
-
-  private void pause(boolean paused) {
-    node.serving().pause(paused);
-    node.advertisement().pause(paused);
   }
 
   @Override

@@ -68,6 +68,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@code rhizome.v1.AdminService}. Must run behind an {@link AccessGuard}. */
@@ -97,7 +98,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final LoadSurvey loads;
   private final MeshOverview overview;
   private final Supplier<NodeLoad> ownLoad;
-  private final Consumer<Boolean> pause;
+  private final Consumer<PauseNodeRequest> pause;
+  private final OwnNames ownNames;
   private final PushWarnings pushWarnings;
   private final LongSupplier nanoClock;
 
@@ -113,7 +115,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       LoadSurvey loads,
       MeshOverview overview,
       Supplier<NodeLoad> ownLoad,
-      Consumer<Boolean> pause,
+      Consumer<PauseNodeRequest> pause,
+      UnaryOperator<String> shownName,
       PushWarnings pushWarnings,
       LongSupplier nanoClock) {
     this.pushWarnings = pushWarnings;
@@ -129,6 +132,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     this.overview = overview;
     this.ownLoad = ownLoad;
     this.pause = pause;
+    this.ownNames = new OwnNames(shownName);
     this.nanoClock = nanoClock;
   }
 
@@ -172,7 +176,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                   all.put(view.self(), ownLoad.get());
                   NodePage page = selectNodes(request, all);
                   ListNodesResponse.Builder response =
-                      ListNodesResponse.newBuilder().addAllNodes(page.nodes());
+                      ListNodesResponse.newBuilder().addAllNodes(ownNames.addTo(page.nodes()));
                   observer.onNext(
                       (request.hasPage() ? response.setTotal(page.total()) : response).build());
                   observer.onCompleted();
@@ -192,7 +196,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       GetOverviewRequest request, StreamObserver<GetOverviewResponse> observer) {
     MembershipView view = membership.get();
     ModelResponses.answer(
-        overview.of(view, request, MeshListings.nodes(view, members, Map.of())),
+        overview.of(view, request, ownNames.addTo(MeshListings.nodes(view, members, Map.of()))),
         response -> response,
         observer);
   }
@@ -231,7 +235,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   @Override
   public void listModels(ListModelsRequest request, StreamObserver<ListModelsResponse> observer) {
-    observer.onNext(MeshListings.models(members));
+    observer.onNext(ownNames.addTo(MeshListings.models(members)));
     observer.onCompleted();
   }
 
@@ -299,7 +303,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   @Override
   public void pauseNode(PauseNodeRequest request, StreamObserver<PauseNodeResponse> observer) {
-    pause.accept(request.getPaused());
+    pause.accept(request);
     observer.onNext(PauseNodeResponse.getDefaultInstance());
     observer.onCompleted();
   }

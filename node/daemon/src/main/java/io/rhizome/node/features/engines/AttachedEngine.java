@@ -30,12 +30,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Probes an engine periodically, tracks its health, and sends it requests through an {@link
  * EngineQueue} for each model. Thread-safe.
  */
 final class AttachedEngine {
+  private static final Logger log = LoggerFactory.getLogger(AttachedEngine.class);
+
   /** The most requests at the engine, of all models and with those that have no slot. */
   private static final int MAX_RUNNING = 2 * EngineSlots.MAX;
 
@@ -92,6 +96,8 @@ final class AttachedEngine {
 
   private volatile Known known;
 
+  private volatile boolean unloadWanted;
+
   AttachedEngine(
       EngineSettings settings, EngineHttp http, EngineForecaster forecaster, LongSupplier clock) {
     this.forecaster = forecaster;
@@ -116,6 +122,7 @@ final class AttachedEngine {
     tickQueues();
     watchProgress(onChange, servedElsewhere);
     giveUpIfStopped();
+    unloadIfWanted();
     boolean thorough;
     synchronized (this) {
       if (!health.startProbe(clock.getAsLong())) {
@@ -136,6 +143,50 @@ final class AttachedEngine {
                   }
                   if (hasAbandonedRequests()) {
                     giveUpWaiting(Set.copyOf(queues.keySet()), servedElsewhere);
+                  }
+                });
+  }
+
+  /** Sets whether an Ollama is to unload the offered models, once, when its requests have ended. */
+  void unloadWhenIdle(boolean wanted) {
+    unloadWanted = wanted;
+  }
+
+  private void unloadIfWanted() {
+    EngineReport report = known.report();
+    if (!unloadWanted || report.state() != EngineState.READY || !isIdle()) {
+      return;
+    }
+    unloadWanted = false;
+    if (report.kind() == EngineKind.OLLAMA) {
+      known
+          .listed()
+          .forEach(
+              (name, model) -> {
+                if (settings.offers(name) && forecaster.isLoaded(model)) {
+                  unload(model);
+                }
+              });
+    }
+  }
+
+  /** Sends what {@code ollama stop} sends. */
+  private void unload(EngineModel model) {
+    String body =
+        JsonNodeFactory.instance
+            .objectNode()
+            .put("model", model.requestName())
+            .put("keep_alive", 0)
+            .toString();
+    var unused =
+        http.post(settings.address(), settings.key(), "/api/generate", body, TEST_TIME)
+            .thenAccept(
+                page -> {
+                  if (page.status() != 200) {
+                    log.warn(
+                        "{} has not unloaded {}; run `ollama stop` for it",
+                        settings.address(),
+                        model.ownName());
                   }
                 });
   }

@@ -299,6 +299,13 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
   }
 
   @Override
+  public void freeMemory(boolean wanted) {
+    store.engines().stream()
+        .filter(engine -> engine.settings.address().isOfThisMachine())
+        .forEach(engine -> engine.unloadWhenIdle(wanted));
+  }
+
+  @Override
   public List<Residency> models() {
     return advertiser.models();
   }

@@ -10,10 +10,16 @@ import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.request.routing.PolicyRouting;
 import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.names.ModelNames;
+import io.rhizome.store.state.StateDirectory;
+import java.util.concurrent.Executor;
 
 /** The parts of the node that {@link EntriesFeature} uses. */
 public interface EntriesContext extends FeatureContext {
   NodeConfig config();
+
+  StateDirectory state();
+
+  Executor blocking();
 
   NodeAdvertisement advertisement();
 

@@ -18,6 +18,7 @@ import io.rhizome.v1.EntryList;
 import io.rhizome.v1.EntryServiceGrpc;
 import io.rhizome.v1.ListEntriesRequest;
 import io.rhizome.v1.ListEntriesResponse;
+import io.rhizome.v1.PairedComputer;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -30,6 +31,7 @@ public final class EntriesFeature extends EntryServiceGrpc.EntryServiceImplBase 
   private final EntriesContext node;
   private final IntSupplier httpPort;
   private final BooleanSupplier ready;
+  private final PairedComputers paired;
 
   /**
    * Creates the feature.
@@ -41,6 +43,12 @@ public final class EntriesFeature extends EntryServiceGrpc.EntryServiceImplBase 
     this.node = node;
     this.httpPort = httpPort;
     this.ready = ready;
+    paired = new PairedComputers(node.state(), node.access()::pairedKeys, node.blocking());
+  }
+
+  /** Returns the computers that a pairing code has made clients. */
+  public List<PairedComputer> pairedComputers() {
+    return paired.list();
   }
 
   @Override
@@ -58,6 +66,10 @@ public final class EntriesFeature extends EntryServiceGrpc.EntryServiceImplBase 
       out.onError(Status.UNAVAILABLE.withDescription("the node is not ready").asException());
       return;
     }
+    Caller caller = AccessGuard.CALLER.get();
+    if (!caller.pairedKey().isEmpty()) {
+      paired.onProbe(node.runtime().wallMillis(), caller.pairedKey(), request.getMachine());
+    }
     NodeConfig.Http http = node.config().http();
     boolean hidden = http.onLoopback() && !node.config().api().bind().equals(http.bind());
     ListEntriesResponse.Builder answer =
@@ -66,7 +78,7 @@ public final class EntriesFeature extends EntryServiceGrpc.EntryServiceImplBase 
             .setHttpPort(hidden ? 0 : httpPort.getAsInt())
             .setHttpTls(!http.plaintext());
     if (request.getWantsList()) {
-      addList(request, AccessGuard.CALLER.get(), answer);
+      addList(request, caller, answer);
     }
     out.onNext(answer.build());
     out.onCompleted();

@@ -59,7 +59,7 @@ public final class PairingOffer {
       ApiKey key =
           new ApiKey(
               text.id(),
-              "paired-" + text.id().substring(0, 4),
+              ApiKey.pairedName(text.id()),
               TENANT.name(),
               Role.CLIENT,
               "",

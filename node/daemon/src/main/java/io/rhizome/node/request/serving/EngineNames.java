@@ -12,6 +12,7 @@ import io.rhizome.node.core.models.AbsentHolders;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.scheduler.Load;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +46,9 @@ public final class EngineNames {
   private volatile Set<Advertisement> present = Set.of();
   private long seenVersion = -1;
 
+  /** The results of {@link #shownName}; null after a change. Guarded by this object. */
+  private @Nullable Map<String, String> shown;
+
   /** An advertised model. The digest changes with the engine's own name. */
   private record Advertisement(NodeId node, String model, String digest) {}
 
@@ -66,6 +71,38 @@ public final class EngineNames {
         .distinct()
         .sorted()
         .toList();
+  }
+
+  /**
+   * Returns the name by which people know a model: its engine's, such as {@code llama3.2:3b},
+   * unless an operator has renamed it.
+   */
+  public String shownName(String model) {
+    return shown().getOrDefault(model, model);
+  }
+
+  private synchronized Map<String, String> shown() {
+    Map<String, String> names = shown;
+    if (names == null) {
+      Map<String, String> found = new HashMap<>();
+      known.forEach(
+          (held, ownNames) ->
+              ownNames.stream()
+                  .filter(own -> ModelNaming.meshName(own).equals(held.model()))
+                  .forEach(
+                      own ->
+                          found.merge(
+                              held.model(),
+                              own,
+                              BinaryOperator.minBy(Comparator.<String>naturalOrder()))));
+      shown = found;
+      return found;
+    }
+    return names;
+  }
+
+  private synchronized void onNamesChanged() {
+    shown = null;
   }
 
   /**
@@ -114,11 +151,13 @@ public final class EngineNames {
       advertised.stream()
           .filter(each -> known.putIfAbsent(each, List.of()) == null)
           .forEach(unknown::add);
+      onNamesChanged();
     }
     for (int i = Math.min(MAX_QUERIES_PER_TICK, unknown.size()); i > 0; i--) {
       Advertisement next = unknown.remove();
       if (next.node().equals(members.self())) {
         known.replace(next, local(next.model()));
+        onNamesChanged();
       } else if (known.containsKey(next)) {
         runningQueries.incrementAndGet();
         forwarder.probeLoad(next.node(), next.model(), "", new Query(next));
@@ -164,6 +203,7 @@ public final class EngineNames {
               .filter(name -> name.length() <= MAX_NAME_LENGTH)
               .limit(MAX_NAMES)
               .toList());
+      onNamesChanged();
     }
 
     @Override

@@ -183,6 +183,7 @@ public final class Serving {
     this.missing = new MissingModels(membership, dependencies.absent());
     this.engineNames =
         new EngineNames(dependencies.engines(), dependencies.forwarder(), missing.absent());
+    missing.showNamesBy(engineNames::shownName);
     this.engineDetails =
         new EngineDetails(dependencies.engines(), dependencies.forwarder(), membership, runtime);
     this.domains =
@@ -449,6 +450,11 @@ public final class Serving {
   /** Pauses or resumes the routing of new requests to this node's models. */
   public void pause(boolean paused) {
     this.paused = paused;
+  }
+
+  /** See {@link AttachedEngines#freeMemory}. */
+  public void freeEngines(boolean wanted) {
+    engines.freeMemory(wanted);
   }
 
   /** Returns whether this node is {@linkplain #pause paused}. */

@@ -72,6 +72,26 @@ class AccessTest {
   }
 
   @Test
+  void aPairedComputerObservesOnlyAtAPairedNode() throws Exception {
+    PortAuthenticator atHome = new PortAuthenticator(access, true, true);
+    String paired = policy.pairedKey();
+    String other = policy.key(ApiKey.DEFAULT_TENANT, Role.CLIENT);
+
+    assertThat(atHome.require(Permission.OBSERVE, HERE, paired, null).pairedKey()).isNotEmpty();
+    assertThat(access.pairedKeys()).hasSize(1);
+    refused(
+        Reason.NOT_ALLOWED,
+        "client",
+        () -> atHome.require(Permission.READ_POLICY, HERE, paired, null));
+    refused(
+        Reason.NOT_ALLOWED, "client", () -> atHome.require(Permission.OBSERVE, HERE, other, null));
+    refused(
+        Reason.NOT_ALLOWED,
+        "client",
+        () -> offLoopback.require(Permission.OBSERVE, HERE, paired, null));
+  }
+
+  @Test
   void requiresAKeyExceptOnLoopback() throws Exception {
     refused(Reason.NO_KEY, "rhizome key create", () -> infer(null));
     assertThat(onLoopback.require(Permission.INFER, HERE, null, null).tenant()).isEmpty();

@@ -103,12 +103,24 @@ public final class TestPolicy {
     return key(tenant, role, "", ApiKey.NEVER);
   }
 
-  String key(String tenant, Role role, String origin, long expiresMillis) {
+  /** Adds a key as a pairing code does. */
+  String pairedKey() {
+    put("Tenant", ApiKey.DEFAULT_TENANT, "{}");
     KeyText text = KeyText.generate(random);
+    return key(
+        text, ApiKey.pairedName(text.id()), ApiKey.DEFAULT_TENANT, Role.CLIENT, "", ApiKey.NEVER);
+  }
+
+  String key(String tenant, Role role, String origin, long expiresMillis) {
+    return key(KeyText.generate(random), "test", tenant, role, origin, expiresMillis);
+  }
+
+  private String key(
+      KeyText text, String name, String tenant, Role role, String origin, long expiresMillis) {
     ApiKey key =
         new ApiKey(
             text.id(),
-            "test",
+            name,
             tenant,
             role,
             origin,

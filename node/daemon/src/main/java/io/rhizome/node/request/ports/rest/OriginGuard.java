@@ -11,58 +11,75 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.cors.CorsService;
-import io.netty.util.NetUtil;
 import io.rhizome.node.core.access.PortAuthenticator;
 import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.text.Excerpt;
-import java.net.InetAddress;
-import java.net.URI;
 import java.util.List;
-import java.util.Locale;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restricts browser access to the origins in {@code http.corsOrigins} and, on a loopback port, to
- * local origins.
+ * Applies {@link PageRules} to a server, and answers preflight requests.
  *
- * <p>A loopback port requires no key, so it rejects all requests from other origins and for unknown
- * hosts, which prevents cross-site request forgery and DNS rebinding. Other ports rely on keys and
- * only reject preflight requests, with the reason.
+ * <p>A caller that needs no key is refused for every other origin and for unknown hosts, which
+ * prevents cross-site request forgery and DNS rebinding. For other callers the guard relies on
+ * keys, and only rejects preflight requests, with the reason.
  */
-final class OriginGuard implements DecoratingHttpServiceFunction {
+public final class OriginGuard implements DecoratingHttpServiceFunction {
   private static final Logger log = LoggerFactory.getLogger(OriginGuard.class);
   private static final int MAX_LOGGED = 16;
 
-  private final List<String> origins;
-  private final boolean loopback;
+  private final PageRules rules;
+  private final Predicate<ServiceRequestContext> needsNoKey;
+  private final BiFunction<ServiceRequestContext, ServingError, HttpResponse> errors;
   private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
   /** The authority that passed last. Clients repeat theirs, so it is rarely parsed. */
   private volatile @Nullable String lastKnown;
 
-  private OriginGuard(List<String> origins, boolean loopback) {
-    this.origins = List.copyOf(origins);
-    this.loopback = loopback;
+  private OriginGuard(
+      PageRules rules,
+      Predicate<ServiceRequestContext> needsNoKey,
+      BiFunction<ServiceRequestContext, ServingError, HttpResponse> errors) {
+    this.rules = rules;
+    this.needsNoKey = needsNoKey;
+    this.errors = errors;
   }
 
   /**
-   * Guards all services of a server.
+   * Guards all services of a node's server.
    *
    * @param origins {@code http.corsOrigins}; {@code *} stands for all
    * @param loopback whether callers on loopback need no key at this port
    */
   static void addTo(ServerBuilder server, List<String> origins, boolean loopback) {
-    OriginGuard guard = new OriginGuard(origins, loopback);
+    new OriginGuard(
+            PageRules.ofNode(origins, loopback),
+            ctx -> loopback && PortAuthenticator.isLoopback(ctx.remoteAddress()),
+            RestErrors::respond)
+        .decorate(server);
+  }
+
+  /** Guards all services of {@code connect}, at which no caller needs a key. */
+  public static void addToGateway(
+      ServerBuilder server,
+      PageRules rules,
+      BiFunction<ServiceRequestContext, ServingError, HttpResponse> errors) {
+    new OriginGuard(rules, ctx -> true, errors).decorate(server);
+  }
+
+  private void decorate(ServerBuilder server) {
     server.decorator(
-        CorsService.builder(origin -> guard.mayCall(origin, loopback))
-            .allowRequestMethods(HttpMethod.GET, HttpMethod.POST)
+        CorsService.builder(rules::allowsOrigin)
+            .allowRequestMethods(
+                HttpMethod.GET, HttpMethod.HEAD, HttpMethod.POST, HttpMethod.DELETE)
             .allowAllRequestHeaders(true)
             .exposeHeaders(
                 InferEndpoint.JSON_BYTES,
@@ -70,80 +87,67 @@ final class OriginGuard implements DecoratingHttpServiceFunction {
                 HttpHeaderNames.RETRY_AFTER,
                 Reasons.NAME)
             .newDecorator());
-    server.decorator(guard);
+    server.decorator(this);
   }
 
   @Override
   public HttpResponse serve(HttpService delegate, ServiceRequestContext ctx, HttpRequest request)
       throws Exception {
-    RequestHeaders headers = request.headers();
+    String objection = objection(request.headers(), needsNoKey.test(ctx));
+    return objection == null
+        ? delegate.serve(ctx, request)
+        : errors.apply(ctx, new ServingError(ErrorCode.FORBIDDEN, objection));
+  }
+
+  private @Nullable String objection(RequestHeaders headers, boolean keyless) {
     String authority = headers.authority();
-    boolean local = loopback && PortAuthenticator.isLoopback(ctx.remoteAddress());
-    if (local && authority != null && !isKnownAuthority(authority)) {
-      return refuse(
-          ctx,
-          "no node is called %s here; call it as localhost or 127.0.0.1, or name the origin in http.corsOrigins"
-              .formatted(Excerpt.of(authority)));
+    if (keyless && authority != null && !isKnownAuthority(authority)) {
+      return rules.gateway()
+          ? "this endpoint is not called %s; call it by its IP address or as localhost, or pass --allow-host"
+              .formatted(Excerpt.of(authority))
+          : "no node is called %s here; call it as localhost or 127.0.0.1, or name the origin in http.corsOrigins"
+              .formatted(Excerpt.of(authority));
     }
     String origin = headers.get(HttpHeaderNames.ORIGIN);
-    boolean preflight = headers.contains(HttpHeaderNames.ACCESS_CONTROL_REQUEST_METHOD);
-    if (origin != null && (local || preflight) && !mayCall(origin, local)) {
-      String refusal =
-          "pages of %s may not call this node; name the origin in http.corsOrigins"
-              .formatted(Excerpt.of(origin));
-      // Log the reason, because browsers hide the response.
-      if (logged.size() < MAX_LOGGED && logged.add(origin)) {
-        log.warn(refusal);
-      }
-      return refuse(ctx, refusal);
+    if (origin == null) {
+      // Images, scripts and links are requested without an origin.
+      return rules.gateway()
+              && headers.get(HttpHeaderNames.SEC_FETCH_SITE, "none").endsWith("-site")
+          ? "pages of other sites may not call this endpoint"
+          : null;
     }
-    return delegate.serve(ctx, request);
+    // The console's own scripts name the origin of their page.
+    boolean allowed =
+        keyless
+            ? rules.allowsOrigin(origin) || origin.equalsIgnoreCase("http://" + authority)
+            : rules.isNamed(origin)
+                || !headers.contains(HttpHeaderNames.ACCESS_CONTROL_REQUEST_METHOD);
+    return allowed ? null : refusal(origin);
   }
 
-  private static HttpResponse refuse(ServiceRequestContext ctx, String why) {
-    return RestErrors.respond(ctx, new ServingError(ErrorCode.FORBIDDEN, why));
-  }
-
-  private boolean mayCall(String origin, boolean local) {
-    return origins.contains("*")
-        || origins.stream().anyMatch(origin::equalsIgnoreCase)
-        || (local && isLoopback(host(origin)));
+  private String refusal(String origin) {
+    String refusal =
+        "pages of %s may not call this %s"
+            .formatted(
+                Excerpt.of(origin),
+                rules.gateway()
+                    ? "endpoint; pass --allow-origin to let them"
+                    : "node; name the origin in http.corsOrigins");
+    // Log the reason, because browsers hide the response.
+    if (logged.size() < MAX_LOGGED && logged.add(origin)) {
+      log.warn(refusal);
+    }
+    return refusal;
   }
 
   private boolean isKnownAuthority(String authority) {
     if (authority.equals(lastKnown)) {
       return true;
     }
-    boolean known = isKnownHost(host("//" + authority));
+    boolean known = rules.allowsAuthority(authority);
     if (known) {
       lastKnown = authority;
     }
     return known;
-  }
-
-  private boolean isKnownHost(@Nullable String host) {
-    return origins.contains("*")
-        || isLoopback(host)
-        || origins.stream().anyMatch(known -> Objects.equals(host, host(known)));
-  }
-
-  private static boolean isLoopback(@Nullable String host) {
-    if (host == null) {
-      return false;
-    }
-    InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
-    return address != null
-        ? address.isLoopbackAddress()
-        : host.equals("localhost") || host.endsWith(".localhost");
-  }
-
-  /** Returns a URL's host in lower case, or null. */
-  private static @Nullable String host(String url) {
-    try {
-      String host = URI.create(url).getHost();
-      return host == null ? null : host.toLowerCase(Locale.ROOT);
-    } catch (IllegalArgumentException e) {
-      return null;
-    }
   }
 }

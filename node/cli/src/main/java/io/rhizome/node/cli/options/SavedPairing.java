@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.connect;
+package io.rhizome.node.cli.options;
 
 import io.rhizome.client.calls.NodeAddress;
-import io.rhizome.node.cli.options.ConnectState;
 import io.rhizome.node.keys.SecretFile;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.text.ConfigException;
@@ -17,11 +16,11 @@ import java.util.List;
  *
  * @param entry the node that made the code, with its pinned id
  */
-record SavedPairing(NodeAddress entry, String apiKey) {
+public record SavedPairing(NodeAddress entry, String apiKey) {
   private static final String REMEDY =
       "run `rhizome pair` on a machine of the mesh, and then here: rhizome connect CODE";
 
-  static SavedPairing read(Path directory) throws IOException {
+  public static SavedPairing read(Path directory) throws IOException {
     Path file = directory.resolve(ConnectState.PAIRING);
     if (!Files.exists(file)) {
       throw new ConfigException(
@@ -34,7 +33,7 @@ record SavedPairing(NodeAddress entry, String apiKey) {
     return new SavedPairing(NodeAddress.parse(lines.get(0)), lines.get(1));
   }
 
-  void write(Path directory) throws IOException {
+  public void write(Path directory) throws IOException {
     DurableFiles.replacePrivate(
         directory.resolve(ConnectState.PAIRING), entry + "\n" + apiKey + "\n");
   }

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ports.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class PageRulesTest {
+  private final List<PageRules> atHome =
+      List.of(PageRules.ofNode(List.of(), true), PageRules.ofGateway(List.of(), List.of(), true));
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "app://obsidian.md",
+        "file://",
+        "tauri://localhost",
+        "http://tauri.localhost",
+        "vscode-webview://1a2b",
+        "vscode-file://vscode-app",
+        "http://localhost:5173",
+        "https://127.0.0.1",
+        "http://0.0.0.0:3000",
+        "http://[::1]:80"
+      })
+  void allowsWhatOllamaAllowsOnlyForLocalApps(String origin) {
+    assertThat(atHome).allMatch(rules -> rules.allowsOrigin(origin));
+    assertThat(PageRules.ofGateway(List.of(), List.of(), false).allowsOrigin(origin)).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "null",
+        "",
+        "https://site.example",
+        "http://localhost.site.example",
+        "http://192.168.1.2",
+        "https://site.example/app://",
+        "chrome-extension://abc",
+        "http://localhost@site.example"
+      })
+  void refusesOtherPages(String origin) {
+    assertThat(atHome).noneMatch(rules -> rules.allowsOrigin(origin));
+  }
+}
