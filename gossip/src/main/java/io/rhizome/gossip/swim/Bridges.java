@@ -38,7 +38,7 @@ final class Bridges {
   /** The delay of a heartbeat after a member came or went, to fetch the records that go with it. */
   private static final long CATCH_UP_NANOS = 2 * SECOND;
 
-  private static final int MAX_BRIDGES = 1_024;
+  private static final int MAX_BRIDGES = 8_192;
 
   private final NodeId self;
   private final OwnRecords own;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The sessions under one mesh key, one per sender process. Evicts the least recently used. */
 final class SenderSessions {
-  private static final int MAX_SENDERS = 4_096;
+  private static final int MAX_SENDERS = 8_192;
 
   private final LongObjectMap<Source> byPrefix = new LongObjectHashMap<>();
   private int count;

@@ -57,7 +57,8 @@ final class SiteLedger {
   SiteFacts.Link link(SiteLedger other) {
     return other == this
         ? SiteFacts.Link.FREE
-        : links.computeIfAbsent(other, to -> declared(to).and(to.declared(this)));
+        : links.computeIfAbsent(
+            other, to -> SiteFacts.between(place.site(), facts, to.place.site(), to.facts));
   }
 
   /** Takes a planned transfer off the cap of the link. */
@@ -67,9 +68,5 @@ final class SiteLedger {
         new SiteFacts.Link(link.pricePerGb(), link.remainingBytes() - bytes, link.outageExpected());
     links.put(source, left);
     source.links.put(this, left);
-  }
-
-  private SiteFacts.Link declared(SiteLedger to) {
-    return facts.links().getOrDefault(to.place.site(), SiteFacts.Link.FREE);
   }
 }

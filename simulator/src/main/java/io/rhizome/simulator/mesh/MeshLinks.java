@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.mesh;
 
+import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.scheduler.time.EventQueue;
 import io.rhizome.simulator.SimNetwork;
 import io.rhizome.simulator.Simulation;
@@ -234,6 +235,12 @@ final class MeshLinks {
 
   /** Returns the bytes in both directions between a site and a named one, which may not exist. */
   long exchangedBytes(Location site, String name) {
+    if (name.equals(SiteFacts.ALL_SITES)) {
+      return layout.sites().stream()
+          .filter(other -> other.number() != site.number())
+          .mapToLong(other -> exchangedBytes(site, other.name()))
+          .sum();
+    }
     return layout
         .find(name)
         .map(other -> total(site, other, 0).bytes() + total(other, site, 0).bytes())

@@ -289,7 +289,9 @@ public final class MeshRun {
   }
 
   SiteFacts.Link link(Location from, Location to) {
-    return facts(from).links().getOrDefault(to.name(), SiteFacts.Link.FREE);
+    return from.number() == to.number()
+        ? SiteFacts.Link.FREE
+        : SiteFacts.between(from.name(), facts(from), to.name(), facts(to));
   }
 
   Map<String, LinkState> avoidedLinks(Location site) {
@@ -300,23 +302,22 @@ public final class MeshRun {
   /** Returns true if the link is priced, capped or thin. */
   boolean isMetered(Location one, Location other) {
     return one.number() != other.number()
-        && (isMetered(link(one, other))
+        && (link(one, other).isMetered()
             || Math.min(one.bitsPerSecond(), other.bitsPerSecond()) < THIN_BITS_PER_SECOND);
-  }
-
-  private static boolean isMetered(SiteFacts.Link link) {
-    return link.pricePerGb() > 0 || link.remainingBytes() != Long.MAX_VALUE;
   }
 
   /** Returns, for each site, the sites to which its link is priced or capped. */
   private List<List<String>> meteredByPolicy() {
-    return facts.stream()
+    List<Location> sites = world.layout().sites();
+    return sites.stream()
         .map(
             site ->
-                site.links().entrySet().stream()
-                    .filter(link -> isMetered(link.getValue()))
-                    .map(Map.Entry::getKey)
-                    .toList())
+                facts(site).links().isEmpty() && !facts(site).uplink().isMetered()
+                    ? List.<String>of()
+                    : sites.stream()
+                        .filter(to -> link(site, to).isMetered())
+                        .map(Location::name)
+                        .toList())
         .toList();
   }
 

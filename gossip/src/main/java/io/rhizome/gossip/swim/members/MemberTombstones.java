@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The last records of removed members, kept so that stale gossip cannot resurrect them. */
 final class MemberTombstones {
-  private static final int MAX_TOMBSTONES = 4_096;
+  private static final int MAX_TOMBSTONES = 8_192;
 
   private final Map<Long, SignedRecord> records = new LinkedHashMap<>();
 

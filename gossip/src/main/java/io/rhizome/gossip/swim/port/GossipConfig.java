@@ -109,7 +109,7 @@ public record GossipConfig(
         600_000,
         1_000,
         30_000,
-        4_096,
+        8_192,
         Lifeguard.ON);
   }
 

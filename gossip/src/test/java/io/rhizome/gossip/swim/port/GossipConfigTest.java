@@ -29,7 +29,7 @@ class GossipConfigTest {
                 600_000,
                 1_000,
                 30_000,
-                4_096,
+                8_192,
                 GossipConfig.Lifeguard.ON));
   }
 

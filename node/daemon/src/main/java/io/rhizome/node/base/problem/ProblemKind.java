@@ -47,7 +47,10 @@ public enum ProblemKind {
   STATE_LOST(
       Severity.WARNING,
       "a [file of the node](state.md) is damaged, and neither its second copy nor a peer can replace it"),
-  LINK_CAP(Severity.WARNING, "a link has spent its monthly cap"),
+  LINK_CAP(Severity.WARNING, "a link or an uplink has spent its monthly cap"),
+  LINK_BUDGET(
+      Severity.WARNING,
+      "the background traffic of a priced site has exceeded its [budget](links.md#the-budget) for half an hour"),
   LINK_BROKEN(Severity.WARNING, "two nodes have reached each other only through a third for 30 s"),
   LINK_STALLED(
       Severity.WARNING,

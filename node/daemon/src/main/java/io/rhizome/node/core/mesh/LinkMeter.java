@@ -25,6 +25,7 @@ final class LinkMeter extends ChannelDuplexHandler {
   private static final int PING_BYTES = 39;
 
   private final LinkTraffic.Counters link;
+  private boolean answered;
 
   private LinkMeter(LinkTraffic.Counters link) {
     this.link = link;
@@ -57,6 +58,10 @@ final class LinkMeter extends ChannelDuplexHandler {
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (message instanceof ByteBuf bytes) {
+      if (!answered) {
+        answered = true;
+        link.background().onConnection();
+      }
       link.receivedBytes().add(bytes.readableBytes());
       countIfPing(bytes);
     }

@@ -15,11 +15,11 @@ import io.rhizome.node.core.mesh.link.LinkEstimate;
 import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
 import io.rhizome.node.core.mesh.link.PathWatch;
+import io.rhizome.node.core.mesh.link.SitePrices;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.StringJoiner;
-import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +35,7 @@ public final class LinkProfiles {
 
   private final Supplier<MembershipView> membership;
   private final LinkTraffic traffic;
-  private volatile BiPredicate<String, String> priced = (site, other) -> false;
+  private volatile SitePrices prices = SitePrices.NONE;
   private volatile @Nullable Advertised advertised;
   private volatile Tunnels tunnels = Tunnels.none();
 
@@ -68,9 +68,14 @@ public final class LinkProfiles {
     return traffic;
   }
 
-  /** Sets the test of whether policy gives the link between two sites a price or a cap. */
-  public void setPriced(BiPredicate<String, String> priced) {
-    this.priced = priced;
+  /** Sets the source of prices and caps. */
+  public void setPriced(SitePrices prices) {
+    this.prices = prices;
+  }
+
+  /** What policy says about the cost of links and sites. */
+  public SitePrices prices() {
+    return prices;
   }
 
   /** Lets connections to peers use a proxy. Call it before the first is made. */
@@ -88,13 +93,16 @@ public final class LinkProfiles {
     Member member = membership.get().members().get(peer);
     long probedNanos = member == null ? 0 : Math.max(0, member.rttNanos());
     LinkEstimate measured = traffic.to(peer).map(LinkTraffic.Counters::estimate).orElse(null);
-    if (measured == null) {
-      return new LinkProfile(false, false, probedNanos);
-    }
     String other = traffic.siteOf(peer);
+    if (measured == null) {
+      return new LinkProfile(
+          !other.equals(traffic.site()) && prices.isPriced(traffic.site(), other),
+          false,
+          probedNanos);
+    }
     long rttNanos = Math.max(probedNanos, measured.rttNanos());
     return new LinkProfile(
-        priced.test(traffic.site(), other),
+        prices.isPriced(traffic.site(), other),
         isThin(traffic.site(), other),
         rttNanos,
         rttNanos == 0 ? LinkProfile.UNMEASURED.rttVariationNanos() : measured.rttVariationNanos());
@@ -108,7 +116,7 @@ public final class LinkProfiles {
 
   /** True if the link between two sites is priced, capped, or known to be thin. */
   public boolean isMetered(String site, String other) {
-    return priced.test(site, other) || isThin(site, other);
+    return prices.isPriced(site, other) || isThin(site, other);
   }
 
   /** True if a node of one of two sites measured that the link between them is thin. */

@@ -91,7 +91,9 @@ final class SiteQuotes {
   }
 
   private SiteFacts.Link link(String site, String other) {
-    return facts.apply(site).links().getOrDefault(other, SiteFacts.Link.FREE);
+    return site.equals(other)
+        ? SiteFacts.Link.FREE
+        : SiteFacts.between(site, facts.apply(site), other, facts.apply(other));
   }
 
   /** The quotes for one survey. */

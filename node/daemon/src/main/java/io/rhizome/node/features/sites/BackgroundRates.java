@@ -6,6 +6,7 @@ import io.rhizome.v1.BackgroundUse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -30,8 +31,14 @@ final class BackgroundRates {
     steps.add(latest);
   }
 
-  /** Takes the bytes since the node started, and the time since the last call. */
-  synchronized void sample(long elapsedNanos, Map<Kind, Long> totals) {
+  /**
+   * Takes the bytes since the node started and the time since the last call. Returns the added
+   * bytes.
+   */
+  synchronized Map<Kind, Long> sample(long elapsedNanos, Map<Kind, Long> totals) {
+    Map<Kind, Long> added = new EnumMap<>(Kind.class);
+    totals.forEach(
+        (kind, bytes) -> added.put(kind, bytes - latest.totals().getOrDefault(kind, 0L)));
     latest = new Sample(latest.atNanos() + elapsedNanos, totals);
     if (latest.atNanos() - steps.getLast().atNanos() >= STEP_NANOS) {
       steps.addLast(latest);
@@ -39,6 +46,7 @@ final class BackgroundRates {
     if (steps.size() > STEPS + 1) {
       steps.removeFirst();
     }
+    return added;
   }
 
   synchronized List<BackgroundUse> describe() {

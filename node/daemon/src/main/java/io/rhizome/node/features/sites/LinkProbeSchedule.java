@@ -25,6 +25,18 @@ final class LinkProbeSchedule {
   private long probedNanos;
   private long rttNanos;
   private int repeats;
+  private long use;
+  private long useAtProbe;
+
+  /** Takes a count that grows while the link is in use. */
+  void onUse(long count) {
+    use = count;
+  }
+
+  /** True if the link was used since the last probe. */
+  boolean wasUsed() {
+    return use != useAtProbe;
+  }
 
   /** Returns whether a probe is due, and if so assumes that it is sent. */
   boolean takeTurn(long nowNanos, LinkProfile link, boolean inDoubt) {
@@ -35,6 +47,7 @@ final class LinkProbeSchedule {
       return false;
     }
     probed = true;
+    useAtProbe = use;
     probedNanos = nowNanos;
     rttNanos = link.rttNanos();
     repeats = repeat ? repeats + 1 : 0;

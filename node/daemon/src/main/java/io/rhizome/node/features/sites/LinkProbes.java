@@ -20,10 +20,11 @@ import io.rhizome.node.core.mesh.Lane;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerCalls;
-import io.rhizome.node.core.mesh.link.LinkEstimate;
 import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,17 +33,22 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
 /**
  * Shows the rate of links that carry only small messages, by asking for 8 kB now and then. The
  * first living node of a site does so for the site. A node that found a link thin also does, so
- * that it can withdraw its verdict. Links with a price or a cap are never probed. Also calls back a
- * peer whose operator runs {@code rhizome doctor}.
+ * that it can withdraw its verdict. Links with a price or a cap are never probed, and of the links
+ * that carry no calls, only a few are. Also calls back a peer whose operator runs {@code rhizome
+ * doctor}.
  */
 final class LinkProbes extends LinkProbeServiceGrpc.LinkProbeServiceImplBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final LinkProbeResponse PADDED =
       LinkProbeResponse.newBuilder().setPadding(ByteString.copyFrom(new byte[8_400])).build();
+
+  /** Enough to find out that a site's own uplink is thin. */
+  private static final int MAX_IDLE_LINKS = 3;
 
   private static final Duration DATAGRAM_TIME = Duration.ofSeconds(3);
 
@@ -113,15 +119,17 @@ final class LinkProbes extends LinkProbeServiceGrpc.LinkProbeServiceImplBase {
       return;
     }
     LinkTraffic traffic = links.traffic();
-    Map<String, NodeId> firstOfSite = new HashMap<>();
+    Map<String, NodeId> firstOfSite = new TreeMap<>();
     for (Member member : view.members().values()) {
       if (member.status() == Member.Status.ALIVE) {
         firstOfSite.putIfAbsent(traffic.siteOf(member.id()), member.id());
       }
     }
     boolean speaksForSite = Objects.equals(view.self(), firstOfSite.get(traffic.site()));
+    schedules.keySet().retainAll(firstOfSite.keySet());
+    Set<NodeId> idle = chooseIdleLinks(view.self(), firstOfSite.values());
     for (NodeId peer : firstOfSite.values()) {
-      if (isDue(nowNanos, peer, speaksForSite)) {
+      if (isDue(nowNanos, peer, speaksForSite, idle.contains(peer))) {
         probe =
             calls.call(
                 peer,
@@ -133,15 +141,35 @@ final class LinkProbes extends LinkProbeServiceGrpc.LinkProbeServiceImplBase {
     }
   }
 
-  private boolean isDue(long nowNanos, NodeId peer, boolean speaksForSite) {
-    LinkEstimate own = links.traffic().to(peer).map(LinkTraffic.Counters::estimate).orElse(null);
-    if (own == null || !(speaksForSite || own.isThin())) {
+  /** Chooses the links that are probed without being used. Each node chooses others. */
+  private Set<NodeId> chooseIdleLinks(NodeId self, Collection<NodeId> peers) {
+    LinkTraffic traffic = links.traffic();
+    return peers.stream()
+        .filter(
+            peer ->
+                traffic.to(peer).isPresent()
+                    && !links.prices().isPriced(traffic.site(), traffic.siteOf(peer)))
+        .filter(peer -> !(links.dialsOutOnly(self) && links.dialsOutOnly(peer)))
+        .sorted(
+            Comparator.comparing(links::dialsOutOnly)
+                .thenComparingLong(peer -> peer.prefix() ^ self.prefix()))
+        .limit(MAX_IDLE_LINKS)
+        .collect(Collectors.toSet());
+  }
+
+  private boolean isDue(long nowNanos, NodeId peer, boolean speaksForSite, boolean evenIfIdle) {
+    LinkTraffic.Counters counters = links.traffic().to(peer).orElse(null);
+    if (counters == null || !(speaksForSite || counters.estimate().isThin())) {
       return false;
     }
     LinkProfile link = links.to(peer);
-    return !link.priced()
-        && schedules
-            .computeIfAbsent(links.traffic().siteOf(peer), site -> new LinkProbeSchedule())
-            .takeTurn(nowNanos, link, own.isInDoubt());
+    if (link.priced()) {
+      return false;
+    }
+    LinkProbeSchedule schedule =
+        schedules.computeIfAbsent(links.traffic().siteOf(peer), site -> new LinkProbeSchedule());
+    schedule.onUse(counters.requests().sum() + counters.background().callBytes());
+    return (evenIfIdle || counters.estimate().isThin() || schedule.wasUsed())
+        && schedule.takeTurn(nowNanos, link, counters.estimate().isInDoubt());
   }
 }

@@ -13,21 +13,23 @@ import java.util.stream.Stream;
 /**
  * The price, cap and expected outages of a link.
  *
+ * @param pricePerGb the price, or {@link #NO_PRICE} until {@link #orPrice} has replaced that
  * @param capBytes the monthly cap for both directions together, or {@link #NO_CAP}
  */
 record LinkTerms(double pricePerGb, long capBytes, List<TimeWindow> outages) {
   static final long NO_CAP = Long.MAX_VALUE;
   static final LinkTerms FREE = new LinkTerms(0, NO_CAP, List.of());
 
+  private static final double NO_PRICE = -1;
   private static final double BYTES_PER_GB = 1e9;
 
-  /** Parses one link of a {@code Site} resource. */
+  /** Parses one link or the uplink of a {@code Site} resource. */
   static LinkTerms of(JsonNode link) {
     List<TimeWindow> outages = new ArrayList<>();
     link.path("expectedOutages").forEach(outage -> outages.add(TimeWindow.of(outage)));
     JsonNode cap = link.path("monthlyCapGb");
     return new LinkTerms(
-        link.path("pricePerGb").asDouble(0),
+        link.path("pricePerGb").asDouble(NO_PRICE),
         cap.isNumber() ? Math.round(cap.asDouble() * BYTES_PER_GB) : NO_CAP,
         outages);
   }
@@ -38,6 +40,11 @@ record LinkTerms(double pricePerGb, long capBytes, List<TimeWindow> outages) {
         Math.max(pricePerGb, other.pricePerGb),
         Math.min(capBytes, other.capBytes),
         Stream.concat(outages.stream(), other.outages.stream()).toList());
+  }
+
+  /** Gives the link a price if its description has none. */
+  LinkTerms orPrice(double price) {
+    return pricePerGb < 0 ? new LinkTerms(price, capBytes, outages) : this;
   }
 
   boolean hasCap() {

@@ -116,6 +116,15 @@ public final class LocalInventory implements Supplier<NodeInventory> {
                         "requests and placement avoid it until the month ends or the cap is raised"));
               }
             });
+    if (site.uplink().remainingBytes() == 0) {
+      problems.add(
+          ProblemKind.LINK_CAP.of(
+              siteName,
+              siteName,
+              "the uplink of site " + siteName + " has spent its monthlyCapGb",
+              "requests and placement avoid it until the month ends or the cap is raised"));
+    }
+    accounts.budgetProblem().ifPresent(problems::add);
     return problems;
   }
 }

@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.sites;
 
+import static io.rhizome.scheduler.placement.SiteFacts.ALL_SITES;
+
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.UsageCounts;
+import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.LinkProfiles;
+import io.rhizome.node.core.mesh.link.BackgroundTraffic;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
+import io.rhizome.node.core.mesh.link.SitePrices;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.policy.ParsedResources;
 import io.rhizome.node.policy.PolicyStore;
@@ -23,15 +28,18 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Applies the prices and limits of sites to the measured traffic. Thread-safe. Only the
  * constructor, {@link #sample} and {@link #save} block.
  */
-public final class SiteAccounts {
+public final class SiteAccounts implements SitePrices {
   private static final double NANOS_PER_SECOND = 1e9;
 
   private final NodeId self;
@@ -42,6 +50,7 @@ public final class SiteAccounts {
   private final InstantSource clock;
   private final Map<String, Sample> samples = new ConcurrentHashMap<>();
   private final Map<String, BackgroundRates> background = new ConcurrentHashMap<>();
+  private final SiteBudget budget;
   private volatile SiteTerms terms;
   private volatile MonthlyUsage usage;
 
@@ -63,6 +72,7 @@ public final class SiteAccounts {
     this.site = traffic.site();
     this.files = new UsageFiles(directory);
     this.clock = clock;
+    this.budget = new SiteBudget(self);
     ParsedResources<SiteTerms.Site> sites =
         new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse);
     this.terms = new SiteTerms(sites.of(policy.snapshot()));
@@ -78,9 +88,19 @@ public final class SiteAccounts {
     return restored;
   }
 
-  /** True if the link between two sites has a price or a cap. */
-  boolean isPriced(String from, String to) {
-    return terms.link(from, to).isMetered();
+  @Override
+  public boolean isPriced(String from, String to) {
+    return terms.isPriced(from, to);
+  }
+
+  @Override
+  public boolean isPricedSite(String name) {
+    return terms.isPricedSite(name);
+  }
+
+  @Override
+  public boolean isLeaf(String name) {
+    return terms.isLeaf(name);
   }
 
   /** Accounts for the traffic since the last call, which was so long ago. */
@@ -90,6 +110,7 @@ public final class SiteAccounts {
       usage = restoreMonth();
     }
     traffic.bySite().forEach((to, counters) -> sampleLink(to, counters, elapsedNanos));
+    budget.pass(elapsedNanos);
   }
 
   private void sampleLink(String to, LinkTraffic.Counters counters, long elapsedNanos) {
@@ -102,11 +123,18 @@ public final class SiteAccounts {
     samples.put(
         to,
         new Sample(bytes, last.cost() + link.cost(added), rate, Math.max(rate, last.peakRate())));
-    background
-        .computeIfAbsent(to, first -> new BackgroundRates())
-        .sample(elapsedNanos, counters.background().totals());
-    if (link.isMetered()) {
+    Map<BackgroundTraffic.Kind, Long> unasked =
+        background
+            .computeIfAbsent(to, first -> new BackgroundRates())
+            .sample(elapsedNanos, counters.background().totals());
+    if (isPricedSite(site) && isPriced(site, to)) {
+      budget.add(unasked);
+    }
+    if (terms.isCounted(site, to)) {
       usage.add(to, added);
+    }
+    if (terms.uplink(site).isMetered()) {
+      usage.add(ALL_SITES, added);
     }
   }
 
@@ -114,11 +142,30 @@ public final class SiteAccounts {
     files.save(usage);
   }
 
-  /** The counts that a peer needs. Other sites need only the sums of links with a cap. */
+  /**
+   * The counts that a peer needs. Other sites need only the sums of links with a cap. A leaf sends
+   * and gets only those of its own links, and gets those of the sites that are no leaves.
+   */
   public UsageCounts countsFor(NodeId peer) {
-    return isInSite(peer)
-        ? usage.allCounts()
-        : usage.siteSums((from, to) -> terms.link(from, to).hasCap());
+    if (isInSite(peer)) {
+      return usage.allCounts().toBuilder().addAllBackground(budget.ownRates()).build();
+    }
+    String there = traffic.siteOf(peer);
+    Predicate<String> matters =
+        name ->
+            !isLeaf(name)
+                || !(isLeaf(there) || isLeaf(site))
+                || name.equals(there)
+                || name.equals(site);
+    return usage.siteSums(
+        (from, to) -> terms.link(from, to).hasCap() && matters.test(from) && matters.test(to));
+  }
+
+  /**
+   * True if this node may start an exchange with a peer of another site. A leaf calls for itself.
+   */
+  boolean mayCall(NodeId peer) {
+    return !isLeaf(traffic.siteOf(peer));
   }
 
   /** The whole percent of its link's cap that each count has reached. */
@@ -135,6 +182,11 @@ public final class SiteAccounts {
   /** Merges the counts of a peer. */
   public void merge(UsageCounts counts) {
     usage.merge(counts);
+    counts.getBackgroundList().forEach(budget::merge);
+  }
+
+  boolean isOwnSiteLeaf() {
+    return isLeaf(site);
   }
 
   boolean isInSite(NodeId peer) {
@@ -148,7 +200,22 @@ public final class SiteAccounts {
 
   /** The current prices and limits of any site. */
   public SiteFacts facts(String name) {
-    return terms.facts(name, timeOfDay(), to -> usage.bytes(name, to));
+    return terms.facts(name, timeOfDay(), to -> monthBytes(name, to));
+  }
+
+  /** The terms of the traffic between this site and another. */
+  public SiteFacts.Link linkTo(String other) {
+    return SiteFacts.between(site, ownFacts(), other, facts(other));
+  }
+
+  /** The uplink of another site has carried at least what this site has counted. */
+  private long monthBytes(String name, String to) {
+    return Math.max(usage.bytes(name, to), to.equals(ALL_SITES) ? usage.bytes(name, site) : 0);
+  }
+
+  /** The problem of a site whose background traffic exceeds its budget. */
+  Optional<Problem> budgetProblem() {
+    return isPricedSite(site) ? budget.problem(site) : Optional.empty();
   }
 
   SiteFacts ownFacts() {
@@ -157,10 +224,24 @@ public final class SiteAccounts {
 
   /** The links of this site that are not open, by the other site. */
   Map<String, LinkState> avoidedLinks() {
-    return terms.avoidedLinks(site, timeOfDay(), to -> usage.bytes(site, to));
+    LocalTime now = timeOfDay();
+    Map<String, LinkState> avoided = terms.avoidedLinks(site, now, to -> monthBytes(site, to));
+    for (String other : terms.sitesWithUplinks()) {
+      LinkState state = uplinkState(other, now);
+      if (state != LinkState.OPEN && !other.equals(site)) {
+        avoided.putIfAbsent(other, state);
+      }
+    }
+    return avoided;
   }
 
-  /** Describes the links of this site that carried traffic or that policy describes. */
+  private LinkState uplinkState(String name, LocalTime now) {
+    return terms.uplink(name).state(now, monthBytes(name, ALL_SITES));
+  }
+
+  /**
+   * Describes the links of this site that carried traffic or that policy describes, and its uplink.
+   */
   List<SiteLink> links(MembershipView view) {
     Map<String, List<Long>> rtts = new HashMap<>();
     for (Member peer : view.members().values()) {
@@ -171,6 +252,9 @@ public final class SiteAccounts {
     }
     SortedMap<String, LinkTraffic.Counters> known = traffic.bySite();
     terms.links(site).keySet().forEach(to -> known.putIfAbsent(to, new LinkTraffic.Counters()));
+    if (terms.sitesWithUplinks().contains(site)) {
+      known.put(ALL_SITES, new LinkTraffic.Counters());
+    }
     List<SiteLink> links = new ArrayList<>();
     known.forEach(
         (to, counters) -> links.add(describe(to, counters, rtts.getOrDefault(to, List.of()))));
@@ -181,6 +265,12 @@ public final class SiteAccounts {
     LinkTerms link = terms.link(site, to);
     Sample sample = samples.getOrDefault(to, Sample.NONE);
     long monthBytes = usage.bytes(site, to);
+    LocalTime now = timeOfDay();
+    LinkState state =
+        Stream.of(link.state(now, monthBytes), uplinkState(site, now), uplinkState(to, now))
+            .filter(each -> each != LinkState.OPEN)
+            .findFirst()
+            .orElse(LinkState.OPEN);
     return SiteLink.newBuilder()
         .setTo(to)
         .setRttMicros(
@@ -191,11 +281,11 @@ public final class SiteAccounts {
         .setCost(sample.cost())
         .setBytesPerSecond(sample.rate())
         .setPeakBytesPerSecond(sample.peakRate())
-        .setMonthBytes(link.isMetered() ? monthBytes : -1)
+        .setMonthBytes(terms.isCounted(site, to) ? monthBytes : -1)
         .setMonthCost(link.cost(monthBytes))
         .setMonthlyCapBytes(link.hasCap() ? link.capBytes() : -1)
-        .setState(link.state(timeOfDay(), monthBytes).name())
-        .setLinkClass(className(link.isMetered(), profiles.isThin(site, to)))
+        .setState(state.name())
+        .setLinkClass(className(isPriced(site, to), profiles.isThin(site, to)))
         .addAllBackground(background.getOrDefault(to, new BackgroundRates()).describe())
         .build();
   }

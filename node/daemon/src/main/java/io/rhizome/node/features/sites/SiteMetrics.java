@@ -8,6 +8,7 @@ import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
+import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.v1.BackgroundUse;
 import io.rhizome.v1.NodeInventory;
 import io.rhizome.v1.SiteLink;
@@ -38,6 +39,15 @@ public final class SiteMetrics implements MultiCollector {
     NodeInventory now = inventory.get();
     for (SiteLink link : now.getLinksList()) {
       Labels ends = site.add("to", link.getTo());
+      if (link.getMonthBytes() >= 0) {
+        monthBytes.dataPoint(level(ends, link.getMonthBytes()));
+      }
+      if (link.getMonthlyCapBytes() >= 0) {
+        cap.dataPoint(level(ends, link.getMonthlyCapBytes()));
+      }
+      if (link.getTo().equals(SiteFacts.ALL_SITES)) {
+        continue; // The other links have its bytes and its cost.
+      }
       bytes.dataPoint(count(ends.add("direction", "out"), link.getSentBytes()));
       bytes.dataPoint(count(ends.add("direction", "in"), link.getReceivedBytes()));
       for (BackgroundUse use : link.getBackgroundList()) {
@@ -47,11 +57,7 @@ public final class SiteMetrics implements MultiCollector {
       requests.dataPoint(count(ends, link.getRequests()));
       cost.dataPoint(count(ends, link.getCost()));
       if (link.getMonthBytes() >= 0) {
-        monthBytes.dataPoint(level(ends, link.getMonthBytes()));
         monthCost.dataPoint(level(ends, link.getMonthCost()));
-      }
-      if (link.getMonthlyCapBytes() >= 0) {
-        cap.dataPoint(level(ends, link.getMonthlyCapBytes()));
       }
     }
     if (now.getWatts() > 0) {

@@ -7,6 +7,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.scheduler.LinkState;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -71,7 +72,7 @@ public final class SiteMonitor implements AutoCloseable {
     }
     // On average one node of the site calls out, because the exchange itself uses metered links.
     if (ticks % MESH_EXCHANGE_TICKS == 0 && runtime.random().nextInt(peers(true).size() + 1) == 0) {
-      exchangeWithOneOf(peers(false));
+      callOtherSite();
     }
     if (ticks % SAVE_TICKS == 0) {
       accounts.save();
@@ -91,6 +92,17 @@ public final class SiteMonitor implements AutoCloseable {
         .map(Member::id)
         .filter(id -> accounts.isInSite(id) == inSite)
         .toList();
+  }
+
+  /** A leaf keeps to one peer, so that it needs one connection. */
+  private void callOtherSite() {
+    List<NodeId> peers = peers(false).stream().filter(accounts::mayCall).toList();
+    if (accounts.isOwnSiteLeaf()) {
+      long own = membership.get().self().prefix();
+      peers.stream().min(Comparator.comparingLong(peer -> peer.prefix() ^ own)).ifPresent(exchange);
+    } else {
+      exchangeWithOneOf(peers);
+    }
   }
 
   private void exchangeWithOneOf(List<NodeId> peers) {

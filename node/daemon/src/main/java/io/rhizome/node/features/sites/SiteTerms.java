@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.sites;
 
+import static io.rhizome.scheduler.placement.SiteFacts.ALL_SITES;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.rhizome.node.core.mesh.link.SitePrices;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.policy.ParsedResources;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -15,20 +18,29 @@ import java.time.Duration;
 import java.time.LocalTime;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The prices and limits in the {@code Site} resources of one policy version. Immutable. */
-public final class SiteTerms {
+public final class SiteTerms implements SitePrices {
   /** The time that placement gets to copy models before an expected outage. */
   private static final Duration OUTAGE_LEAD = Duration.ofMinutes(15);
 
+  /** The least number of priced sites that form a fleet. Fewer cost each other little. */
+  private static final int MIN_LEAVES = 4;
+
+  private static final String EDGE = "edge";
+  private static final String CLOUD = "cloud";
   private static final Logger log = LoggerFactory.getLogger(SiteTerms.class);
   private static final JsonMapper JSON = JsonMapper.builder().build();
   private static final Compute UNLIMITED = new Compute(0, List.of(), Double.POSITIVE_INFINITY);
@@ -36,17 +48,27 @@ public final class SiteTerms {
   private final Map<String, Compute> compute = new HashMap<>();
   private final Map<String, Map<String, LinkTerms>> links = new HashMap<>();
 
+  private final Map<String, LinkTerms> uplinks = new HashMap<>();
+
+  /** The priced sites, each with the other end of its cheapest metered link, or with all sites. */
+  private final Map<String, String> exits = new HashMap<>();
+
+  private final Set<String> leaves;
   private final boolean hasPrices;
 
   private record Price(TimeWindow window, double perHour) {}
 
   private record Compute(double pricePerHour, List<Price> windows, double budgetWatts) {}
 
-  /** The compute terms of a site, and its link terms by the name of the other site. */
-  record Site(Compute compute, Map<String, LinkTerms> links) {}
+  /** The tier and the terms of a site. Its links are by the name of the other site. */
+  record Site(String tier, Compute compute, LinkTerms uplink, Map<String, LinkTerms> links) {}
 
   SiteTerms(Map<String, Site> sites) {
     sites.forEach(this::addSite);
+    links.forEach(
+        (site, named) -> named.replaceAll((to, link) -> link.orPrice(uplinkPrices(site, to))));
+    sites.forEach((name, site) -> addExits(name, site, sites));
+    leaves = findLeaves(sites);
     hasPrices = findPrices();
   }
 
@@ -55,37 +77,57 @@ public final class SiteTerms {
     return new SiteTerms(new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse).of(policy));
   }
 
-  /** The prices and limits of a site, given this month's bytes on its link to each other site. */
+  /**
+   * The prices and limits of a site.
+   *
+   * @param monthBytes gives this month's bytes on its link to another site, or to {@link
+   *     SiteFacts#ALL_SITES}
+   */
   public SiteFacts facts(String site, LocalTime now, ToLongFunction<String> monthBytes) {
-    Map<String, SiteFacts.Link> facts = new TreeMap<>();
+    Map<String, SiteFacts.Link> named = new TreeMap<>();
     links(site)
-        .forEach(
-            (to, link) ->
-                facts.put(
-                    to,
-                    new SiteFacts.Link(
-                        link.pricePerGb(),
-                        link.remainingBytes(monthBytes.applyAsLong(to)),
-                        link.expectsOutage(now, OUTAGE_LEAD))));
-    return new SiteFacts(pricePerHour(site, now), powerBudgetWatts(site), facts);
+        .forEach((to, link) -> named.put(to, describe(link, now, monthBytes.applyAsLong(to))));
+    LinkTerms whole = uplink(site);
+    SiteFacts.Link uplink =
+        describe(whole, now, whole.hasCap() ? monthBytes.applyAsLong(ALL_SITES) : 0);
+    return new SiteFacts(
+        pricePerHour(site, now),
+        powerBudgetWatts(site),
+        named,
+        uplink,
+        named.getOrDefault(exits.getOrDefault(site, ALL_SITES), uplink));
   }
 
-  /** The links of a site that are not open, by the other site. */
+  private static SiteFacts.Link describe(LinkTerms link, LocalTime now, long monthBytes) {
+    return new SiteFacts.Link(
+        link.pricePerGb(), link.remainingBytes(monthBytes), link.expectsOutage(now, OUTAGE_LEAD));
+  }
+
+  /**
+   * The links of a site that are not open, by the other site, and its uplink as that to all sites.
+   */
   public Map<String, LinkState> avoidedLinks(
       String site, LocalTime now, ToLongFunction<String> monthBytes) {
     Map<String, LinkState> states = new TreeMap<>();
     links(site).forEach((to, link) -> states.put(to, link.state(now, monthBytes.applyAsLong(to))));
+    if (uplinks.containsKey(site)) {
+      states.put(ALL_SITES, uplink(site).state(now, monthBytes.applyAsLong(ALL_SITES)));
+    }
     states.values().removeIf(LinkState.OPEN::equals);
     return states;
   }
 
   /** Parses a resource up to the first field that this release cannot read. */
   static Site parse(Resource site) {
+    String tier = "";
     Compute compute = UNLIMITED;
+    LinkTerms uplink = LinkTerms.FREE;
     Map<String, LinkTerms> links = new HashMap<>();
     try {
       JsonNode spec = JSON.readTree(site.body());
+      tier = spec.path("tier").asText();
       compute = parseCompute(spec);
+      uplink = LinkTerms.of(spec.path("uplink")).orPrice(0);
       for (JsonNode link : spec.path("links")) {
         String other = link.path("to").asText();
         if (!other.equals(site.key().name())) {
@@ -96,7 +138,7 @@ public final class SiteTerms {
       log.warn(
           "this release cannot read all prices and limits of {}: {}", site.key(), e.toString());
     }
-    return new Site(compute, links);
+    return new Site(tier, compute, uplink, links);
   }
 
   private static Compute parseCompute(JsonNode spec) {
@@ -112,6 +154,9 @@ public final class SiteTerms {
 
   private void addSite(String name, Site site) {
     compute.put(name, site.compute());
+    if (!site.uplink().equals(LinkTerms.FREE)) {
+      uplinks.put(name, site.uplink());
+    }
     site.links()
         .forEach(
             (other, terms) -> {
@@ -122,6 +167,73 @@ public final class SiteTerms {
 
   private void addLink(String site, String to, LinkTerms terms) {
     links.computeIfAbsent(site, name -> new HashMap<>()).merge(to, terms, LinkTerms::and);
+  }
+
+  /** Finds the priced end of each metered link: the edge, or else the site that describes it. */
+  private void addExits(String name, Site site, Map<String, Site> sites) {
+    if (site.uplink().isMetered() && !site.tier().equals(CLOUD)) {
+      exits.put(name, ALL_SITES);
+    }
+    for (String to : site.links().keySet()) {
+      Site other = sites.get(to);
+      if (!link(name, to).isMetered()) {
+        continue;
+      }
+      if (!site.tier().equals(EDGE) && other != null && other.tier().equals(EDGE)) {
+        addExit(to, name);
+      } else if (!site.tier().equals(CLOUD)) {
+        addExit(name, to);
+      }
+    }
+  }
+
+  private void addExit(String site, String to) {
+    Comparator<String> preferred =
+        Comparator.comparing((String end) -> !end.equals(ALL_SITES))
+            .thenComparingDouble(end -> pricePerGb(site, end))
+            .thenComparing(Comparator.naturalOrder());
+    exits.merge(site, to, BinaryOperator.minBy(preferred));
+  }
+
+  /** A priced site is no leaf if another one names it, or if policy names a free link of it. */
+  private Set<String> findLeaves(Map<String, Site> sites) {
+    Set<String> found = new HashSet<>(exits.keySet());
+    found.removeIf(site -> links(site).keySet().stream().anyMatch(to -> !isCounted(site, to)));
+    sites.forEach(
+        (name, site) -> {
+          if (isPricedSite(name)) {
+            found.removeAll(site.links().keySet());
+          }
+        });
+    return found.size() < MIN_LEAVES ? Set.of() : found;
+  }
+
+  /**
+   * Two priced sites reach each other over their priced links, unless policy names another. A leaf
+   * has no other link at all.
+   */
+  @Override
+  public boolean isPriced(String site, String other) {
+    return !site.equals(other)
+        && (isCounted(site, other)
+            || isLeaf(site)
+            || isLeaf(other)
+            || (isPricedSite(site) && isPricedSite(other) && !links(site).containsKey(other)));
+  }
+
+  /** True if the bytes between two sites have a price, or count against a cap. */
+  boolean isCounted(String site, String other) {
+    return link(site, other).isMetered() || uplink(site).hasCap() || uplink(other).hasCap();
+  }
+
+  @Override
+  public boolean isPricedSite(String site) {
+    return exits.containsKey(site);
+  }
+
+  @Override
+  public boolean isLeaf(String site) {
+    return leaves.contains(site);
   }
 
   /** Returns the price of the link between two sites. */
@@ -137,6 +249,7 @@ public final class SiteTerms {
   private boolean findPrices() {
     return compute.values().stream()
             .anyMatch(site -> site.pricePerHour() > 0 || !site.windows().isEmpty())
+        || uplinks.values().stream().anyMatch(link -> link.pricePerGb() > 0)
         || links.values().stream()
             .flatMap(each -> each.values().stream())
             .anyMatch(link -> link.pricePerGb() > 0);
@@ -175,7 +288,27 @@ public final class SiteTerms {
     return links.getOrDefault(site, Collections.emptyMap());
   }
 
+  /** The terms of a link, without the caps of the uplinks. The link to all sites is the uplink. */
   LinkTerms link(String site, String to) {
-    return links(site).getOrDefault(to, LinkTerms.FREE);
+    if (to.equals(ALL_SITES)) {
+      return uplink(site);
+    }
+    LinkTerms named = links(site).get(to);
+    return named != null
+        ? named
+        : new LinkTerms(site.equals(to) ? 0 : uplinkPrices(site, to), LinkTerms.NO_CAP, List.of());
+  }
+
+  private double uplinkPrices(String site, String other) {
+    return uplink(site).pricePerGb() + uplink(other).pricePerGb();
+  }
+
+  LinkTerms uplink(String site) {
+    return uplinks.getOrDefault(site, LinkTerms.FREE);
+  }
+
+  /** The sites whose uplink has a price, a cap or outages. */
+  Set<String> sitesWithUplinks() {
+    return uplinks.keySet();
   }
 }

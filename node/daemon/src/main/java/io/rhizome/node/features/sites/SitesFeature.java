@@ -35,7 +35,7 @@ public final class SitesFeature implements Feature {
             node.policy(),
             node.state().in("links"),
             node.runtime().wall());
-    node.links().setPriced(accounts::isPriced);
+    node.links().setPriced(accounts);
     inventory =
         new LocalInventory(
             node.stateDirectory(),

@@ -35,9 +35,7 @@ public final class ModelsFeature implements Feature {
     models.setRevocations(signer -> node.enrolled().current().revoked(signer).isPresent());
     models.setTransferRules(
         new PolicyTransferRules(
-            node.routing(),
-            node.access()::isPolicyAwaited,
-            () -> sites.accounts().facts(node.traffic().site())));
+            node.routing(), node.access()::isPolicyAwaited, sites.accounts()::linkTo));
   }
 
   @Override

@@ -9,7 +9,7 @@ import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.placement.SiteFacts;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * run, which is also where placement puts it.
  *
  * @param policyAwaited true while the Routes are unknown
- * @param ownSite the prices and limits of this node's site
+ * @param linkTo gives the terms of the link from this node's site to another
  */
 record PolicyTransferRules(
-    PolicyRouting routing, BooleanSupplier policyAwaited, Supplier<SiteFacts> ownSite)
+    PolicyRouting routing, BooleanSupplier policyAwaited, Function<String, SiteFacts.Link> linkTo)
     implements TransferRules {
   @Override
   public Optional<String> objection(@Nullable Member peer, String model) {
@@ -36,7 +36,7 @@ record PolicyTransferRules(
 
   @Override
   public double price(String site, long bytes) {
-    SiteFacts.Link link = ownSite.get().links().getOrDefault(site, SiteFacts.Link.FREE);
+    SiteFacts.Link link = linkTo.apply(site);
     if (link.remainingBytes() < bytes) {
       return Double.MAX_VALUE;
     }

@@ -18,6 +18,7 @@ import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
 import io.rhizome.scheduler.Router;
+import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.scheduler.routers.Routers;
 import java.time.LocalTime;
 import java.util.ArrayList;
@@ -61,8 +62,8 @@ public final class PolicyRouting implements Routing {
   /** A route with its router, if it names one. */
   private record Routed(Route route, Router router, boolean own) {}
 
-  /** A site's location and its link prices by destination site. */
-  private record Site(Place place, SortedMap<String, Double> prices) {}
+  /** A site's location, its link prices by destination site, and the price of its uplink. */
+  private record Site(Place place, SortedMap<String, Double> prices, double uplinkPrice) {}
 
   private record Rules(
       List<Routed> routes,
@@ -92,7 +93,10 @@ public final class PolicyRouting implements Routing {
     return routing;
   }
 
-  /** Sets the links of this node's site that are not open, by the other site. */
+  /**
+   * Sets the links of this node's site that are not open, by the other site or by {@link
+   * SiteFacts#ALL_SITES}.
+   */
   public void setAvoidedLinks(Map<String, LinkState> links) {
     avoidedLinks = links;
   }
@@ -167,9 +171,11 @@ public final class PolicyRouting implements Routing {
   private static Site site(String name, JsonNode spec) {
     SortedMap<String, Double> prices = new TreeMap<>();
     for (JsonNode link : spec.path("links")) {
-      prices.put(link.path("to").asText(), link.path("pricePerGb").asDouble(0));
+      if (link.has("pricePerGb")) {
+        prices.put(link.path("to").asText(), link.path("pricePerGb").asDouble());
+      }
     }
-    return new Site(Places.ofSite(name, spec), prices);
+    return new Site(Places.ofSite(name, spec), prices, spec.at("/uplink/pricePerGb").asDouble(0));
   }
 
   @Override
@@ -244,9 +250,19 @@ public final class PolicyRouting implements Routing {
     if (place.site().equals(here)) {
       return place;
     }
-    place = place.withLink(avoidedLinks.getOrDefault(place.site(), LinkState.OPEN));
+    Map<String, LinkState> avoided = avoidedLinks;
+    place =
+        place.withLink(
+            avoided.getOrDefault(
+                place.site(), avoided.getOrDefault(SiteFacts.ALL_SITES, LinkState.OPEN)));
     Site site = rules.sites().get(here);
-    return site == null ? place : place.withPrice(site.prices().getOrDefault(place.site(), 0.0));
+    Double named = site == null ? null : site.prices().get(place.site());
+    return place.withPrice(named != null ? named : uplinkPrice(here) + uplinkPrice(place.site()));
+  }
+
+  private double uplinkPrice(String name) {
+    Site site = rules.sites().get(name);
+    return site == null ? 0 : site.uplinkPrice();
   }
 
   /** Returns the rule of the routes for all tenants that keeps a model from a relay, or null. */

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
@@ -240,5 +241,41 @@ final class SiteAccountsTest {
         .singleElement()
         .returns(50L, SiteLink::getSentBytes)
         .returns(70L, SiteLink::getReceivedBytes);
+  }
+
+  @Test
+  void theCapOfAnUplinkCountsAllDestinationsAndEverySiteAvoidsIt() {
+    policy.put("Site", "ship", "{\"uplink\": {\"pricePerGb\": 2, \"monthlyCapGb\": 10}}");
+    Host ship = new Host(0);
+    Host office = new Host(3);
+    ship.send(2, 6);
+    ship.send(3, 3);
+    assertThat(ship.accounts.avoidedLinks()).isEmpty();
+    assertThat(ship.accounts.linkTo("office")).isEqualTo(new SiteFacts.Link(2, GB, false));
+
+    ship.send(3, 1);
+    ship.tell(office);
+    assertThat(ship.accounts.avoidedLinks()).isEqualTo(Map.of("*", LinkState.CAP_SPENT));
+    assertThat(office.accounts.avoidedLinks()).isEqualTo(Map.of("ship", LinkState.CAP_SPENT));
+    assertThat(ship.accounts.links(ALONE))
+        .extracting(link -> link.getTo() + " " + link.getMonthCost() + " " + link.getState())
+        .containsExactly("* 20.0 CAP_SPENT", "office 8.0 CAP_SPENT", "port 12.0 CAP_SPENT");
+  }
+
+  @Test
+  void aLeafGetsNoCountsOfOtherLeaves() {
+    UsageCounts.Builder fleet = UsageCounts.newBuilder().setMonth("2026-12");
+    for (String leaf : List.of("ship", "ship2", "ship3", "ship4")) {
+      policy.put("Site", leaf, "{\"links\": [{\"to\": \"office\", \"monthlyCapGb\": 10}]}");
+      fleet.addCountsBuilder().setSite(leaf).setTo("office").setBytes(GB);
+    }
+    Host office = new Host(3);
+    office.accounts.merge(fleet.build());
+
+    assertThat(office.accounts.countsFor(IDS.get(0)).getCountsList())
+        .extracting(count -> count.getSite())
+        .containsExactly("ship");
+    assertThat(office.accounts.countsFor(IDS.get(2)).getCountsList()).hasSize(4);
+    assertThat(office.accounts.mayCall(IDS.get(0))).isFalse();
   }
 }

@@ -19,6 +19,7 @@ import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
 import io.rhizome.mesh.v1.RollupServiceGrpc;
 import io.rhizome.mesh.v1.SightingServiceGrpc;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -41,6 +42,9 @@ public final class BackgroundTraffic {
 
   /** The headers of gRPC, HTTP/2 and TLS. */
   private static final int FRAMING_BYTES = 36;
+
+  /** The handshakes of TCP, TLS with both certificates and HTTP/2, and the end of a connection. */
+  private static final int CONNECTION_BYTES = 3_500;
 
   private static final int MAX_SEGMENT_BYTES = 1_448;
 
@@ -73,7 +77,8 @@ public final class BackgroundTraffic {
         RollupServiceGrpc.SERVICE_NAME,
         DriftPeerServiceGrpc.SERVICE_NAME,
         AlertPeerServiceGrpc.SERVICE_NAME),
-    KEEPALIVE;
+    KEEPALIVE,
+    CONNECTIONS;
 
     private final List<String> calls;
 
@@ -104,6 +109,18 @@ public final class BackgroundTraffic {
   /** Counts a ping or its answer. The pair has one acknowledgement. */
   public void onPing(int recordBytes) {
     add(Kind.KEEPALIVE, recordBytes + SEGMENT_BYTES + SEGMENT_BYTES / 2);
+  }
+
+  /** Counts the opening and closing of a connection. */
+  public void onConnection() {
+    add(Kind.CONNECTIONS, CONNECTION_BYTES);
+  }
+
+  /** The bytes of calls, without those that only keep or measure the link. */
+  public long callBytes() {
+    Map<Kind, Long> calls = totals();
+    calls.keySet().removeAll(EnumSet.of(Kind.GOSSIP, Kind.LINKS, Kind.KEEPALIVE, Kind.CONNECTIONS));
+    return calls.values().stream().mapToLong(sum -> sum).sum();
   }
 
   private void add(Kind kind, int added) {

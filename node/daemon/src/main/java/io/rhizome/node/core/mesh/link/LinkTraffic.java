@@ -2,6 +2,7 @@
 package io.rhizome.node.core.mesh.link;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -12,8 +13,8 @@ import java.util.function.Function;
 
 /** Counts the traffic between this node and each other site. Thread-safe; does not block. */
 public final class LinkTraffic {
-  /** The traffic of further sites is not counted. */
-  private static final int MAX_SITES = 1_024;
+  /** As many as gossip has members, so that the link to each member is counted. */
+  private static final int MAX_SITES = GossipConfig.defaults().maxMembers();
 
   private final String site;
   private final Function<NodeId, String> siteOf;
