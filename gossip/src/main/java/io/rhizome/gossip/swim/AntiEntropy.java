@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A suspect or dead status in a digest is not adopted, since it may predate a healed partition.
  * The member is challenged to refute it instead. If it is really down, local probes detect that.
+ *
+ * <p>An exchange between a leaf and the core covers only the part that they share.
  */
 final class AntiEntropy {
   private static final int MEMBERS_PER_RANGE = 16;
@@ -38,8 +40,13 @@ final class AntiEntropy {
   /** Maximum number of members covered by one exchange. */
   private static final int MAX_ENTRIES = 10 * Digest.MAX_ENTRIES;
 
-  /** Maximum number of incoming exchanges answered per second. */
-  private static final int MAX_ANSWERS = 16;
+  /**
+   * The incoming exchanges with leaves that are answered per second. A fleet may return at once.
+   */
+  private static final int MAX_ANSWERS = 256;
+
+  /** An exchange about all members counts as this many with leaves. */
+  private static final int WHOLE_EXCHANGE = 16;
 
   private static final long ANSWERS_NANOS = 1_000_000_000L;
 
@@ -64,6 +71,13 @@ final class AntiEntropy {
   private boolean followsUp;
   private long followUpNanos;
 
+  /**
+   * The other members that an exchange covers, in the order of their ids.
+   *
+   * @param whole false if it covers only the part that a leaf shares with the core
+   */
+  private record Scope(List<Peer> peers, boolean whole) {}
+
   AntiEntropy(NodeId self, OwnRecords own, MemberTable table, Random random) {
     this.self = self;
     this.own = own;
@@ -79,56 +93,72 @@ final class AntiEntropy {
     return followsUp && followUpNanos - later < 0 ? followUpNanos : later;
   }
 
-  /** Begins an exchange with a one-packet summary of the local state. */
-  Message.Summary summary() {
-    followsUp = false;
-    return new Message.Summary(hashes(ranges()));
+  private Scope scopeWith(@Nullable Peer partner) {
+    return partner != null && table.sites().sharesPart(partner)
+        ? new Scope(table.sites().partWith(partner), false)
+        : new Scope(table.all().ordered(), true);
+  }
+
+  /** Drops the follow-up to a challenge, which would stay due if no near member can be asked. */
+void endFollowUp() { followsUp = false; }
+
+/** Begins an exchange with a one-packet summary of the local state. */
+  Message.Summary summary(@Nullable Peer partner) {
+followsUp = false;
+    Scope scope = scopeWith(partner);
+    return new Message.Summary(hashes(scope, ranges(scope)));
   }
 
   /** Returns a summary of one range, whose size is independent of the mesh. */
-  Message.Summary checksum() {
-    return new Message.Summary(hashes(1));
+  Message.Summary checksum(Peer partner) {
+    return new Message.Summary(hashes(scopeWith(partner), 1));
   }
 
-  /** Sends the digests of randomly chosen ranges. */
-  void sendDigests(PacketPacker packer) {
-    int ranges = ranges();
+  /** Sends a member that joins the digests of randomly chosen ranges. */
+  void onJoin(long now, @Nullable Peer partner, PacketPacker packer) {
+    Scope scope = scopeWith(partner);
+    if (!tryAcceptExchange(now, scope)) {
+      return;
+    }
+    int ranges = ranges(scope);
     List<Integer> all = new ArrayList<>();
     for (int range = 0; range < ranges; range++) {
       all.add(range);
     }
-    sendDigests(all, ranges, packer);
+    sendDigests(scope, all, ranges, packer);
   }
 
   /**
    * Replies to a summary with digests of some of the ranges that differ. If a {@link #checksum}
    * differs in a larger mesh, replies with a full summary, which narrows the exchange.
    */
-  void onSummary(long now, Message.Summary theirs, boolean metered, PacketPacker packer) {
-    if (!tryAcceptExchange(now)) {
+  void onSummary(long now, Message.Summary theirs, @Nullable Peer partner, PacketPacker packer) {
+    Scope scope = scopeWith(partner);
+    boolean heartbeat = partner != null && partner.metered && theirs.hashes().size() == 1;
+    if ((heartbeat && theirs.hashes().equals(hashes(scope, 1))) || !tryAcceptExchange(now, scope)) {
       return;
     }
-    if (metered && theirs.hashes().size() == 1 && ranges() > 1 && !theirs.equals(checksum())) {
-      packer.add(new Message.Summary(hashes(ranges())));
+    if (heartbeat && ranges(scope) > 1) {
+      packer.add(new Message.Summary(hashes(scope, ranges(scope))));
       return;
     }
-    List<Integer> ours = hashes(theirs.hashes().size());
+    List<Integer> ours = hashes(scope, theirs.hashes().size());
     List<Integer> different = new ArrayList<>();
     for (int range = 0; range < ours.size(); range++) {
       if (!ours.get(range).equals(theirs.hashes().get(range))) {
         different.add(range);
       }
     }
-    sendDigests(different, ours.size(), packer);
+    sendDigests(scope, different, ours.size(), packer);
   }
 
-  private void sendDigests(List<Integer> of, int ranges, PacketPacker packer) {
+  private void sendDigests(Scope scope, List<Integer> of, int ranges, PacketPacker packer) {
     int left = MAX_ENTRIES;
     while (!of.isEmpty() && left > 0) {
       int range = of.remove(random.nextInt(of.size()));
       long after = range == 0 ? LOWEST : highest(range - 1, ranges);
       long end = highest(range, ranges);
-      List<Entry> entries = range(after, end, left, owner -> true);
+      List<Entry> entries = range(scope, after, end, left, owner -> true);
       left -= entries.size();
       // If entries were cut off, shrink the range so that it does not claim to cover them.
       for (int at = 0; at == 0 || at < entries.size(); at += Digest.MAX_ENTRIES) {
@@ -142,8 +172,8 @@ final class AntiEntropy {
   }
 
   /** Returns a range count that gives about sixteen members per range. */
-  private int ranges() {
-    int wanted = Math.max(1, (table.all().size() + 1) / MEMBERS_PER_RANGE);
+  private static int ranges(Scope scope) {
+    int wanted = Math.max(1, (scope.peers().size() + 1) / MEMBERS_PER_RANGE);
     return Math.min(Message.Summary.MAX_RANGES, Integer.highestOneBit(wanted));
   }
 
@@ -152,20 +182,34 @@ final class AntiEntropy {
     return bits == 0 ? HIGHEST : ((long) (range + 1) << (Long.SIZE - bits)) - 1;
   }
 
-  private List<Integer> hashes(int ranges) {
-    int[] sums = table.usable().sums().of(ranges);
-    sums[RangeSums.rangeOf(self.prefix(), ranges)] +=
-        RangeSums.hash(self.prefix(), own.incarnation(), own.published());
+  private List<Integer> hashes(Scope scope, int ranges) {
+    int[] sums = scope.whole() ? table.usable().sums().of(ranges) : new int[ranges];
+    int ownRange = RangeSums.rangeOf(self.prefix(), ranges);
+    if (scope.whole()) {
+      sums[ownRange] += RangeSums.hash(self.prefix(), own.incarnation(), own.published());
+    } else {
+      sums[ownRange] += RangeSums.hashForLeaf(own.alive(), own.published());
+      for (Peer peer : scope.peers()) {
+        if (peer.status.usable()) {
+          sums[RangeSums.rangeOf(peer.prefix, ranges)] +=
+              RangeSums.hashForLeaf(peer.alive(), peer.records);
+        }
+      }
+    }
     return Arrays.stream(sums).boxed().toList();
   }
 
   /** Counts an incoming exchange; false if it exceeds the rate limit. */
-  boolean tryAcceptExchange(long now) {
+  private boolean tryAcceptExchange(long now, Scope scope) {
     if (now - answersSinceNanos >= ANSWERS_NANOS) {
       answersSinceNanos = now;
       answers = 0;
     }
-    return answers++ < MAX_ANSWERS;
+    if (answers >= MAX_ANSWERS) {
+      return false;
+    }
+    answers += scope.whole() ? WHOLE_EXCHANGE : 1;
+    return true;
   }
 
   /**
@@ -174,7 +218,12 @@ final class AntiEntropy {
    *
    * @return the number of usable members in the digest that are unknown locally
    */
-  int onDigest(long now, Digest digest, PacketPacker packer, Consumer<Peer> challenge) {
+  int onDigest(
+      long now,
+      Digest digest,
+      @Nullable Peer partner,
+      PacketPacker packer,
+      Consumer<Peer> challenge) {
     List<Entry> newerHere = new ArrayList<>();
     int unknown = 0;
     for (Entry theirs : digest.entries()) {
@@ -193,7 +242,8 @@ final class AntiEntropy {
     if (!digest.answer()) {
       long[] listed = digest.entries().stream().mapToLong(Entry::owner).sorted().toArray();
       LongPredicate unlisted = owner -> Arrays.binarySearch(listed, owner) < 0;
-      for (Entry ours : range(digest.after(), digest.upTo(), Integer.MAX_VALUE, unlisted)) {
+      for (Entry ours :
+          range(scopeWith(partner), digest.after(), digest.upTo(), Integer.MAX_VALUE, unlisted)) {
         if (ours.status().usable()) {
           newerHere.add(ours);
         }
@@ -288,11 +338,13 @@ final class AntiEntropy {
   }
 
   /** Returns up to {@code limit} members with id prefixes in (after, upTo], including this node. */
-  private List<Entry> range(long after, long upTo, int limit, LongPredicate wanted) {
+  private List<Entry> range(Scope scope, long after, long upTo, int limit, LongPredicate wanted) {
     List<Entry> entries = new ArrayList<>();
     boolean selfInRange = within(self.prefix(), after, upTo) && wanted.test(self.prefix());
-    List<Peer> all = table.all().ordered();
-    for (int at = table.all().firstFrom(after); at < all.size() && entries.size() < limit; at++) {
+    List<Peer> all = scope.peers();
+    for (int at = scope.whole() ? table.all().firstFrom(after) : 0;
+        at < all.size() && entries.size() < limit;
+        at++) {
       Peer peer = all.get(at);
       long prefix = peer.prefix;
       if (Long.compareUnsigned(prefix, upTo) > 0) {

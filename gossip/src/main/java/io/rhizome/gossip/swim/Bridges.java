@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,15 +47,16 @@ final class Bridges {
   private final MemberTable table;
   private final PacketSender sender;
   private final Map<NodeId, Bridge> open = new LinkedHashMap<>();
+  private final LeafUpdates leafUpdates;
   private SiteTree tree = SiteTree.NONE;
   private @Nullable Peer called;
   private long heartbeatNanos;
   private long churn;
 
-  /** Starts a probe. */
+  /** Starts a probe, and returns false if too many run. */
   @FunctionalInterface
   interface Prober {
-    void probe(long now, Peer peer);
+    boolean probe(long now, Peer peer);
   }
 
   Bridges(NodeId self, OwnRecords own, Random random, MemberTable table, PacketSender sender) {
@@ -63,6 +65,7 @@ final class Bridges {
     this.random = random;
     this.table = table;
     this.sender = sender;
+    this.leafUpdates = new LeafUpdates(self, table);
   }
 
   SiteTree tree() {
@@ -84,7 +87,7 @@ final class Bridges {
     SiteTree before = tree;
     tree =
         table.sites().wasEverMetered()
-            ? SiteTree.of(self, table.sites().ownSite(), own.dialsOutOnly(), table.usable())
+            ? SiteTree.of(self, table.sites(), own.dialsOutOnly(), table.usable())
             : SiteTree.NONE;
     if (tree.first() && !before.first()) {
       // The children still call the former first member, and would learn of its end only by
@@ -119,9 +122,10 @@ final class Bridges {
       Peer peer = bridge.peer;
       if (!peer.metered || !peer.status.usable() || peer.isSuspectedBy(self)) {
         open.remove(peer.id);
-      } else if (peer != called && now - bridge.calledNanos >= OVERDUE_NANOS) {
+      } else if (peer != called
+          && now - bridge.calledNanos >= OVERDUE_NANOS
+          && prober.probe(now, peer)) {
         open.remove(peer.id);
-        prober.probe(now, peer);
       }
     }
   }
@@ -155,10 +159,15 @@ final class Bridges {
    */
   void forward(long now, Message update, NodeId author, @Nullable Peer from) {
     Peer made = table.get(author);
+    Function<Peer, List<Message>> forPart = leafUpdates.select(update);
     for (Bridge bridge : open.values()) {
       RemoteSite site = bridge.peer.site;
       if ((made == null || made.site != site) && (from == null || from.site != site)) {
-        bridge.add(now, update);
+        if (table.sites().sharesPart(bridge.peer)) {
+          forPart.apply(bridge.peer).forEach(message -> bridge.add(now, message));
+        } else {
+          bridge.add(now, update);
+        }
       }
     }
   }

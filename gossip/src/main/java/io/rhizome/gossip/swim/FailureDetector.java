@@ -265,7 +265,7 @@ final class FailureDetector {
       messages.add(objection);
     }
     if (bridges.isCalled(target)) {
-      messages.add(antiEntropy.checksum());
+      messages.add(antiEntropy.checksum(target));
     }
     return messages;
   }

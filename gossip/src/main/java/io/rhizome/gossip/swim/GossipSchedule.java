@@ -135,11 +135,12 @@ final class GossipSchedule {
 
   private void sync(long now, SwimOutput out) {
     churnAtLastSync = table.usable().churn();
-    boolean quick = now - quickUntilNanos < 0;
+    antiEntropy.endFollowUp();
+boolean quick = now - quickUntilNanos < 0;
     nextSyncNanos =
         now + (quick ? config.probeIntervalNanos() : config.syncNanos(table.usableCount()));
     for (Peer partner : sender.partners(now, random, 1, peer -> true)) {
-      sender.to(now, partner, out).send(List.of(antiEntropy.summary()));
+      sender.to(now, partner, out).send(List.of(antiEntropy.summary(partner)));
     }
   }
 }

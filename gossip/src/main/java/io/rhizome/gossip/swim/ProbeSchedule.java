@@ -27,8 +27,11 @@ import org.jspecify.annotations.Nullable;
  * that an outage does not slow the detection of failures within the site.
  */
 final class ProbeSchedule {
-  /** Maximum number of concurrent probes. */
+  /** Maximum number of concurrent probes of near members. */
   private static final int MAX_ACTIVE = 64;
+
+  /** Probes of metered members last longer, and many sites may fall silent together. */
+  private static final int MAX_ACTIVE_METERED = 512;
 
   /** The number of finished probes kept so that late acks still update reachability. */
   private static final int MAX_ENDED = 128;
@@ -123,11 +126,17 @@ final class ProbeSchedule {
     }
   }
 
-  /** Probes that member now, unless it is being probed or too many are. */
-  void start(long now, Peer peer) {
-    if (active.size() >= MAX_ACTIVE
-        || active.values().stream().anyMatch(probe -> probe.peer == peer)) {
-      return;
+  /** Probes that member now, unless it is being probed. Returns false if too many are. */
+  boolean start(long now, Peer peer) {
+    int alike = 0;
+    for (Probe running : active.values()) {
+      if (running.peer == peer) {
+        return true;
+      }
+      alike += running.peer.metered == peer.metered ? 1 : 0;
+    }
+    if (alike >= (peer.metered ? MAX_ACTIVE_METERED : MAX_ACTIVE)) {
+      return false;
     }
     peer.probedNanos = now;
     long timeout =
@@ -137,6 +146,7 @@ final class ProbeSchedule {
     long length = peer.metered ? 0 : health.scale(config.probeIntervalNanos());
     Probe probe = new Probe(peer, random.nextLong(), now, timeout, length);
     active.put(probe.nonce, probe);
+    return true;
   }
 
   private long timeoutNanos(long rttNanos) {

@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.swim.members.Peer;
 import io.rhizome.gossip.swim.members.RemoteSite;
+import io.rhizome.gossip.swim.members.SiteMap;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -16,14 +17,15 @@ import org.jspecify.annotations.Nullable;
  * This node's place in the tree that spans the metered links. Every node computes it from its own
  * view, so no election is needed.
  *
- * <p>Sites are ranked: those that accept connections first, then by size, then by name. Within a
- * site, members without relays come first, then the lowest id. Suspects have no rank. A node that
- * outranks all its near members is a <em>speaker</em>, and calls a <em>parent</em> in a site of
- * higher rank. Every node but the <em>root</em> thus has a path to a higher one. Sites with free
- * links between them share one speaker, however many they are.
+ * <p>Sites are ranked: those that accept connections first, then those that are no leaves, then by
+ * size, then by name. Within a site, members without relays come first, then the lowest id.
+ * Suspects have no rank. A node that outranks all its near members is a <em>speaker</em>, and calls
+ * a <em>parent</em> in a site of higher rank. Every node but the <em>root</em> thus has a path to a
+ * higher one. Sites with free links between them share one speaker, however many they are.
  *
  * <p>Each site is the parent of the next sites in rank, as in a heap: of {@value #MIN_CHILDREN}, or
- * of one for each of its members if that is more. A small site so carries few links.
+ * of one for each of its members if that is more. A small site so carries few links. All leaves
+ * have the root's site as their parent, unless that is a leaf itself.
  *
  * @param speaker true if no near member outranks this node
  * @param first true if no member of its own site outranks this node
@@ -45,7 +47,7 @@ record SiteTree(
   /** A member, or this node if {@code peer} is null. */
   private record Ranked(NodeId id, boolean relayed, @Nullable Peer peer) {}
 
-  private record Site(String name, List<Ranked> members) {
+  private record Site(String name, boolean leaf, List<Ranked> members) {
     Ranked first() {
       return members.get(0);
     }
@@ -61,8 +63,9 @@ record SiteTree(
    *
    * @param relayed true if the node can only dial out
    */
-  static SiteTree of(NodeId self, String ownSite, boolean relayed, Iterable<Peer> usable) {
-    List<Site> sites = rank(new Ranked(self, relayed, null), ownSite, usable);
+  static SiteTree of(NodeId self, SiteMap map, boolean relayed, Iterable<Peer> usable) {
+    String ownSite = map.ownSite();
+    List<Site> sites = rank(new Ranked(self, relayed, null), ownSite, map.isLeaf(), usable);
     int own = sites.stream().map(Site::name).toList().indexOf(ownSite);
     int[] parents = parents(sites);
     boolean first = sites.get(own).first().peer() == null;
@@ -83,7 +86,8 @@ record SiteTree(
     return new SiteTree(speaker, first, parent, firstReached(sites), children);
   }
 
-  private static List<Site> rank(Ranked self, String ownSite, Iterable<Peer> usable) {
+  private static List<Site> rank(
+      Ranked self, String ownSite, boolean ownLeaf, Iterable<Peer> usable) {
     Map<String, List<Ranked>> bySite = new TreeMap<>();
     bySite.put(ownSite, new ArrayList<>(List.of(self)));
     for (Peer peer : usable) {
@@ -98,10 +102,14 @@ record SiteTree(
     bySite.forEach(
         (name, members) -> {
           members.sort(Comparator.comparing(Ranked::relayed).thenComparing(Ranked::id));
-          sites.add(new Site(name, members));
+          Peer first = members.get(0).peer();
+          sites.add(
+              new Site(
+                  name, (first == null || first.site == null) ? ownLeaf : first.leaf, members));
         });
     sites.sort(
         Comparator.comparing((Site site) -> site.first().relayed())
+            .thenComparing(Site::leaf)
             .thenComparingInt(site -> -site.members().size()));
     return sites;
   }
@@ -112,6 +120,9 @@ record SiteTree(
     int parent = 0;
     int children = 0;
     for (int i = 1; i < parents.length; i++) {
+      if (sites.get(i).leaf() && !sites.get(0).leaf()) {
+        continue;
+      }
       parents[i] = parent;
       if (++children >= Math.max(MIN_CHILDREN, sites.get(parent).members().size())) {
         parent = sites.get(parent + 1).first().relayed() ? 0 : parent + 1;

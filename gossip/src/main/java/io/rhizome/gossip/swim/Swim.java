@@ -359,7 +359,7 @@ public final class Swim {
     } else if (message instanceof Message.Summary summary) {
       onSummary(nowNanos, from, summary, answers);
     } else if (message instanceof Message.Digest digest) {
-      onDigest(nowNanos, digest, answers, out);
+      onDigest(nowNanos, from, digest, answers, out);
     } else if (message instanceof Message.Pull pull) {
       antiEntropy.onPull(pull, answers);
     }
@@ -374,7 +374,7 @@ public final class Swim {
       rejoinAfterSuspension(nowNanos, out);
       if (reviewNanos != Long.MAX_VALUE && nowNanos - reviewNanos >= 0) {
         reviewNanos = nowNanos + REVIEW_NANOS;
-        table.sites().classifyAll(table.all());
+        table.reviewSites();
         detector.reviewMetered(nowNanos, out);
       }
       seeds.onTick(nowNanos, table, bridges.tree(), own, out);
@@ -448,17 +448,23 @@ public final class Swim {
     if (peer != null && peer.metered) {
       bridges.onSummary(now, peer, from);
     }
-    antiEntropy.onSummary(now, summary, table.isMetered(from.id()), answers);
+    // What this node shares with a leaf depends on its record, which the answer to its ping asks
+    // for.
+    if (peer != null || !table.sites().isAtOtherLeaf(from.id())) {
+      antiEntropy.onSummary(now, summary, peer, answers);
+    }
   }
 
-  private void onDigest(long now, Message.Digest digest, PacketPacker answers, SwimOutput out) {
+  private void onDigest(
+      long now, PacketSource from, Message.Digest digest, PacketPacker answers, SwimOutput out) {
     for (Message.Digest.Entry entry : digest.entries()) {
       if (entry.owner() == self.prefix() && entry.status().compareTo(Status.ALIVE) > 0) {
         refute(now, entry.incarnation(), answers, out);
       }
     }
     int unknown =
-        antiEntropy.onDigest(now, digest, answers, suspect -> challenge(now, suspect, out));
+        antiEntropy.onDigest(
+            now, digest, table.get(from.id()), answers, suspect -> challenge(now, suspect, out));
     if (unknown > 0) {
       schedule.syncSoon(now);
     }
@@ -570,7 +576,7 @@ public final class Swim {
     if (objection != null) {
       answers.add(objection);
     } else if (wasUnusable && isUsable(record.owner()) && from.id().equals(record.owner())) {
-      answers.add(antiEntropy.summary());
+      answers.add(antiEntropy.summary(before));
     }
     rejoinIfAlone(now);
   }
@@ -589,8 +595,8 @@ public final class Swim {
     onStatement(now, from, join.alive(), answers, out);
     if (isUsable(from.id())) {
       answers.add(new Message.Statement(own.alive()));
-      if (!upToDate && antiEntropy.tryAcceptExchange(now)) {
-        antiEntropy.sendDigests(answers);
+      if (!upToDate) {
+        antiEntropy.onJoin(now, table.get(from.id()), answers);
       }
     }
   }

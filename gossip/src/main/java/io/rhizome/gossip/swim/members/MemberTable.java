@@ -213,6 +213,9 @@ public final class MemberTable {
     if (record.version() <= known) {
       return correctionFor(record, peer);
     }
+    if (peer == null && sites.isAtOtherLeaf(record.owner()) && sites.ignoresLeaves()) {
+      return null;
+    }
     if (!verifier.isGenuine(record)) {
       return null;
     }
@@ -513,11 +516,26 @@ public final class MemberTable {
     return oldest != null;
   }
 
+  /** Classifies all members again, and drops those that this node no longer follows. */
+  public void reviewSites() {
+    sites.classifyAll(peers);
+    if (sites.ignoresLeaves()) {
+      peers.ordered().stream().filter(peer -> peer.leaf).toList().forEach(this::drop);
+    }
+  }
+
   private void forget(Peer peer) {
+    drop(peer);
+    tombstones.add(peer.latestRecord());
+  }
+
+  private void drop(Peer peer) {
+    // Ends the probes and the bridge that still refer to the member.
+    peer.status = peer.status.usable() ? Status.DEAD : peer.status;
     peers.remove(peer);
     usable.remove(peer);
+    sites.remove(peer);
     updateWatched(peer);
-    tombstones.add(peer.latestRecord());
     peer.records.ascending().forEach(dissemination.lazyPush()::forget);
     changes++;
   }

@@ -38,6 +38,9 @@ public final class Peer {
   /** True if the member lies across a metered link. Only {@link UsableMembers} changes it. */
   public boolean metered;
 
+  /** True if the member's site is a leaf, and not this node's. Only {@link SiteMap} changes it. */
+  public boolean leaf;
+
   /** The time at which this node last began a probe of the member. */
   public long probedNanos = Long.MIN_VALUE / 2;
 

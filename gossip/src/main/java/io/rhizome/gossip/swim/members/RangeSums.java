@@ -3,6 +3,7 @@ package io.rhizome.gossip.swim.members;
 
 import io.rhizome.gossip.swim.records.Message;
 import io.rhizome.gossip.swim.records.OwnerRecords;
+import io.rhizome.gossip.swim.records.SignedRecord;
 
 /**
  * Incrementally updated checksums of the usable members' records, one for each of 256 id ranges.
@@ -33,6 +34,14 @@ public final class RangeSums {
   public static int rangeOf(long prefix, int ranges) {
     int bits = Integer.numberOfTrailingZeros(ranges);
     return bits == 0 ? 0 : (int) (prefix >>> (Long.SIZE - bits));
+  }
+
+  /**
+   * Returns a member's contribution for an exchange with a leaf. It ignores refutations, because
+   * each leaf that returns from an outage causes some, and the other leaves need not hear of them.
+   */
+  public static int hashForLeaf(SignedRecord alive, OwnerRecords records) {
+    return hash(alive.owner().prefix(), alive.runAndContent(), records);
   }
 
   /** Returns one member's contribution to its range. */

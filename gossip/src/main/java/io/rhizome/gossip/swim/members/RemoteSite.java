@@ -2,6 +2,8 @@
 package io.rhizome.gossip.swim.members;
 
 import io.rhizome.gossip.coordinate.Coordinate;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The measurements of another site's link, which all its members share. */
@@ -16,6 +18,9 @@ public final class RemoteSite {
 
   /** The time of the last sign of life of any member. */
   public long heardNanos = Long.MIN_VALUE / 2;
+
+  /** The members if the site is a leaf; otherwise empty. */
+  final Set<Peer> leafMembers = new LinkedHashSet<>();
 
   RemoteSite(String name) {
     this.name = name;

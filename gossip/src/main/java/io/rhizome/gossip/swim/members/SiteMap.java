@@ -3,20 +3,33 @@ package io.rhizome.gossip.swim.members;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.port.SiteLinks;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Assigns members to sites, and marks those that lie across a metered link as {@link Peer#metered}.
  * All other members are <em>near</em>, and plain SWIM runs among them. Members of this node's site
  * are always near.
+ *
+ * <p>A node of a <em>leaf</em> site follows only its own site and the <em>core</em>: the members
+ * whose sites are no leaves. A core node follows all, and shares only that part with a leaf. Both
+ * ends derive this from what both see, so they need not negotiate it. A leaf follows all members
+ * while it has no usable core member, or while a member of its part runs an earlier release.
  */
 public final class SiteMap {
   private final NodeId self;
   private final UsableMembers usable;
   private final Map<String, RemoteSite> sites = new TreeMap<>();
+
+  /** The members of this node's site and of the core. */
+  private final Set<Peer> followed = new LinkedHashSet<>();
+
   private SiteLinks links = SiteLinks.ONE_SITE;
   private boolean everMetered;
   private long heardNanos = Long.MIN_VALUE / 2;
@@ -62,9 +75,68 @@ public final class SiteMap {
 
   void classify(Peer peer) {
     String name = links.siteOf(peer.id);
-    peer.site = name.equals(ownSite()) ? null : sites.computeIfAbsent(name, RemoteSite::new);
+    RemoteSite site = name.equals(ownSite()) ? null : sites.computeIfAbsent(name, RemoteSite::new);
+    boolean leaf = site != null && links.isLeaf(name);
+    if (site != peer.site || leaf != peer.leaf) {
+      remove(peer);
+      peer.site = site;
+      peer.leaf = leaf;
+    }
+    groupOf(peer).add(peer);
     usable.setMetered(peer, peer.site != null && links.isMetered(peer.id));
     everMetered |= peer.metered;
+  }
+
+  void remove(Peer peer) {
+    groupOf(peer).remove(peer);
+  }
+
+  private Set<Peer> groupOf(Peer peer) {
+    RemoteSite site = peer.site;
+    return site != null && peer.leaf ? site.leafMembers : followed;
+  }
+
+  /** True if this node's site is a leaf. */
+  public boolean isLeaf() {
+    return links.isLeaf(ownSite());
+  }
+
+  /** True if a node, which need not be a member, is at a leaf other than this node's site. */
+  public boolean isAtOtherLeaf(NodeId node) {
+    String site = links.siteOf(node);
+    return links.isLeaf(site) && !site.equals(ownSite());
+  }
+
+  /** True if this node does not follow the members of other leaves now. */
+  boolean ignoresLeaves() {
+    return isLeaf()
+        && knowLeaves(followed)
+        && followed.stream().anyMatch(peer -> peer.site != null && peer.status.usable());
+  }
+
+  /** True if this node and a member share only the core and the leaf that one of them is at. */
+  public boolean sharesPart(Peer peer) {
+    return peer.site != null
+        && peer.leaf != isLeaf()
+        && peer.contact.knowsLeaves()
+        && knowLeaves(followed)
+        && (!peer.leaf || knowLeaves(groupOf(peer)));
+  }
+
+  /** Returns the members of the {@linkplain #sharesPart shared part}, in the order of their ids. */
+  public List<Peer> partWith(Peer peer) {
+    return Stream.concat(followed.stream(), peer.leaf ? groupOf(peer).stream() : Stream.empty())
+        .sorted((one, other) -> Long.compareUnsigned(one.prefix, other.prefix))
+        .toList();
+  }
+
+  private static boolean knowLeaves(Set<Peer> peers) {
+    for (Peer peer : peers) {
+      if (peer.status.usable() && !peer.contact.knowsLeaves()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** True if any member has been across a metered link, even one that is forgotten by now. */

@@ -31,6 +31,15 @@ public interface SiteLinks {
   boolean isMetered(NodeId peer);
 
   /**
+   * True if a site is a leaf: all its links are metered, and its nodes do not follow the members of
+   * other leaves. All nodes should give the same answer. While two differ, their exchanges cost
+   * more.
+   */
+  default boolean isLeaf(String site) {
+    return false;
+  }
+
+  /**
    * Returns a number that stays the same only while all answers do, so that {@code Swim} need not
    * ask again; empty if the driver cannot tell.
    */

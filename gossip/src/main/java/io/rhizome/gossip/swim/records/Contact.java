@@ -30,6 +30,9 @@ public record Contact(
   /** The first protocol whose members relay connections as well as gossip. */
   static final int RELAYING_PROTOCOL = 2;
 
+  /** The first protocol whose members keep leaves apart. */
+  static final int LEAF_PROTOCOL = 3;
+
   public Contact {
     relays = List.copyOf(relays);
     if (relays.size() > MAX_RELAYS) {
@@ -43,6 +46,10 @@ public record Contact(
 
   public boolean relaysConnections() {
     return protocolMax >= RELAYING_PROTOCOL;
+  }
+
+  public boolean knowsLeaves() {
+    return protocolMax >= LEAF_PROTOCOL;
   }
 
   public Relaying relaying() {

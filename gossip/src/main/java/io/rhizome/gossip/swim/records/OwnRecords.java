@@ -92,12 +92,7 @@ public final class OwnRecords {
 
   Contact contact() {
     return new Contact(
-        state.mesh(),
-        state.api(),
-        state.cell(),
-        relays,
-        OLDEST_PROTOCOL,
-        Contact.RELAYING_PROTOCOL);
+        state.mesh(), state.api(), state.cell(), relays, OLDEST_PROTOCOL, Contact.LEAF_PROTOCOL);
   }
 
   /** The site of this node; empty if it has none. */

@@ -5,6 +5,7 @@ import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * A piece of a node's state, signed by that node so that any member can forward but not alter it.
@@ -67,6 +68,11 @@ public record SignedRecord(
    */
   public int id() {
     return signature.last();
+  }
+
+  /** The boot epoch and a hash of the value, which a refutation leaves as they are. */
+  public long runAndContent() {
+    return ((long) epoch() << 32) + Arrays.hashCode(value.toArray());
   }
 
   /** True if the record carries the owner's full id, as the first record of a new member must. */
