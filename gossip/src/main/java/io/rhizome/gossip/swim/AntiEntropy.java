@@ -100,11 +100,13 @@ final class AntiEntropy {
   }
 
   /** Drops the follow-up to a challenge, which would stay due if no near member can be asked. */
-void endFollowUp() { followsUp = false; }
+  void endFollowUp() {
+    followsUp = false;
+  }
 
-/** Begins an exchange with a one-packet summary of the local state. */
+  /** Begins an exchange with a one-packet summary of the local state. */
   Message.Summary summary(@Nullable Peer partner) {
-followsUp = false;
+    followsUp = false;
     Scope scope = scopeWith(partner);
     return new Message.Summary(hashes(scope, ranges(scope)));
   }

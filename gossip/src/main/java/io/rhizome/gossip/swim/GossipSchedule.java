@@ -136,7 +136,7 @@ final class GossipSchedule {
   private void sync(long now, SwimOutput out) {
     churnAtLastSync = table.usable().churn();
     antiEntropy.endFollowUp();
-boolean quick = now - quickUntilNanos < 0;
+    boolean quick = now - quickUntilNanos < 0;
     nextSyncNanos =
         now + (quick ? config.probeIntervalNanos() : config.syncNanos(table.usableCount()));
     for (Peer partner : sender.partners(now, random, 1, peer -> true)) {

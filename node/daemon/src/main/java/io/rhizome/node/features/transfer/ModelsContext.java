@@ -4,7 +4,6 @@ package io.rhizome.node.features.transfer;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
-import io.rhizome.node.core.mesh.link.LinkTraffic;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.request.routing.PolicyRouting;
@@ -17,8 +16,6 @@ public interface ModelsContext extends FeatureContext {
   Executor blocking();
 
   PolicyEnrolledMembers enrolled();
-
-  LinkTraffic traffic();
 
   Access access();
 
