@@ -29,10 +29,13 @@ record OwnerService(String name, boolean root, Map<String, String> environment) 
     this("rhizome", root, environment);
   }
 
-  /** The variables that decide which node runs, and how. */
+  /** The variables that decide which node runs, whom it trusts, and how it uses GPUs. */
   private static final Pattern KEPT =
       Pattern.compile(
-          "HOME|PATH|JAVA_HOME|XDG_(DATA|STATE)_HOME|(?i:(https|all|no)_proxy)|RHIZOME_(?!(API_KEY|CA|NODE|OPERATOR_KEY)$)\\w+");
+          "HOME|PATH|JAVA_HOME|XDG_(DATA|STATE)_HOME|DJL_CACHE_DIR|OLLAMA_HOST"
+              + "|RHIZOME_(?!(API_KEY|CA|NODE|OPERATOR_KEY)$)\\w+"
+              + "|(?i:(https?|all|no)_proxy)|SSL_CERT_(FILE|DIR)|REQUESTS_CA_BUNDLE"
+              + "|LD_LIBRARY_PATH|PYTORCH_LIBRARY_PATH|(LLAMA_ARG|GGML|CUDA|HIP|ROCR|HSA|VK|ORT)_\\w+");
 
   static OwnerService ofThisUser() {
     return new OwnerService(Files.isWritable(SystemdUnit.BOOTED), System.getenv());

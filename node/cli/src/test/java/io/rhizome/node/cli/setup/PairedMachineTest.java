@@ -137,6 +137,10 @@ class PairedMachineTest {
             "1g",
             "https_proxy",
             "http://u:5%\"@p",
+            "LLAMA_ARG_DEVICE",
+            "Vulkan0",
+            "HTTP_PROXY",
+            "p",
             "RHIZOME_API_KEY",
             "secret",
             "TOKEN",
@@ -153,6 +157,8 @@ class PairedMachineTest {
             "Environment=\"HOME=/home/a b\"",
             "Environment=\"RHIZOME_HEAP=1g\"",
             "Environment=\"https_proxy=http://u:5%%\\\"@p\"",
+            "Environment=\"LLAMA_ARG_DEVICE=Vulkan0\"",
+            "Environment=\"HTTP_PROXY=p\"",
             "WantedBy=default.target");
     assertThat(unit).doesNotContain("secret");
 
