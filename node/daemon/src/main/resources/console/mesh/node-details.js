@@ -103,7 +103,12 @@ function reportFacts({ report, load, gpus, rttMicros }) {
       `,
     ),
     fact("Memory", memoryUsage(memory_total_bytes - memory_free_bytes, memory_total_bytes)),
-    gpus.map((gpu) => fact(gpu.name, memoryUsage(gpu.memory_used_bytes, gpu.memory_total_bytes))),
+    gpus.map((gpu) =>
+      fact(
+        gpu.shares_memory ? `${gpu.name} (shared memory)` : gpu.name,
+        memoryUsage(gpu.memory_used_bytes, gpu.memory_total_bytes),
+      ),
+    ),
     fact("Round trip", latency(rttMicros)),
     fact("Queue", latency(status.queue_micros)),
     fact("Run", latency(status.service_micros)),

@@ -220,7 +220,8 @@ final class ServingWiring {
         workers == 0 ? cores : workers,
         config.executor().queue(),
         config.executor().onnxLibraries(),
-        config.executor().llamaServer());
+        config.executor().llamaServer(),
+        config.gpuLibraries());
   }
 
   static LocalModels openModels(

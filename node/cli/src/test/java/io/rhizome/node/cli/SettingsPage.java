@@ -55,9 +55,12 @@ final class SettingsPage {
               "the program that runs [GGUF models](gguf.md); if unset, `llama-server` on the"
                   + " `PATH`"),
           Map.entry(
+              "executor.gpuLibraries",
+              "the directory that [`rhizome gpu setup`](gpus.md) fills; if unset, `gpu` in `data`"),
+          Map.entry(
               "executor.onnxLibraries",
-              "a directory with ONNX Runtime's libraries for CUDA; if unset, the bundled ones,"
-                  + " which use only the CPU"),
+              "a directory with your own build of ONNX Runtime for CUDA; if unset, that of"
+                  + " `rhizome gpu setup`, or else the bundled one"),
           Map.entry("executor.queue", "the maximum number of queued requests"),
           Map.entry("executor.workers", "concurrently running requests; 0 for one for each core"),
           Map.entry("frigate.bind", "the address of that port, which has no TLS"),

@@ -4,6 +4,7 @@ package io.rhizome.node.executor;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.executor.devices.Gpu;
+import io.rhizome.node.executor.devices.GpuRoom;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import java.nio.file.Path;
@@ -37,9 +38,9 @@ public interface Executor extends AutoCloseable {
    * Decides where a model runs. May block for a moment. Fails with {@code LOCAL_FAULT} if the
    * chosen device cannot run it.
    */
-  default DeviceChoice.Placement place(Digest id, Manifest manifest, DeviceChoice choice)
-      throws InferenceException {
-    return new DeviceChoice.Placement(Device.CPU, "");
+  default DeviceChoice.Placement place(
+      Digest id, Manifest manifest, DeviceChoice choice, GpuRoom room) throws InferenceException {
+    return DeviceChoice.Placement.on(Device.CPU);
   }
 
   /** Returns this machine's GPUs by index. The figures may be a few seconds old. */

@@ -13,9 +13,14 @@ import org.jspecify.annotations.Nullable;
  * @param onnxLibraries a directory with ONNX Runtime's libraries, such as those for CUDA; null for
  *     its own, which use the CPU
  * @param llamaServer the program that runs GGUF models; null to search the {@code PATH}
+ * @param gpuLibraries the directory that {@code rhizome gpu setup} fills; null for none
  */
 public record ExecutorConfig(
-    int workers, int queueCapacity, @Nullable Path onnxLibraries, @Nullable Path llamaServer) {
+    int workers,
+    int queueCapacity,
+    @Nullable Path onnxLibraries,
+    @Nullable Path llamaServer,
+    @Nullable Path gpuLibraries) {
   private static final int QUEUE_PER_WORKER = 64;
   private static final int MAX_WORKERS = 1024;
   private static final int MAX_QUEUE = 1 << 20;
@@ -33,7 +38,7 @@ public record ExecutorConfig(
 
   /** Limits of an executor that uses ONNX Runtime's own libraries. */
   public ExecutorConfig(int workers, int queueCapacity) {
-    this(workers, queueCapacity, null, null);
+    this(workers, queueCapacity, null, null, null);
   }
 
   /** Returns one worker per core and 64 queue slots per worker. */

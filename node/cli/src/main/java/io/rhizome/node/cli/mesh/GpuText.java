@@ -15,9 +15,10 @@ final class GpuText {
     String memory =
         String.format(
             Locale.ROOT,
-            "%.1f of %.1f GiB",
+            "%.1f of %.1f GiB%s",
             gpu.getMemoryUsedBytes() / GIB,
-            gpu.getMemoryTotalBytes() / GIB);
+            gpu.getMemoryTotalBytes() / GIB,
+            gpu.getSharesMemory() ? " shared" : "");
     return gpu.getBusyPercent() < 0 ? memory : gpu.getBusyPercent() + "%, " + memory;
   }
 }

@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -225,13 +226,21 @@ public record NodeConfig(
    * @param onnxLibraries {@code executor.onnxLibraries}; a directory with ONNX Runtime's libraries
    *     for CUDA; null for those that come with this installation
    * @param llamaServer {@code executor.llamaServer}; runs GGUF models; null to search the PATH
+   * @param gpuLibraries {@code executor.gpuLibraries}; null for the default of {@link
+   *     #gpuLibraries}
    */
   public record Workers(
       int workers,
       int queue,
       DeviceChoice device,
       @Nullable Path onnxLibraries,
-      @Nullable Path llamaServer) {}
+      @Nullable Path llamaServer,
+      @Nullable Path gpuLibraries) {}
+
+  /** Returns the directory that {@code rhizome gpu setup} fills. */
+  public Path gpuLibraries() {
+    return Objects.requireNonNullElse(executor.gpuLibraries(), data.resolve("gpu"));
+  }
 
   /**
    * Per-request limits.
@@ -378,7 +387,8 @@ public record NodeConfig(
             settings.number("executor.queue", 256, 1, 65536, "a number from 1 to 65536"),
             settings.device("executor.device"),
             settings.optionalPath("executor.onnxLibraries", base),
-            settings.optionalPath("executor.llamaServer", base)),
+            settings.optionalPath("executor.llamaServer", base),
+            settings.optionalPath("executor.gpuLibraries", base)),
         engines,
         engineSearch(settings, engines),
         new RequestLimits(

@@ -30,6 +30,9 @@ public enum ProblemKind {
   STORE_FULL(Severity.WARNING, "the node's store of models has no room"),
   PLACEMENT_RULE(
       Severity.WARNING, "the node lacks the rule that a Placement names, or the rule fails"),
+  GPU_UNUSED(
+      Severity.WARNING,
+      "a model runs on the CPU, because it failed on the node's [GPU](gpus.md#if-a-model-runs-on-the-cpu) or the driver fails; only a notice if the GPU is not set up or has no room"),
   MODEL_UNTRUSTED(Severity.WARNING, "a revoked operator signed a model of the node"),
 
   ROLLOUT_REVERTED(Severity.WARNING, "a rollout was reverted"),

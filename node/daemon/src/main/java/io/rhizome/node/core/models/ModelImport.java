@@ -4,6 +4,7 @@ package io.rhizome.node.core.models;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.models.download.ModelFetcher;
+import io.rhizome.node.core.models.loading.GpuClaim;
 import io.rhizome.node.core.models.loading.ModelLoader;
 import io.rhizome.node.core.models.loading.StoreRoom;
 import io.rhizome.node.core.models.loading.VerifyingLoader;
@@ -98,7 +99,7 @@ final class ModelImport {
         file.commit();
       }
       requireFiles(manifest);
-      loader.load(manifest, inventory.device(manifest), progress -> {});
+      loader.load(manifest, inventory.device(manifest), GpuClaim.BY_HAND, progress -> {});
       takeRoom(manifest);
       inventory.keep(manifest);
       kept = true;

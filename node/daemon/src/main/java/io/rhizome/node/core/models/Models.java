@@ -12,6 +12,8 @@ import io.rhizome.node.core.models.download.SharedTransfers;
 import io.rhizome.node.core.models.download.TransferCounters;
 import io.rhizome.node.core.models.download.TransferPeers;
 import io.rhizome.node.core.models.download.TransferRules;
+import io.rhizome.node.core.models.loading.GpuClaim;
+import io.rhizome.node.core.models.loading.GpuFallback;
 import io.rhizome.node.core.models.loading.LoadTracker;
 import io.rhizome.node.core.models.loading.ModelLoader;
 import io.rhizome.node.core.models.loading.ModelMemory;
@@ -118,6 +120,7 @@ public final class Models implements ReadyModels, AutoCloseable {
         new ModelLoader(
             engine,
             new ModelMemory(ports.executor(), engine, inventory, ports.runtime()::nanos),
+            inventory,
             ports.runtime()::nanos);
     this.operations =
         new ModelOperationQueue("rhizome-models", 1, config.maxQueuedOperations(), ports.runtime());
@@ -216,10 +219,10 @@ public final class Models implements ReadyModels, AutoCloseable {
         manifest -> {
           inventory.setPinned(manifest, true);
           if (device == null) {
-            return loadAndServe(manifest, inventory.device(manifest), progress);
+            return loadAndServe(manifest, inventory.device(manifest), GpuClaim.BY_HAND, progress);
           }
           requireNotOnOther(manifest, device);
-          ReadyModel loaded = loadAndServe(manifest, device, progress);
+          ReadyModel loaded = loadAndServe(manifest, device, GpuClaim.BY_HAND, progress);
           inventory.choose(manifest, device);
           return loaded;
         });
@@ -244,7 +247,8 @@ public final class Models implements ReadyModels, AutoCloseable {
         progress -> {},
         manifest -> {
           unpinIfNew(manifest);
-          ReadyModel loaded = loadAndServe(manifest, inventory.device(manifest), progress -> {});
+          ReadyModel loaded =
+              loadAndServe(manifest, inventory.device(manifest), GpuClaim.BY_USE, progress -> {});
           inventory.use(loaded.id()).begin(ports.runtime().nanos());
           return loaded;
         });
@@ -264,7 +268,8 @@ public final class Models implements ReadyModels, AutoCloseable {
         manifest -> {
           unpinIfNew(manifest);
           if (warm) {
-            var unused = loadAndServe(manifest, inventory.device(manifest), progress);
+            var unused =
+                loadAndServe(manifest, inventory.device(manifest), GpuClaim.BY_USE, progress);
           } else if (!inventory.isServed(manifest)) {
             inventory.evict(manifest);
           }
@@ -314,7 +319,7 @@ public final class Models implements ReadyModels, AutoCloseable {
     inventory.retire(overruled);
     engine.unload(overruled);
     if (warm) {
-      var unused = loadAndServe(chosen, inventory.device(chosen), progress -> {});
+      var unused = loadAndServe(chosen, inventory.device(chosen), GpuClaim.BY_USE, progress -> {});
     } else if (!inventory.isServed(chosen)) {
       inventory.evict(chosen);
     }
@@ -598,6 +603,23 @@ public final class Models implements ReadyModels, AutoCloseable {
         .map(loaded -> ports.executor().device(loaded.id()));
   }
 
+  /** The loaded models that run on the CPU beside a GPU. */
+  public List<GpuFallback> gpuFallbacks() {
+    return loader.fallbacks();
+  }
+
+  /** Sets the callback for a model that found no room on a GPU. It must not block. */
+  public void onNoGpuRoom(Runnable callback) {
+    loader.onNoRoom(callback);
+  }
+
+  /**
+   * Moves the models in demand to GPUs that have room, and completes with true if any still waits.
+   */
+  public CompletableFuture<Boolean> moveToGpus() {
+    return operations.submit("move to a GPU", loader::moveToGpus);
+  }
+
   @Override
   public String describeBatching(Manifest manifest) {
     return ready(manifest.name(), manifest.version())
@@ -694,7 +716,8 @@ public final class Models implements ReadyModels, AutoCloseable {
           inventory.evict(manifest);
           continue;
         }
-        var unused = loadAndServe(manifest, inventory.device(manifest), progress -> {});
+        var unused =
+            loadAndServe(manifest, inventory.device(manifest), GpuClaim.NONE, progress -> {});
         reloaded++;
       } catch (DamagedFileException | NoSuchFileException e) {
         onLost(manifest.id(), String.valueOf(e.getMessage()));
@@ -721,7 +744,8 @@ public final class Models implements ReadyModels, AutoCloseable {
 
   private SignedManifest serveAsBefore(SignedManifest manifest) throws ModelException, IOException {
     if (inventory.previouslyLoaded().contains(manifest.id())) {
-      var unused = loadAndServe(manifest, inventory.device(manifest), progress -> {});
+      var unused =
+          loadAndServe(manifest, inventory.device(manifest), GpuClaim.BY_USE, progress -> {});
     }
     return manifest;
   }
@@ -737,7 +761,7 @@ public final class Models implements ReadyModels, AutoCloseable {
     inventory.pinPushed(manifest);
     if (!isNew) {
       inventory.replaceSignature(manifest);
-      return loadAndServe(manifest, inventory.device(manifest), progress -> {});
+      return loadAndServe(manifest, inventory.device(manifest), GpuClaim.BY_HAND, progress -> {});
     }
     inventory.serve(manifest);
     lost.remove(manifest.id());
@@ -809,11 +833,11 @@ public final class Models implements ReadyModels, AutoCloseable {
   }
 
   private ReadyModel loadAndServe(
-      SignedManifest manifest, DeviceChoice device, Consumer<LoadProgress> progress)
+      SignedManifest manifest, DeviceChoice device, GpuClaim claim, Consumer<LoadProgress> progress)
       throws ModelException, IOException {
     if (!inventory.isLoaded(manifest)) {
       try (LoadTracker.Step step = tracker.begin(manifest, progress)) {
-        loader.load(manifest, device, step);
+        loader.load(manifest, device, claim, step);
       }
     }
     inventory.serve(manifest);

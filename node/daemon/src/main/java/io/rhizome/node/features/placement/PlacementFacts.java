@@ -11,7 +11,6 @@ import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.core.models.loading.StoreRoom;
 import io.rhizome.node.executor.devices.Device;
-import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.features.sites.LocalInventory;
 import io.rhizome.node.features.sites.SiteAccounts;
@@ -62,13 +61,12 @@ public final class PlacementFacts implements PlacementView {
 
   /** Measures the resources of this node. Reads a few small system files. */
   NodeResources resources(long evictableBytes) {
-    long freeGpuBytes = executor.gpus().stream().mapToLong(Gpu::freeBytes).max().orElse(0);
     StoreRoom.Room room = models.room().available();
     return new NodeResources(
         workers,
         executor.freeMemory(Device.CPU),
         evictableBytes,
-        freeGpuBytes,
+        executor.freeGpuBytes(),
         room.bytes(),
         room.slots(),
         executor.backends(),

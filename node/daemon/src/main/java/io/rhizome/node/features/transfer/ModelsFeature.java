@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +33,7 @@ public final class ModelsFeature implements Feature {
     nanoClock = node.runtime()::nanos;
     blocking = node.blocking();
     timers = node.loops().timers();
+    models.onNoGpuRoom(new GpuWatch(models, timers)::reviewLater);
     models.setRevocations(signer -> node.enrolled().current().revoked(signer).isPresent());
     models.setTransferRules(
         new PolicyTransferRules(
@@ -68,6 +70,8 @@ public final class ModelsFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
-    return models.lost().problem().stream().toList();
+    return Stream.concat(
+            models.lost().problem().stream(), GpuWatch.problem(models.gpuFallbacks()).stream())
+        .toList();
   }
 }

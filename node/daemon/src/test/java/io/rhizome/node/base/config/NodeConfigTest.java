@@ -46,7 +46,7 @@ class NodeConfigTest {
                 NodeConfig.Discover.AUTO,
                 "",
                 new TreeMap<>(),
-                new NodeConfig.Workers(0, 256, DeviceChoice.AUTO, null, null),
+                new NodeConfig.Workers(0, 256, DeviceChoice.AUTO, null, null, null),
                 List.of(),
                 new NodeConfig.EngineSearch(List.of(), true),
                 new NodeConfig.RequestLimits(
@@ -169,7 +169,8 @@ class NodeConfigTest {
                     7,
                     new DeviceChoice(new Device(1)),
                     dir.resolve("cuda"),
-                    dir.resolve("llama")),
+                    dir.resolve("llama"),
+                    null),
                 List.of(
                     EngineEntry.parse("http://127.0.0.1:11434"),
                     EngineEntry.parse("https://gpu.example/llm/v1")),

@@ -24,6 +24,8 @@ import io.rhizome.node.executor.Executor.Inference;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.executor.devices.Gpu;
+import io.rhizome.node.executor.devices.GpuRoom;
 import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.store.BlobWriter;
 import io.rhizome.store.Chunk;
@@ -329,8 +331,10 @@ public final class Fakes {
     /** The number of models that fit on each device. */
     volatile int capacity = Integer.MAX_VALUE;
 
-    /** The device of models that may run anywhere. */
-    volatile Device free = Device.CPU;
+    /** The GPUs that {@code auto} knows, and the number of models that fit on each. */
+    volatile int gpuCount;
+
+    volatile int gpuCapacity = Integer.MAX_VALUE;
 
     /** A device on which no model loads. */
     volatile @Nullable Device broken;
@@ -338,9 +342,22 @@ public final class Fakes {
     final SortedMap<Digest, Device> loaded = new ConcurrentSkipListMap<>();
 
     @Override
-    public DeviceChoice.Placement place(Digest id, Manifest manifest, DeviceChoice choice) {
-      Device chosen = choice.device();
-      return new DeviceChoice.Placement(chosen == null ? free : chosen, "");
+    public DeviceChoice.Placement place(
+        Digest id, Manifest manifest, DeviceChoice choice, GpuRoom room) {
+      if (choice.device() != null) {
+        return DeviceChoice.Placement.on(choice.device());
+      }
+      List<DeviceChoice.Candidate> cards = new ArrayList<>();
+      for (int i = 0; i < gpuCount; i++) {
+        long total = DeviceChoice.RESERVE_BYTES + gpuCapacity;
+        cards.add(
+            new DeviceChoice.Candidate(
+                i,
+                new Gpu("", "", total, gpuCapacity - freeMemory(new Device(i)), 0),
+                room.failed().contains(i) ? "failed" : "",
+                room.evictableBytes().getOrDefault(i, 0L)));
+      }
+      return choice.place(cards, 1, false);
     }
 
     @Override
@@ -355,7 +372,8 @@ public final class Fakes {
 
     @Override
     public long freeMemory(Device device) {
-      return (long) capacity - loaded.values().stream().filter(device::equals).count();
+      long most = device.isGpu() ? Math.min(capacity, gpuCapacity) : capacity;
+      return most - loaded.values().stream().filter(device::equals).count();
     }
 
     @Override

@@ -8,12 +8,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.download.ModelPorts;
+import io.rhizome.node.core.models.loading.GpuFallback;
 import io.rhizome.node.core.models.store.LoadRules;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.core.models.support.ModelException.Code;
 import io.rhizome.node.core.models.support.ModelsConfig;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.executor.devices.DeviceChoice.Placement;
+import io.rhizome.node.executor.devices.DeviceChoice.Shortfall;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
@@ -113,14 +117,92 @@ class ModelDevicesTest {
 
   @Test
   void fallsBackToTheCpuOnlyIfTheDeviceWasNotChosen() throws Exception {
-    engine.free = GPU;
+    engine.gpuCount = 1;
     engine.broken = GPU;
 
     load("digits", DeviceChoice.AUTO);
 
     assertThat(engine.loaded).containsEntry(digits.id(), Device.CPU);
+    assertThat(models.gpuFallbacks())
+        .extracting(GpuFallback::placement)
+        .containsExactly(
+            new Placement(Device.CPU, Shortfall.FAILED, "it failed on gpu:0: as told"));
+    assertThat(failure(models.load("words", 0, ON_GPU, progress -> {})).code())
+        .isEqualTo(Code.LOCAL_FAULT);
+    assertThat(engine.loaded).containsOnlyKeys(digits.id());
+    done(models.unload("digits", 0));
+    assertThat(models.gpuFallbacks()).isEmpty();
+  }
+
+  @Test
+  void blamesTheFileOnlyIfItFailsOnTheCpuToo() {
+    engine.failure = InferenceException.Code.UNLOADABLE;
+
     assertThat(failure(models.load("words", 0, ON_GPU, progress -> {})).code())
         .isEqualTo(Code.INVALID);
+  }
+
+  @Test
+  void triesTheNextGpuIfOneFails() throws Exception {
+    engine.gpuCount = 2;
+    engine.broken = GPU;
+
+    load("digits", DeviceChoice.AUTO);
+
+    assertThat(engine.loaded).containsEntry(digits.id(), new Device(1));
+    assertThat(models.gpuFallbacks()).isEmpty();
+  }
+
+  /** Loads both models by hand on a card that holds one. */
+  private void loadBothOnOneCard() throws Exception {
+    engine.gpuCount = 1;
+    engine.gpuCapacity = 1;
+    load("digits", DeviceChoice.AUTO);
+    load("words", DeviceChoice.AUTO);
+  }
+
+  private void request(SignedManifest model, int times) {
+    for (int i = 0; i < times; i++) {
+      assertThat(models.use(model.id()).begin(System.nanoTime())).isTrue();
+      models.use(model.id()).end();
+    }
+  }
+
+  @Test
+  void anIdleModelLeavesTheCardToANewOne() throws Exception {
+    loadBothOnOneCard();
+
+    assertThat(engine.loaded).containsExactly(Map.entry(words.id(), GPU));
+  }
+
+  @Test
+  void aModelThatMustStayInMemoryMovesToTheCpu() throws Exception {
+    models.setLoadRules(name -> new LoadRules(false, null, Map.of()));
+
+    loadBothOnOneCard();
+
+    assertThat(engine.loaded).containsEntry(words.id(), GPU).containsEntry(digits.id(), Device.CPU);
+    assertThat(models.ready("digits", 0)).isPresent();
+  }
+
+  @Test
+  void theCardGoesToTheModelWithFarMoreRequestsAndStaysThere() throws Exception {
+    loadBothOnOneCard();
+    assertThat(models.use(words.id()).begin(System.nanoTime())).isTrue();
+    done(models.loadStored("digits", 0));
+    models.use(digits.id()).end();
+
+    assertThat(done(models.moveToGpus())).isTrue();
+    assertThat(engine.loaded).containsEntry(words.id(), GPU).containsEntry(digits.id(), Device.CPU);
+
+    models.use(words.id()).end();
+    request(digits, 20);
+    assertThat(done(models.moveToGpus())).isFalse();
+    assertThat(engine.loaded).containsExactly(Map.entry(digits.id(), GPU));
+
+    assertThat(models.use(digits.id()).begin(System.nanoTime())).isTrue();
+    done(models.loadStored("words", 0));
+    assertThat(engine.loaded).containsEntry(digits.id(), GPU).containsEntry(words.id(), Device.CPU);
   }
 
   @Test

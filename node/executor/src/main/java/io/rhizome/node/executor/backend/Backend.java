@@ -4,6 +4,7 @@ package io.rhizome.node.executor.backend;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.ModelServer;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.store.Manifest;
 import java.nio.file.Path;
 
@@ -37,11 +38,23 @@ public interface Backend extends AutoCloseable {
    */
   LoadedModel load(Manifest manifest, Path directory, Device device) throws InferenceException;
 
+  /** The devices that one model of a backend can use. */
+  enum GpuUse {
+    NONE,
+    ONE_GPU,
+    /** Several GPUs together, and the CPU for the rest. */
+    SPREAD
+  }
+
+  default GpuUse gpuUse() {
+    return GpuUse.NONE;
+  }
+
   /**
-   * Returns the reason why this backend cannot use GPUs, with the remedy; empty if it can. Only
-   * inspects files.
+   * Returns the reason why this backend cannot use a GPU, with the remedy; empty if it can. Only
+   * inspects files. Thread-safe.
    */
-  default String gpuObstacle() {
+  default String gpuObstacle(Gpu gpu) {
     return "the engine '" + name() + "' runs on the CPU only";
   }
 

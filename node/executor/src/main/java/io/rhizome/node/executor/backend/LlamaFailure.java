@@ -18,9 +18,10 @@ record LlamaFailure(Cause cause, String message) {
   private static final Pattern ERROR = Pattern.compile("(?i)\\b(error|failed|couldn't)\\b");
   private static final Pattern NO_MEMORY =
       Pattern.compile(
-          "(?i)(failed to|unable to|cannot) allocate|out of memory|insufficient memory|bad_alloc");
+          "(?i)(failed to|unable to|cannot) allocate|out ?of ?(device)?memory|insufficient memory|bad_alloc");
   private static final Pattern OLD_BUILD_OR_GPU =
-      Pattern.compile("unknown (model architecture|pre-tokenizer)|invalid ggml type|CUDA error");
+      Pattern.compile(
+          "unknown (model architecture|pre-tokenizer)|invalid ggml type|(CUDA|ROCm) error|vk::");
   private static final Pattern REJECTED =
       Pattern.compile("failed to load model|error loading model");
 

@@ -9,11 +9,12 @@ import ai.onnxruntime.OrtSession;
 import ai.onnxruntime.OrtSession.SessionOptions;
 import ai.onnxruntime.SequenceInfo;
 import ai.onnxruntime.TensorInfo;
-import ai.onnxruntime.providers.OrtCUDAProviderOptions;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.ScratchFiles;
+import io.rhizome.node.executor.backend.OnnxRuntime.ExecutionProvider;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
@@ -22,14 +23,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs ONNX models with ONNX Runtime's Java API, on the CPU or, given its CUDA libraries, on NVIDIA
- * GPUs.
- *
- * <p>On the CPU, each call uses only the calling thread. The runtime starts with the first ONNX
- * model, so it costs other nodes no memory or time.
+ * Runs ONNX models with ONNX Runtime's Java API, on the CPU or on a GPU that {@link OnnxRuntime}
+ * reaches. On the CPU, each call uses only the calling thread.
  */
 public final class OnnxBackend implements Backend {
   /** The parameter for the cores that one request computes on. */
@@ -37,12 +36,17 @@ public final class OnnxBackend implements Backend {
 
   private static final String SUFFIX = ".onnx";
 
-  private final @Nullable Path libraries;
-  private @Nullable OrtEnvironment environment;
+  private final OnnxRuntime runtime;
+  private final Supplier<List<Gpu>> gpus;
 
-  /** Uses the libraries of that directory; null for the runtime's own. */
+  /** A backend for the CPU, with the libraries of that directory; null for the runtime's own. */
   public OnnxBackend(@Nullable Path libraries) {
-    this.libraries = libraries;
+    this(new OnnxRuntime(libraries, null), List::of);
+  }
+
+  public OnnxBackend(OnnxRuntime runtime, Supplier<List<Gpu>> gpus) {
+    this.runtime = runtime;
+    this.gpus = gpus;
   }
 
   @Override
@@ -52,42 +56,51 @@ public final class OnnxBackend implements Backend {
 
   @Override
   public void start() throws InferenceException {
-    if (environment != null) {
-      return;
-    }
-    OnnxLibraries.disableTelemetry();
-    try {
-      if (libraries == null) {
-        OnnxLibraries.unpack();
-      } else {
-        OnnxLibraries.use(libraries);
-      }
-      environment = OrtEnvironment.getEnvironment(OrtLoggingLevel.ORT_LOGGING_LEVEL_ERROR);
-    } catch (IOException | RuntimeException | LinkageError e) {
-      throw new InferenceException(
-          Code.LOCAL_FAULT, "ONNX Runtime does not start on this machine: " + e, e);
-    }
+    var unused = runtime.start();
   }
 
   @Override
-  public String gpuObstacle() {
-    return libraries != null && OnnxLibraries.hasCuda(libraries)
-        ? ""
-        : "ONNX Runtime's own libraries use the CPU only; set 'executor.onnxLibraries' to a directory"
-            + " with those for CUDA";
+  public GpuUse gpuUse() {
+    return GpuUse.ONE_GPU;
+  }
+
+  @Override
+  public String gpuObstacle(Gpu gpu) {
+    return runtime.provider(gpu) == ExecutionProvider.CPU ? runtime.obstacle() : "";
   }
 
   @Override
   public LoadedModel load(Manifest manifest, Path directory, Device device)
       throws InferenceException {
-    OrtEnvironment started = environment;
-    if (started == null) {
-      throw new IllegalStateException("load() before start()");
+    ExecutionProvider provider =
+        device.isGpu() ? runtime.provider(gpu(device)) : ExecutionProvider.CPU;
+    if (provider != ExecutionProvider.WEBGPU) {
+      return load(manifest, directory, device, provider);
     }
+    synchronized (OnnxRuntime.WEBGPU_LOCK) {
+      return load(manifest, directory, device, provider);
+    }
+  }
+
+  private Gpu gpu(Device device) throws InferenceException {
+    List<Gpu> all = gpus.get();
+    if (device.gpu() >= all.size()) {
+      throw new InferenceException(Code.LOCAL_FAULT, "this machine no longer shows " + device);
+    }
+    return all.get(device.gpu());
+  }
+
+  private LoadedModel load(
+      Manifest manifest, Path directory, Device device, ExecutionProvider provider)
+      throws InferenceException {
+    OrtEnvironment started = runtime.start();
     Path file = ModelFiles.find(manifest, directory, SUFFIX);
     try (SessionOptions options = new SessionOptions()) {
       options.setIntraOpNumThreads(threads(manifest));
-      configure(options, device);
+      configure(options);
+      if (device.isGpu()) {
+        addProvider(options, device, provider);
+      }
       OrtSession session = open(started, file, options, manifest);
       boolean good = false;
       try {
@@ -95,7 +108,7 @@ public final class OnnxBackend implements Backend {
         requireDeclared("input", manifest.inputs(), inputs);
         requireDeclared("output", manifest.outputs(), session.getOutputInfo());
         good = true;
-        return new OnnxModel(started, session, inputs, manifest, device);
+        return new OnnxModel(started, session, inputs, manifest, device, provider);
       } finally {
         if (!good) {
           session.close();
@@ -156,32 +169,28 @@ public final class OnnxBackend implements Backend {
     return Math.min(Integer.parseInt(text), Runtime.getRuntime().availableProcessors());
   }
 
-  private static void configure(SessionOptions options, Device device)
-      throws OrtException, InferenceException {
-
+  private static void configure(SessionOptions options) throws OrtException {
     options.setInterOpNumThreads(1);
     // Errors reach the caller as exceptions, so do not log them too.
     options.setSessionLogLevel(OrtLoggingLevel.ORT_LOGGING_LEVEL_FATAL);
     options.addConfigEntry("session.intra_op.allow_spinning", "0");
     // The arena would never release the memory of one large request.
     options.setCPUArenaAllocator(false);
-    if (device.isGpu()) {
-      addCuda(options, device);
-    }
   }
 
-  private static void addCuda(SessionOptions options, Device device) throws InferenceException {
-    try (OrtCUDAProviderOptions cuda = new OrtCUDAProviderOptions(device.gpu())) {
-      // By default, the arena grows by doubling.
-      cuda.add("arena_extend_strategy", "kSameAsRequested");
-      // By default, each new input shape tries all algorithms first.
-      cuda.add("cudnn_conv_algo_search", "HEURISTIC");
-      options.addCUDA(cuda);
-    } catch (OrtException e) {
+  private void addProvider(SessionOptions options, Device device, ExecutionProvider provider)
+      throws InferenceException {
+    try {
+      switch (provider) {
+        case CUDA -> runtime.addCuda(options, device.gpu());
+        case WEBGPU -> runtime.addWebGpu(options, gpu(device));
+        case CPU -> throw new InferenceException(Code.LOCAL_FAULT, runtime.obstacle());
+      }
+    } catch (IOException | OrtException e) {
       throw new InferenceException(
-          Code.UNLOADABLE,
-          "ONNX Runtime cannot use %s: %s. It needs CUDA 12 and cuDNN 9; LD_LIBRARY_PATH may name their directories"
-              .formatted(device, OnnxErrors.brief(e)),
+          Code.LOCAL_FAULT,
+          "ONNX Runtime cannot use %s: %s. `rhizome gpu setup` installs its libraries"
+              .formatted(device, e instanceof OrtException ort ? OnnxErrors.brief(ort) : e),
           e);
     }
   }

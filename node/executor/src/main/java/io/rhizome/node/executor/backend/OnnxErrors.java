@@ -17,6 +17,12 @@ final class OnnxErrors {
   private static final Pattern NO_LOCALE =
       Pattern.compile("Failed to construct locale with name: ?([^:]*)");
 
+  /**
+   * The cause of a failed CUDA call, which follows several hundred characters of C++ signatures.
+   */
+  private static final Pattern CUDA_FAILURE =
+      Pattern.compile("(CUDA|CUDNN|CUBLAS|CUFFT|CURAND) failure \\d+: [^;\\n]{0,200}");
+
   private OnnxErrors() {}
 
   /** Converts the failure of a call. An unknown category is the client's error. */
@@ -56,6 +62,10 @@ final class OnnxErrors {
     if (locale.find()) {
       return "the file needs the locale '%.64s', which this machine lacks; install it, or export the model without the option 'locale'"
           .formatted(locale.group(1));
+    }
+    Matcher cuda = CUDA_FAILURE.matcher(String.valueOf(e.getMessage()));
+    if (cuda.find()) {
+      return cuda.group().strip();
     }
     String line =
         String.valueOf(e.getMessage())

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,7 +26,8 @@ final class OnnxLibraries {
   /** The system property for the runtime's library directory. */
   private static final String PATH_PROPERTY = "onnxruntime.native.path";
 
-  private static final String[] NAMES = {"onnxruntime", "onnxruntime4j_jni"};
+  private static final String BINDING = "onnxruntime4j_jni";
+  private static final String[] NAMES = {"onnxruntime", BINDING};
   private static final String CUDA = "onnxruntime_providers_cuda";
   private static final String NO_TELEMETRY = "ORT_DISABLE_TELEMETRY";
 
@@ -36,13 +38,16 @@ final class OnnxLibraries {
    * before any call of its API could say so.
    */
   static void disableTelemetry() {
+    setVariable(NO_TELEMETRY, "1");
+  }
+
+  /** Sets a variable for the native code of this process, unless the user has set it. */
+  static void setVariable(String name, String value) {
     try {
-      NativeLibrary.getInstance("c")
-          .getFunction("setenv")
-          .invokeInt(new Object[] {NO_TELEMETRY, "1", 0});
+      NativeLibrary.getInstance("c").getFunction("setenv").invokeInt(new Object[] {name, value, 0});
     } catch (LinkageError e) {
-      if (System.getenv(NO_TELEMETRY) == null) {
-        log.warn("ONNX Runtime may send usage data; set {}=1: {}", NO_TELEMETRY, e.toString());
+      if (System.getenv(name) == null) {
+        log.warn("cannot configure ONNX Runtime; set {}={}: {}", name, value, e.toString());
       }
     }
   }
@@ -72,7 +77,7 @@ final class OnnxLibraries {
     Path directory = Utils.getEngineCacheDir("onnxruntime").resolve(version());
     for (String name : NAMES) {
       String file = System.mapLibraryName(name);
-      URL resource = OrtEnvironment.class.getResource("native/" + platform() + "/" + file);
+      URL resource = bundled(file);
       if (resource == null) {
         return; // The runtime reports the unsupported platform.
       }
@@ -81,9 +86,22 @@ final class OnnxLibraries {
     use(directory);
   }
 
+  static void copyBinding(Path directory) throws IOException {
+    String file = System.mapLibraryName(BINDING);
+    URL resource = bundled(file);
+    if (resource == null) {
+      throw new NoSuchFileException(file + " for " + platform());
+    }
+    copyOnce(resource, directory.resolve(file));
+  }
+
+  private static @Nullable URL bundled(String file) {
+    return OrtEnvironment.class.getResource("native/" + platform() + "/" + file);
+  }
+
   private static String platform() {
     String system = HostSystem.WINDOWS ? "win" : HostSystem.MAC ? "osx" : "linux";
-    return system + (System.getProperty("os.arch").equals("aarch64") ? "-aarch64" : "-x64");
+    return system + (HostSystem.ARM ? "-aarch64" : "-x64");
   }
 
   /** Returns the runtime's version, which names its cache directory. */

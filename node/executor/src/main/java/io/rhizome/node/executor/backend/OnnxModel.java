@@ -14,6 +14,7 @@ import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
+import io.rhizome.node.executor.backend.OnnxRuntime.ExecutionProvider;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
@@ -40,6 +41,7 @@ final class OnnxModel implements LoadedModel {
   private final OrtEnvironment environment;
   private final OrtSession session;
   private final Device device;
+  private final ExecutionProvider provider;
   private final ArenaShrinking shrinking = new ArenaShrinking();
   private final Map<String, NodeInfo> inputs;
   private final Set<String> outputs = new LinkedHashSet<>();
@@ -54,7 +56,9 @@ final class OnnxModel implements LoadedModel {
       OrtSession session,
       Map<String, NodeInfo> inputs,
       Manifest manifest,
-      Device device) {
+      Device device,
+      ExecutionProvider provider) {
+    this.provider = provider;
     this.device = device;
     this.environment = environment;
     this.session = session;
@@ -71,6 +75,15 @@ final class OnnxModel implements LoadedModel {
 
   @Override
   public List<Tensor> run(List<Tensor> inputs, StopSignal stop) throws InferenceException {
+    if (provider != ExecutionProvider.WEBGPU) {
+      return compute(inputs, stop);
+    }
+    synchronized (OnnxRuntime.WEBGPU_LOCK) {
+      return compute(inputs, stop);
+    }
+  }
+
+  private List<Tensor> compute(List<Tensor> inputs, StopSignal stop) throws InferenceException {
     Map<String, OnnxTensor> arguments = new LinkedHashMap<>();
     try {
       // Decoded images are in native memory already, and the runtime does not modify inputs.
@@ -98,7 +111,7 @@ final class OnnxModel implements LoadedModel {
   }
 
   private boolean shrinks(List<Tensor> inputs) {
-    return device.isGpu()
+    return provider == ExecutionProvider.CUDA
         && shrinking.isDueAfter(inputs.stream().mapToLong(input -> input.data().remaining()).sum());
   }
 
@@ -169,7 +182,13 @@ final class OnnxModel implements LoadedModel {
   @Override
   public void close() {
     try {
-      session.close();
+      if (provider == ExecutionProvider.WEBGPU) {
+        synchronized (OnnxRuntime.WEBGPU_LOCK) {
+          session.close();
+        }
+      } else {
+        session.close();
+      }
     } catch (OrtException e) {
       log.warn("an ONNX model did not free its memory: {}", OnnxErrors.brief(e));
     }

@@ -10,6 +10,8 @@ import ai.djl.util.Utils;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.executor.devices.Gpu;
+import io.rhizome.node.executor.devices.GpuLibrary;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
@@ -23,12 +25,13 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs TorchScript models with PyTorch through DJL, offline. The CPU libraries are unpacked from
- * the class path into DJL's cache directory ({@code DJL_CACHE_DIR}). For NVIDIA GPUs, the user
- * installs libtorch and sets {@code PYTORCH_LIBRARY_PATH}.
+ * the class path into DJL's cache directory ({@code DJL_CACHE_DIR}). For NVIDIA GPUs, it takes the
+ * libtorch of {@code rhizome gpu setup}, or that which {@code PYTORCH_LIBRARY_PATH} names.
  *
  * <p>On the CPU, each call uses only the calling thread. Existing system properties are not
  * overridden.
@@ -37,8 +40,7 @@ public final class TorchBackend implements Backend {
   private static final String NAME = "PyTorch";
   private static final String SUFFIX = ".pt";
 
-  /** The directory of a libtorch that the user installed; null for that of the class path. */
-  private static final @Nullable String LIBTORCH = System.getenv("PYTORCH_LIBRARY_PATH");
+  private static final String LIBRARY_PATH = "PYTORCH_LIBRARY_PATH";
 
   /** DJL's name for libtorch with CUDA 12.8, the only one with CUDA that it knows. */
   private static final String CUDA_FLAVOR = "cu128";
@@ -64,6 +66,27 @@ public final class TorchBackend implements Backend {
     return Collections.unmodifiableMap(types);
   }
 
+  private final @Nullable Path gpuLibraries;
+  private final Supplier<List<Gpu>> gpus;
+
+  /** The directory of an installed libtorch; null for that of the class path. */
+  private final @Nullable Path libtorch;
+
+  private boolean started;
+
+  /** A backend without the libraries of {@code gpu setup}. */
+  public TorchBackend() {
+    this(null, List::of);
+  }
+
+  public TorchBackend(@Nullable Path gpuLibraries, Supplier<List<Gpu>> gpus) {
+    this.gpuLibraries = gpuLibraries;
+    this.gpus = gpus;
+    String named = System.getenv(LIBRARY_PATH);
+    this.libtorch =
+        named != null ? Path.of(named) : GpuLibrary.PYTORCH_CUDA.find(gpuLibraries).orElse(null);
+  }
+
   @Override
   public String name() {
     return "pytorch";
@@ -76,6 +99,9 @@ public final class TorchBackend implements Backend {
 
   @Override
   public void start() throws InferenceException {
+    if (started) {
+      return;
+    }
     if (!isInstalled()) {
       throw new InferenceException(
           Code.LOCAL_FAULT,
@@ -87,32 +113,50 @@ public final class TorchBackend implements Backend {
       setIfAbsent("OPT_OUT_TRACKING", "true");
       setIfAbsent("ai.djl.pytorch.num_threads", "1");
       setIfAbsent("ai.djl.pytorch.num_interop_threads", "1");
-      if (LIBTORCH != null) {
-        setIfAbsent("PYTORCH_FLAVOR", hasCuda() ? CUDA_FLAVOR : "cpu");
-      }
       try {
+        selectLibtorch();
         if (unpacked()) {
           ai.djl.engine.Engine.getEngine(NAME);
         } else {
           unpackUnderFileLock();
         }
-      } catch (IOException | EngineException | IllegalStateException e) {
+        started = true;
+      } catch (IOException | EngineException | IllegalStateException | LinkageError e) {
         throw new InferenceException(
             Code.LOCAL_FAULT, "PyTorch does not start: " + TorchErrors.root(e), e);
       }
     }
   }
 
-  private static boolean hasCuda() {
-    return LIBTORCH != null && Files.exists(Path.of(LIBTORCH, System.mapLibraryName("torch_cuda")));
+  /** A libtorch for CUDA does not load without the driver, so the bundled one serves then. */
+  private void selectLibtorch() throws IOException {
+    if (System.getenv(LIBRARY_PATH) != null) {
+      setIfAbsent("PYTORCH_FLAVOR", hasCuda() ? CUDA_FLAVOR : "cpu");
+    } else if (libtorch != null && gpus.get().stream().anyMatch(gpu -> gpu.access().cuda())) {
+      CudaLibraries.preload(GpuLibrary.CUDA, gpuLibraries);
+      CudaLibraries.preload(GpuLibrary.PYTORCH_CUDA, gpuLibraries);
+      setIfAbsent(LIBRARY_PATH, libtorch.toAbsolutePath().toString());
+      setIfAbsent("PYTORCH_FLAVOR", CUDA_FLAVOR);
+    }
+  }
+
+  private boolean hasCuda() {
+    return libtorch != null && Files.exists(libtorch.resolve(System.mapLibraryName("torch_cuda")));
   }
 
   @Override
-  public String gpuObstacle() {
-    return hasCuda()
+  public GpuUse gpuUse() {
+    return GpuUse.ONE_GPU;
+  }
+
+  @Override
+  public String gpuObstacle(Gpu gpu) {
+    if (!gpu.access().cuda()) {
+      return "PyTorch runs only on NVIDIA's GPUs; convert the model to ONNX";
+    }
+    return isInstalled() && hasCuda()
         ? ""
-        : "PyTorch's own libraries use the CPU only; set PYTORCH_LIBRARY_PATH to the directory 'lib'"
-            + " of a libtorch for CUDA";
+        : "PyTorch has no libraries for this GPU; run `rhizome gpu setup`";
   }
 
   private static void setIfAbsent(String property, String value) {

@@ -1,19 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.devices;
 
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
- * A device that runs models: {@code cpu}, or {@code gpu:N} as CUDA counts them.
+ * The place where a model runs: {@code cpu}, or {@code gpu:N}. Only a GGUF model may be spread, as
+ * in {@code gpu:0+gpu:1} or {@code gpu:0+cpu}.
  *
- * @param gpu the GPU's number, -1 for the CPU
+ * @param gpus the numbers of its GPUs; empty for the CPU
+ * @param partlyOnCpu true if the GPUs hold only a part of the model
  */
-public record Device(int gpu) {
+public record Device(List<Integer> gpus, boolean partlyOnCpu) {
   /** All cores of this machine. */
-  public static final Device CPU = new Device(-1);
+  public static final Device CPU = new Device(List.of(), false);
 
   private static final Pattern GPU = Pattern.compile("gpu:(\\d{1,3})");
+
+  public Device {
+    gpus = List.copyOf(gpus);
+  }
+
+  /** One GPU. */
+  public Device(int gpu) {
+    this(List.of(gpu), false);
+  }
 
   /** Reads {@code cpu} or {@code gpu:N}; {@link IllegalArgumentException} for anything else. */
   public static Device parse(String text) {
@@ -29,11 +42,26 @@ public record Device(int gpu) {
   }
 
   public boolean isGpu() {
-    return gpu >= 0;
+    return !gpus.isEmpty();
+  }
+
+  /** Returns the number of the first GPU, or -1 for the CPU. */
+  public int gpu() {
+    return isGpu() ? gpus.get(0) : -1;
+  }
+
+  /** Returns whether a model here takes main memory only, on a machine with these GPUs. */
+  public boolean usesMainMemory(List<Gpu> all) {
+    return gpus.stream().allMatch(gpu -> gpu < all.size() && all.get(gpu).sharesMemory());
   }
 
   @Override
   public String toString() {
-    return isGpu() ? "gpu:" + gpu : "cpu";
+    if (!isGpu()) {
+      return "cpu";
+    }
+    return gpus.stream()
+        .map(gpu -> "gpu:" + gpu)
+        .collect(Collectors.joining("+", "", partlyOnCpu ? "+cpu" : ""));
   }
 }

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 public final class HostSystem {
   public static final boolean WINDOWS = System.getProperty("os.name").startsWith("Windows");
   public static final boolean MAC = System.getProperty("os.name").startsWith("Mac");
+  public static final boolean ARM = System.getProperty("os.arch").equals("aarch64");
 
   private HostSystem() {}
 

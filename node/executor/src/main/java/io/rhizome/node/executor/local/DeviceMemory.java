@@ -4,23 +4,20 @@ package io.rhizome.node.executor.local;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.executor.devices.GpuMonitor;
 import io.rhizome.store.Manifest;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
- * Reports used and free memory per device: main memory for the CPU, or a GPU's memory. Thread-safe.
+ * Reports used and free memory per device: main memory for the CPU and for integrated GPUs, or the
+ * memory of cards. Thread-safe.
  */
 final class DeviceMemory {
   /** Memory reserved for running requests, and for the growth of the Java heap that they cause. */
   private static final long RESERVE_BYTES = 64 << 20;
-
-  /**
-   * GPU memory reserved for running requests and for CUDA's code and state. llama.cpp keeps as much
-   * free, and moves layers to the CPU for it.
-   */
-  static final long GPU_RESERVE_BYTES = 1L << 30;
 
   private final FreeMemory machine = new FreeMemory();
   private final GpuMonitor gpus;
@@ -31,20 +28,25 @@ final class DeviceMemory {
 
   /** Returns the bytes in use on the device. */
   long usedBytes(Device device) {
-    return device.isGpu() ? gpu(gpus.read(), device).usedBytes() : machine.usedBytes();
+    return device.isGpu() ? measure(device).mapToLong(Gpu::usedBytes).sum() : machine.usedBytes();
   }
 
   /** Returns the bytes available for more models. */
   long free(Device device) {
-    if (device.isGpu()) {
-      return gpu(gpus.read(), device).freeBytes() - GPU_RESERVE_BYTES;
+    if (device.usesMainMemory(gpus.latest())) {
+      return machine.bytes() - RESERVE_BYTES;
     }
-    return machine.bytes() - RESERVE_BYTES;
+    long onCards =
+        measure(device).mapToLong(gpu -> gpu.freeBytes() - DeviceChoice.RESERVE_BYTES).sum();
+    // Main memory is Long.MAX_VALUE if it is unknown.
+    return device.partlyOnCpu()
+        ? onCards + Math.min(free(Device.CPU), Long.MAX_VALUE / 2)
+        : onCards;
   }
 
   /** Fails with {@code OUT_OF_MEMORY} if the model does not fit. */
   void requireFor(Manifest model, Device device) throws InferenceException {
-    if (!device.isGpu()) {
+    if (device.usesMainMemory(gpus.latest())) {
       machine.requireFor(model);
       return;
     }
@@ -58,8 +60,9 @@ final class DeviceMemory {
     }
   }
 
-  /** Treats a GPU that has disappeared as having no memory. */
-  private static Gpu gpu(List<Gpu> gpus, Device device) {
-    return device.gpu() < gpus.size() ? gpus.get(device.gpu()) : new Gpu("", "", 0, 0, -1);
+  /** Leaves out a GPU that has disappeared. */
+  private Stream<Gpu> measure(Device device) {
+    List<Gpu> all = gpus.read();
+    return device.gpus().stream().filter(gpu -> gpu < all.size()).map(all::get);
   }
 }

@@ -11,17 +11,19 @@ import io.rhizome.node.executor.OnDemandPool;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
 import io.rhizome.node.executor.backend.Backend;
-import io.rhizome.node.executor.backend.EchoBackend;
-import io.rhizome.node.executor.backend.GgufBackend;
+import io.rhizome.node.executor.backend.Backend.GpuUse;
 import io.rhizome.node.executor.backend.LlamaSupervisor;
 import io.rhizome.node.executor.backend.LoadedModel;
 import io.rhizome.node.executor.backend.OnnxBackend;
-import io.rhizome.node.executor.backend.TimerBackend;
 import io.rhizome.node.executor.backend.TorchBackend;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.executor.devices.DeviceChoice.Candidate;
+import io.rhizome.node.executor.devices.DeviceChoice.Placement;
+import io.rhizome.node.executor.devices.DeviceChoice.Shortfall;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.executor.devices.GpuMonitor;
+import io.rhizome.node.executor.devices.GpuRoom;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.store.Digest;
@@ -101,17 +103,9 @@ public final class LocalExecutor implements Executor {
    * @param starter starts threads for callers of low priority; see {@link OnDemandPool}
    */
   public static LocalExecutor start(ExecutorConfig config, java.util.concurrent.Executor starter) {
+    Runtimes runtimes = Runtimes.start(config, System.getenv());
     return new LocalExecutor(
-        config,
-        List.of(
-            new TorchBackend(),
-            new OnnxBackend(config.onnxLibraries()),
-            new GgufBackend(config.llamaServer()),
-            new EchoBackend(),
-            new TimerBackend()),
-        GpuMonitor.start(System.getenv()),
-        ExecutorClocks.SYSTEM,
-        starter);
+        config, runtimes.backends(), runtimes.gpus(), ExecutorClocks.SYSTEM, starter);
   }
 
   /**
@@ -129,7 +123,7 @@ public final class LocalExecutor implements Executor {
 
   /** An executor on a machine without GPUs. */
   LocalExecutor(ExecutorConfig config, List<Backend> backends) {
-    this(config, backends, GpuMonitor.start(Map.of()), ExecutorClocks.SYSTEM, Runnable::run);
+    this(config, backends, GpuMonitor.none(), ExecutorClocks.SYSTEM, Runnable::run);
   }
 
   LocalExecutor(
@@ -189,6 +183,21 @@ public final class LocalExecutor implements Executor {
   @Override
   public List<Gpu> gpus() {
     return gpus.latest();
+  }
+
+  /** Measures the GPUs now. Blocks. */
+  public List<Gpu> readGpus() {
+    return gpus.read();
+  }
+
+  /** Returns the free memory of the emptiest real GPU that some backend can use; 0 without one. */
+  public long freeGpuBytes() {
+    return gpus.latest().stream()
+        .filter(gpu -> gpu.kind() != Gpu.Kind.SOFTWARE)
+        .filter(gpu -> backends.stream().anyMatch(backend -> backend.gpuObstacle(gpu).isEmpty()))
+        .mapToLong(Gpu::freeBytes)
+        .max()
+        .orElse(0);
   }
 
   @Override
@@ -276,15 +285,33 @@ public final class LocalExecutor implements Executor {
   }
 
   @Override
-  public DeviceChoice.Placement place(Digest id, Manifest manifest, DeviceChoice choice)
+  public Placement place(Digest id, Manifest manifest, DeviceChoice choice, GpuRoom room)
       throws InferenceException {
-    long needed = trials.neededMemory(id, manifest, new Device(0)) + DeviceMemory.GPU_RESERVE_BYTES;
+    Backend backend = backend(manifest.engine());
+    if (backend.gpuUse() == GpuUse.NONE && choice.equals(DeviceChoice.AUTO)) {
+      return Placement.on(Device.CPU);
+    }
+    List<Candidate> candidates = new ArrayList<>();
+    for (Gpu gpu : gpus.read()) {
+      int number = candidates.size();
+      String obstacle = room.failed().contains(number) ? "it failed" : backend.gpuObstacle(gpu);
+      long evictableBytes = room.evictableBytes().getOrDefault(number, 0L);
+      candidates.add(new Candidate(number, gpu, obstacle, evictableBytes));
+    }
+    long needed = trials.neededMemory(id, manifest, new Device(0));
     try {
-      return choice.place(gpus.read(), backend(manifest.engine()).gpuObstacle(), needed);
+      Placement placement = choice.place(candidates, needed, backend.gpuUse() == GpuUse.SPREAD);
+      return placement.device().isGpu()
+              || gpus.fault().isEmpty()
+              || !choice.equals(DeviceChoice.AUTO)
+          ? placement
+          : new Placement(Device.CPU, Shortfall.FAILED, gpus.fault());
     } catch (IllegalArgumentException e) {
       throw new InferenceException(
           Code.LOCAL_FAULT,
-          "model '%s' cannot run on %s: %s".formatted(manifest.name(), choice, e.getMessage()),
+          "model '%s' cannot run on %s: %s"
+              .formatted(
+                  manifest.name(), choice, gpus.fault().isEmpty() ? e.getMessage() : gpus.fault()),
           e);
     }
   }

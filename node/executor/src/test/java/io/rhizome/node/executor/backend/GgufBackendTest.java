@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.executor.devices.Gpu;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -19,14 +20,52 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class GgufBackendTest {
-  @Test
-  void leavesTheDeviceToLlamaCppIfItsVariableNamesOne() throws Exception {
-    GgufOptions options = GgufOptions.of(Map.of());
-    Map<String, String> environment = Map.of("LLAMA_ARG_DEVICE", "Vulkan0");
+  private static final String DEVICES =
+      """
+      ggml_cuda_init: found 2 CUDA devices:
+      Available devices:
+        CUDA0: NVIDIA GeForce RTX 4090 (24080 MiB, 23000 MiB free)
+        CUDA1: NVIDIA GeForce RTX 3060 (12037 MiB, 11000 MiB free)
+        Vulkan0: AMD Radeon Graphics (RADV RAPHAEL_MENDOCINO) (16384 MiB, 16000 MiB free)
+        Vulkan1: Intel(R) Arc(tm) A770 Graphics (DG2) (16288 MiB, 16000 MiB free)
+        Vulkan2: llvmpipe (LLVM 15.0.6, 256 bits) (24000 MiB, 24000 MiB free)
+        MTL0: Apple M2 Pro (21845 MiB, 21844 MiB free)
+        BLAS: Accelerate (0 MiB, 0 MiB free)
+      """;
+  private static final List<Gpu> GPUS = LlamaProgram.parse(DEVICES, null);
 
-    assertThat(GgufBackend.arguments(options, Device.CPU, environment)).doesNotContain("--device");
-    assertThat(GgufBackend.arguments(options, new Device(0), environment))
-        .containsSequence("--device", "CUDA0");
+  @Test
+  void readsTheDevicesOfEachKindOfBuild() {
+    assertThat(GPUS.stream().map(gpu -> gpu.vendor() + " " + gpu.kind()))
+        .containsExactly(
+            "NVIDIA DISCRETE",
+            "NVIDIA DISCRETE",
+            "AMD INTEGRATED",
+            "INTEL DISCRETE",
+            "OTHER SOFTWARE",
+            "APPLE INTEGRATED");
+    assertThat(GPUS.get(0).freeBytes()).isEqualTo(23_000L << 20);
+    assertThat(LlamaProgram.parse(DEVICES, "CUDA1,MTL0")).containsExactly(GPUS.get(1), GPUS.get(5));
+    assertThat(LlamaProgram.parse(DEVICES, "none")).isEmpty();
+  }
+
+  @Test
+  void namesTheDevicesAsLlamaCppDoes() throws Exception {
+    GgufOptions options = GgufOptions.of(Map.of());
+
+    assertThat(GgufBackend.arguments(options, new Device(List.of(0, 3), true), GPUS, Map.of()))
+        .containsSequence("--device", "CUDA0,Vulkan1");
+    assertThat(GgufBackend.arguments(options, Device.CPU, GPUS, Map.of()))
+        .containsSequence("--device", "none");
+  }
+
+  @Test
+  void leavesTheDeviceToLlamaCppIfItsVariableNamesAnUnlistedOne() throws Exception {
+    GgufOptions options = GgufOptions.of(Map.of());
+    Map<String, String> environment = Map.of("LLAMA_ARG_DEVICE", "RPC0");
+
+    assertThat(GgufBackend.arguments(options, Device.CPU, List.of(), environment))
+        .doesNotContain("--device");
   }
 
   @Test
@@ -34,7 +73,7 @@ class GgufBackendTest {
     GgufOptions options =
         GgufOptions.of(Map.of("context", "1024", "parallel", "3", "threads", "5"));
 
-    assertThat(String.join(" ", GgufBackend.arguments(options, new Device(1), Map.of())))
+    assertThat(String.join(" ", GgufBackend.arguments(options, new Device(1), GPUS, Map.of())))
         .contains("--ctx-size 3072", "--parallel 3", "--threads 5", "--device CUDA1");
   }
 
@@ -42,7 +81,7 @@ class GgufBackendTest {
   void startsARerankerAsOne() throws Exception {
     GgufOptions options = GgufOptions.of(GgufOptions.defaults(512, 0, 4, 0, 0));
 
-    assertThat(String.join(" ", GgufBackend.arguments(options, new Device(1), Map.of())))
+    assertThat(String.join(" ", GgufBackend.arguments(options, new Device(1), GPUS, Map.of())))
         .contains("--reranking", "--ubatch-size 512");
   }
 
@@ -56,7 +95,11 @@ class GgufBackendTest {
 
   @Test
   void isUnavailableWithoutTheProgram(@TempDir Path empty) {
-    assertThat(new GgufBackend(empty.resolve("llama-server")).isAvailable()).isFalse();
+    assertThat(
+            new GgufBackend(
+                    new LlamaProgram(empty.resolve("llama-server"), null, Map.of()), List::of)
+                .isAvailable())
+        .isFalse();
   }
 
   @Test
@@ -103,6 +146,8 @@ class GgufBackendTest {
           LOCAL_FAULT   |   1 | couldn't bind HTTP server socket, hostname: 127.0.0.1, port: 1
           LOCAL_FAULT   |   1 | error: invalid argument: --cache-ram
           LOCAL_FAULT   | 127 | error while loading shared libraries: libllama.so.0
+          LOCAL_FAULT   | 134 | what():  vk::Queue::submit: ErrorDeviceLost
+          OUT_OF_MEMORY | 134 | what():  vk::Device::allocateMemory: ErrorOutOfDeviceMemory
           LOCAL_FAULT   | 132 | Illegal instruction
           """)
   void blamesTheFileOnlyIfOtherNodesWouldFailToo(Code code, int status, String output) {
@@ -114,7 +159,7 @@ class GgufBackendTest {
     Map<String, String> environment = new HashMap<>();
     LlamaEnvironment.prepare(environment, "k");
 
-    assertThat(GgufBackend.arguments(GgufOptions.of(Map.of()), Device.CPU, Map.of()))
+    assertThat(GgufBackend.arguments(GgufOptions.of(Map.of()), Device.CPU, GPUS, Map.of()))
         .doesNotContain("--no-mmap", "--load-mode");
     assertThat(environment)
         .containsEntry("LLAMA_ARG_NO_MMAP", "1")

@@ -26,6 +26,7 @@ import io.rhizome.node.executor.RecordingListener;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
 import io.rhizome.node.executor.devices.Device;
+import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
@@ -46,6 +47,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class OnnxBackendTest {
+  private static final Gpu CARD =
+      new Gpu("GPU-1", "NVIDIA L4", 1, 0, 0, Gpu.Kind.DISCRETE, Gpu.Access.CUDA);
   private static final List<Datatype> TYPES =
       List.of(
           Datatype.BOOL,
@@ -316,22 +319,22 @@ class OnnxBackendTest {
 
   @Test
   void saysHowToGetTheLibrariesForGpus() {
-    assertThat(new OnnxBackend(null).gpuObstacle()).contains("set 'executor.onnxLibraries'");
-    assertThat(new OnnxBackend(scratch).gpuObstacle()).isNotEmpty();
+    assertThat(new OnnxBackend(null).gpuObstacle(CARD)).contains("rhizome gpu setup");
+    assertThat(new OnnxBackend(scratch).gpuObstacle(CARD)).isNotEmpty();
   }
 
   @Test
   void refusesAGpuWithLibrariesForTheCpu() {
     Manifest manifest = manifest("onnx", "external.onnx", "x:FP32[-1,512]", "y:FP32[-1,512]");
-    OnnxBackend engine = new OnnxBackend(null);
+    OnnxBackend engine = new OnnxBackend(new OnnxRuntime(null, null), () -> List.of(CARD));
     assertThatThrownBy(
             () -> {
               engine.start();
               engine.load(manifest, ModelFixtures.RESOURCES, new Device(0));
             })
-        .hasMessageContaining("Failed to find CUDA shared provider")
+        .hasMessageContaining("no libraries for this GPU")
         .extracting(e -> ((InferenceException) e).code())
-        .isEqualTo(Code.UNLOADABLE);
+        .isEqualTo(Code.LOCAL_FAULT);
   }
 
   @Test

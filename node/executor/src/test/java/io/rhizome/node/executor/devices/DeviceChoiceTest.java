@@ -4,7 +4,9 @@ package io.rhizome.node.executor.devices;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rhizome.node.executor.devices.DeviceChoice.Candidate;
 import io.rhizome.node.executor.devices.DeviceChoice.Placement;
+import io.rhizome.node.executor.devices.DeviceChoice.Shortfall;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -12,53 +14,98 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class DeviceChoiceTest {
   private static final long GIB = 1L << 30;
-  private static final List<Gpu> GPUS = List.of(gpu(8 * GIB, 6 * GIB), gpu(8 * GIB, GIB));
+  private static final List<Candidate> CARDS = List.of(card(0, 6, 0), card(1, 1, 0));
 
-  private static Gpu gpu(long total, long used) {
-    return new Gpu("GPU-1", "NVIDIA L4", total, used, 0);
+  /** A card of 8 GiB. */
+  private static Candidate card(int number, long usedGib, long evictableGib) {
+    Gpu gpu = new Gpu("GPU-1", "NVIDIA L4", 8 * GIB, usedGib * GIB, 0);
+    return new Candidate(number, gpu, "", evictableGib * GIB);
+  }
+
+  private static Candidate other(int number, Gpu.Kind kind, String obstacle) {
+    return new Candidate(
+        number, new Gpu("", "", 64 * GIB, 0, -1, kind, Gpu.Access.NONE), obstacle, 0);
+  }
+
+  private static String auto(List<Candidate> gpus, long neededBytes, boolean spreads) {
+    Placement placement = DeviceChoice.AUTO.place(gpus, neededBytes, spreads);
+    return placement.device() + " " + placement.shortfall();
   }
 
   @Test
   void takesTheGpuWithTheMostFreeMemory() {
-    assertThat(DeviceChoice.AUTO.place(GPUS, "", GIB)).isEqualTo(new Placement(new Device(1), ""));
+    assertThat(auto(CARDS, GIB, false)).isEqualTo("gpu:1 NONE");
+  }
+
+  @Test
+  void evictsOnlyIfNoCardHasFreeRoom() {
+    List<Candidate> cards = List.of(card(0, 7, 7), card(1, 4, 0));
+
+    assertThat(auto(cards, 3 * GIB, true)).isEqualTo("gpu:1 NONE");
+    assertThat(auto(cards, 4 * GIB, true)).isEqualTo("gpu:0 NONE");
   }
 
   @Test
   void takesTheCpuIfNoGpuHasRoomAndSaysSo() {
-    Placement placement = DeviceChoice.AUTO.place(GPUS, "", 7 * GIB + 1);
+    assertThat(DeviceChoice.AUTO.place(CARDS, 7 * GIB, false))
+        .isEqualTo(
+            new Placement(
+                Device.CPU,
+                Shortfall.NO_ROOM,
+                "it needs 7168 MiB, and only 6144 MiB of GPU memory are available to it"));
+  }
 
-    assertThat(placement.device()).isEqualTo(Device.CPU);
-    assertThat(placement.reason())
-        .isEqualTo("it needs 7168 MiB, and no GPU has more than 7168 MiB free");
+  @Test
+  void spreadsAModelOverTheCardsAndThenTheCpu() {
+    assertThat(auto(CARDS, 6 * GIB + 1, true)).isEqualTo("gpu:0+gpu:1 NONE");
+    assertThat(auto(CARDS, 7 * GIB + 1, true)).isEqualTo("gpu:0+gpu:1+cpu NO_ROOM");
+    assertThat(auto(CARDS, 70 * GIB, true)).isEqualTo("cpu NO_ROOM");
+  }
+
+  @Test
+  void prefersACardToAnIntegratedGpuAndThatToTheCpu() {
+    List<Candidate> gpus = List.of(other(0, Gpu.Kind.INTEGRATED, ""), card(1, 1, 0));
+
+    assertThat(auto(gpus, GIB, false)).isEqualTo("gpu:1 NONE");
+    assertThat(auto(gpus, 9 * GIB, false)).isEqualTo("gpu:0 NONE");
+  }
+
+  @Test
+  void takesASoftwareAdapterOnlyIfItIsChosen() {
+    List<Candidate> gpus = List.of(other(0, Gpu.Kind.SOFTWARE, ""));
+
+    assertThat(auto(gpus, 1, true)).isEqualTo("cpu NONE");
+    assertThat(DeviceChoice.parse("gpu:0").place(gpus, 1, true).device()).isEqualTo(new Device(0));
   }
 
   @Test
   void takesTheCpuIfTheEngineCannotUseGpusAndSaysWhy() {
-    assertThat(DeviceChoice.AUTO.place(GPUS, "no CUDA", 1))
-        .isEqualTo(new Placement(Device.CPU, "no CUDA"));
+    assertThat(DeviceChoice.AUTO.place(List.of(other(0, Gpu.Kind.DISCRETE, "no CUDA")), 1, false))
+        .isEqualTo(new Placement(Device.CPU, Shortfall.NOT_SET_UP, "no CUDA"));
   }
 
   @Test
   void saysNothingOfTheCpuOnAMachineWithoutGpus() {
-    assertThat(DeviceChoice.AUTO.place(List.of(), "no CUDA", 1))
-        .isEqualTo(new Placement(Device.CPU, ""));
+    assertThat(DeviceChoice.AUTO.place(List.of(), 1, false)).isEqualTo(Placement.on(Device.CPU));
   }
 
   @Test
   void usesAnExplicitDeviceRegardlessOfFreeMemory() {
-    assertThat(DeviceChoice.parse("gpu:0").place(GPUS, "", 9 * GIB).device())
+    assertThat(DeviceChoice.parse("gpu:0").place(CARDS, 9 * GIB, true).device())
         .isEqualTo(new Device(0));
-    assertThat(DeviceChoice.parse("cpu").place(GPUS, "", 1).device()).isEqualTo(Device.CPU);
+    assertThat(DeviceChoice.parse("cpu").place(CARDS, 1, true).device()).isEqualTo(Device.CPU);
   }
 
   @Test
   void refusesAGpuThatCannotRunTheModel() {
-    assertThatThrownBy(() -> DeviceChoice.parse("gpu:0").place(GPUS, "no CUDA", 1))
+    List<Candidate> withoutCuda = List.of(other(0, Gpu.Kind.DISCRETE, "no CUDA"));
+
+    assertThatThrownBy(() -> DeviceChoice.parse("gpu:0").place(withoutCuda, 1, false))
         .hasMessage("no CUDA");
-    assertThatThrownBy(() -> DeviceChoice.parse("gpu:2").place(GPUS, "", 1))
+    assertThatThrownBy(() -> DeviceChoice.parse("gpu:2").place(CARDS, 1, false))
         .hasMessage("this machine has no gpu:2; its GPUs are gpu:0, gpu:1");
-    assertThatThrownBy(() -> DeviceChoice.parse("gpu:0").place(List.of(), "", 1))
-        .hasMessageContaining("shows no NVIDIA GPU");
+    assertThatThrownBy(() -> DeviceChoice.parse("gpu:0").place(List.of(), 1, false))
+        .hasMessageContaining("shows no GPU");
   }
 
   @ParameterizedTest

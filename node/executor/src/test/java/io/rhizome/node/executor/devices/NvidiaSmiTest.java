@@ -27,21 +27,25 @@ class NvidiaSmiTest {
           "NVIDIA GeForce RTX 3090",
           24_576L << 20,
           1_050L << 20,
-          37);
+          37,
+          Gpu.Kind.DISCRETE,
+          Gpu.Access.CUDA);
   private static final Gpu H100 =
       new Gpu(
           "GPU-cd9ee947-34d2-d0fe-93e0-2195b3f2fd52",
           "NVIDIA H100, PCIe",
           81_920L << 20,
           40_960L << 20,
-          -1);
+          -1,
+          Gpu.Kind.DISCRETE,
+          Gpu.Access.CUDA);
 
   @TempDir Path directory;
 
   @Test
-  void readsGpusWithMemoryOfTheirOwn() {
-    assertThat(NvidiaSmi.parse(OUTPUT)).containsExactly(RTX, H100);
-    assertThat(NvidiaSmi.skipped(OUTPUT)).singleElement().asString().endsWith("NVIDIA GB10");
+  void readsGpusWithAndWithoutMemoryOfTheirOwn() {
+    assertThat(NvidiaSmi.parse(OUTPUT)).hasSize(3).startsWith(RTX, H100);
+    assertThat(NvidiaSmi.parse(OUTPUT).get(2).sharesMemory()).isTrue();
     assertThat(NvidiaSmi.parse("No devices were found\n")).isEmpty();
   }
 
@@ -62,7 +66,10 @@ class NvidiaSmiTest {
     write(
         "case $1 in *memory.total,memory.free,*) ;; *) exit 2 ;; esac; printf 'GPU-1, 8192, 7680, 3, NVIDIA L4\\n'");
 
-    assertThat(find().read()).containsExactly(new Gpu("GPU-1", "NVIDIA L4", 8L << 30, 1 << 29, 3));
+    assertThat(find().read())
+        .containsExactly(
+            new Gpu(
+                "GPU-1", "NVIDIA L4", 8L << 30, 1 << 29, 3, Gpu.Kind.DISCRETE, Gpu.Access.CUDA));
   }
 
   @Test

@@ -16,7 +16,10 @@ import io.rhizome.node.executor.backend.EchoBackend;
 import io.rhizome.node.executor.backend.LoadedModel;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.executor.devices.Gpu;
+import io.rhizome.node.executor.devices.GpuDrivers;
 import io.rhizome.node.executor.devices.GpuMonitor;
+import io.rhizome.node.executor.devices.GpuRoom;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import java.io.IOException;
@@ -52,7 +55,12 @@ class GpuModelsTest {
     }
 
     @Override
-    public String gpuObstacle() {
+    public GpuUse gpuUse() {
+      return GpuUse.ONE_GPU;
+    }
+
+    @Override
+    public String gpuObstacle(Gpu gpu) {
       return "";
     }
 
@@ -79,7 +87,13 @@ class GpuModelsTest {
         new LocalExecutor(
             new ExecutorConfig(1, 1),
             List.of(new CudaEngine(), new EchoBackend()),
-            GpuMonitor.start(Map.of("PATH", directory.toString())),
+            GpuMonitor.start(
+                new GpuMonitor.Sources(
+                    GpuDrivers.of(Map.of("PATH", directory.toString())).subList(0, 1),
+                    List.of(),
+                    false,
+                    () -> 8L << 30,
+                    () -> 6L << 30)),
             ExecutorClocks.SYSTEM,
             Runnable::run);
   }
@@ -114,9 +128,33 @@ class GpuModelsTest {
   void usesTheGpuByDefault() throws Exception {
     Manifest model = model("cuda", 10);
 
-    assertThat(executor.place(MODEL, model, DeviceChoice.AUTO).device()).isEqualTo(GPU);
-    assertThat(executor.place(MODEL, model, DeviceChoice.parse("cpu")).device())
+    assertThat(executor.place(MODEL, model, DeviceChoice.AUTO, GpuRoom.AS_IS).device())
+        .isEqualTo(GPU);
+    assertThat(executor.place(MODEL, model, DeviceChoice.parse("cpu"), GpuRoom.AS_IS).device())
         .isEqualTo(Device.CPU);
+  }
+
+  @Test
+  void usesAJetsonsGpuWithMainMemory() throws Exception {
+    Files.writeString(
+        directory.resolve("gpus"), "1f2e3d4c-0000, [N/A], [N/A], [N/A], Orin (nvgpu)\n");
+    Manifest model = model("cuda", 10);
+
+    assertThat(executor.place(MODEL, model, DeviceChoice.AUTO, GpuRoom.AS_IS).device())
+        .isEqualTo(GPU);
+    assertThat(executor.gpus().get(0).sharesMemory()).isTrue();
+    assertThat(executor.freeGpuBytes()).isEqualTo(6L << 30);
+  }
+
+  @Test
+  void namesADriverThatFails() throws Exception {
+    Files.delete(directory.resolve("gpus"));
+
+    var placement = executor.place(MODEL, model("cuda", 10), DeviceChoice.AUTO, GpuRoom.AS_IS);
+
+    assertThat(placement.device()).isEqualTo(Device.CPU);
+    assertThat(placement.shortfall()).isEqualTo(DeviceChoice.Shortfall.FAILED);
+    assertThat(placement.reason()).contains("nvidia-smi fails");
   }
 
   @Test
@@ -161,7 +199,9 @@ class GpuModelsTest {
 
   @Test
   void refusesAGpuToAnEngineThatUsesNone() {
-    assertThatThrownBy(() -> executor.place(MODEL, model("echo", 1), DeviceChoice.parse("gpu:0")))
+    assertThatThrownBy(
+            () ->
+                executor.place(MODEL, model("echo", 1), DeviceChoice.parse("gpu:0"), GpuRoom.AS_IS))
         .hasMessage("model 'm' cannot run on gpu:0: the engine 'echo' runs on the CPU only")
         .extracting(e -> ((InferenceException) e).code())
         .isEqualTo(Code.LOCAL_FAULT);

@@ -5,7 +5,6 @@ import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.backend.Backend;
 import io.rhizome.node.executor.devices.GpuMonitor;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The clocks of an executor under test. They move only when the test or its model moves them. */
@@ -18,7 +17,7 @@ final class SteppedClocks {
     return new LocalExecutor(
         config,
         List.of(backends),
-        GpuMonitor.start(Map.of()),
+        GpuMonitor.none(),
         new ExecutorClocks(elapsedNanos::get, cpuNanos::get),
         Runnable::run);
   }

@@ -11,6 +11,7 @@ import io.rhizome.node.executor.Executor;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.executor.devices.GpuRoom;
 import io.rhizome.store.FileModelStore;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
@@ -51,9 +52,10 @@ public final class VerifyingLoader {
   }
 
   /** Decides where a model runs; {@code LOCAL_FAULT} if the chosen device cannot run it. */
-  DeviceChoice.Placement place(SignedManifest manifest, DeviceChoice choice) throws ModelException {
+  DeviceChoice.Placement place(SignedManifest manifest, DeviceChoice choice, GpuRoom room)
+      throws ModelException {
     try {
-      return executor.place(manifest.id(), configured.apply(manifest), choice);
+      return executor.place(manifest.id(), configured.apply(manifest), choice, room);
     } catch (InferenceException e) {
       throw failure("loading " + manifest, e);
     }

@@ -10,6 +10,7 @@ import io.rhizome.scheduler.storage.CacheEviction;
  * IDLE    begin   IN USE
  * IN USE  end     IDLE, after the last request
  * IDLE    close   CLOSED: the model is about to be evicted
+ * IN USE  drain   CLOSED: the running requests may end first
  * CLOSED  open    IDLE: it is loaded again
  * </pre>
  */
@@ -42,6 +43,11 @@ public final class ModelUse {
     }
     closed = true;
     return true;
+  }
+
+  /** Blocks new requests, even if some are active. */
+  public synchronized void drain() {
+    closed = true;
   }
 
   synchronized void open() {

@@ -18,6 +18,7 @@ public final class GpuMessages {
                     .setMemoryTotalBytes(gpu.totalBytes())
                     .setMemoryUsedBytes(gpu.usedBytes())
                     .setBusyPercent(gpu.busyPercent())
+                    .setSharesMemory(gpu.sharesMemory())
                     .build())
         .toList();
   }
@@ -31,7 +32,9 @@ public final class GpuMessages {
                     gpu.getName(),
                     gpu.getMemoryTotalBytes(),
                     gpu.getMemoryUsedBytes(),
-                    gpu.getBusyPercent()))
+                    gpu.getBusyPercent(),
+                    gpu.getSharesMemory() ? Gpu.Kind.INTEGRATED : Gpu.Kind.DISCRETE,
+                    Gpu.Access.NONE))
         .toList();
   }
 }
