@@ -15,7 +15,7 @@ import java.util.SortedSet;
 
 /** The engines of this node as the request path sees them. Thread-safe; does not block. */
 public interface AttachedEngines {
-  /** The reason for a refusal while the node {@linkplain #yieldsGpu yields its GPU}. */
+  /** The reason to decline a request while the node {@linkplain #yieldsGpu yields its GPU}. */
   String GPU_BUSY = "the GPU is busy with other work";
 
   /** A node without engines. */
@@ -41,7 +41,7 @@ public interface AttachedEngines {
   /** The models that engines serve now, by their names in the mesh, for other nodes to know. */
   List<Residency> models();
 
-  /** Returns whether language models on this machine's GPU take no new requests. */
+  /** Returns whether language models on this machine's GPU are the last choice. */
   default boolean yieldsGpu() {
     return false;
   }

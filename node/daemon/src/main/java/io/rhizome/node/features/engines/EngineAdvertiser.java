@@ -5,7 +5,6 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.EngineModelInfo;
-import io.rhizome.node.core.engines.AttachedEngines;
 import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.EngineResidency;
 import java.util.ArrayList;
@@ -86,7 +85,7 @@ final class EngineAdvertiser {
           .listed()
           .forEach(
               (name, listed) -> {
-                EngineModel served = offers.yields(engine) ? null : known.models().get(name);
+                EngineModel served = known.models().get(name);
                 Residency held =
                     served == null
                         ? EngineResidency.asAway(residency(engine, name, listed, members))
@@ -136,9 +135,6 @@ final class EngineAdvertiser {
   String hidden(AttachedEngine engine, Residency model, MembershipView members) {
     if (!engine.settings.offers(model.model())) {
       return "not named by --only";
-    }
-    if (offers.yields(engine) && model.state().isServed()) {
-      return AttachedEngines.GPU_BUSY;
     }
     for (Member member : members.members().values()) {
       if (!member.status().usable()) {

@@ -37,7 +37,7 @@ final class EngineOffers {
     List<Offer> offers = new ArrayList<>();
     for (AttachedEngine engine : store.engines()) {
       EngineModel served = engine.known().models().get(model);
-      if (served != null && engine.settings.offers(model) && !yields(engine)) {
+      if (served != null && engine.settings.offers(model)) {
         offers.add(new Offer(engine, served, engine.load(served), 0));
       }
     }
@@ -73,7 +73,7 @@ final class EngineOffers {
     AttachedEngine engine = offer.engine();
     long capacityBytes =
         !offer.model().loaded() && engine.settings.address().isOfThisMachine()
-            ? gpus.get().stream().mapToLong(Gpu::totalBytes).sum()
+            ? gpus.get().stream().filter(gpu -> !gpu.sharesMemory()).mapToLong(Gpu::totalBytes).sum()
             : 0;
     return engine.forecast(offer.model(), capacityBytes);
   }
@@ -98,7 +98,7 @@ final class EngineOffers {
     return false;
   }
 
-  /** Returns whether an engine gets no requests because its GPU has other work. */
+  /** Returns whether an engine is the last choice because its GPU has other work. */
   boolean yields(AttachedEngine engine) {
     return yieldsGpu.getAsBoolean() && engine.settings.address().isOfThisMachine();
   }

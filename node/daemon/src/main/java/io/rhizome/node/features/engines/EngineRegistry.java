@@ -278,13 +278,11 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
     used = false;
     started.tick();
     store.watched().forEach(this::tick);
-    boolean before = yielding;
-    // Work for which one GPU is enough leaves the others free.
-    int busyPercent = ports.gpus().get().stream().mapToInt(Gpu::busyPercent).min().orElse(0);
+    int busyPercent = GpuYield.busyPercent(ports.gpus().get());
     int running = store.engines().stream().mapToInt(AttachedEngine::running).sum();
     boolean ownWork = busyPercent > 0 && ports.ownGpuWork().getAsBoolean();
     yielding = gpuYield.update(ports.clock().getAsLong(), busyPercent, running, ownWork);
-    if (yielding != before || advertiser.isStale()) {
+    if (advertiser.isStale()) {
       advertiser.advertise();
     }
   }

@@ -3,6 +3,7 @@ package io.rhizome.node.features.engines;
 
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.core.engines.AttachedEngines;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
@@ -169,10 +170,12 @@ final class EngineRouter {
     // The needs are an estimate, and some engines shorten a prompt. So they only set the order.
     List<Offer> ordered =
         choice.ordered().stream()
+            .sorted(Comparator.comparing(offer -> offers.yields(offer.engine())))
             .sorted(Comparator.comparing(offer -> !needs.objection(offer.model()).isEmpty()))
             .toList();
     Offer first = ordered.get(0);
-    String objection = needs.objection(first.model());
+    String objection =
+        offers.yields(first.engine()) ? AttachedEngines.GPU_BUSY : needs.objection(first.model());
     if (!objection.isEmpty() && mayDecline) {
       return EngineFailure.declined("the engine", model, objection).report(reply);
     }

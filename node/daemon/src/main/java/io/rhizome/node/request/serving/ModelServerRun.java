@@ -68,8 +68,9 @@ final class ModelServerRun implements StreamHandle, ColdLoads.Waiter {
     Optional<ReadyModel> ready = node.models().ready(model, step.version());
     // A model that is not loaded yet may be placed on the GPU.
     if (node.engines().yieldsGpu()
+        && !inbound.message().insists()
         && ready.map(loaded -> node.executor().device(loaded.id()).isGpu()).orElse(true)) {
-      reply.onFailed(new EngineFailure(Kind.REFUSED, AttachedEngines.GPU_BUSY, RETRY_NANOS));
+      reply.onFailed(EngineFailure.declined("this node", model, AttachedEngines.GPU_BUSY));
     } else if (ready.isPresent()
         && node.models().use(ready.get().id()).begin(node.clock().getAsLong())) {
       send(ready.get());

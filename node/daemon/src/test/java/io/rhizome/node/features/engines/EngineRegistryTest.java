@@ -23,6 +23,7 @@ import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.engines.ModelOrigin;
 import io.rhizome.node.core.engines.Requester;
 import io.rhizome.node.core.engines.Weights;
+import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.store.state.StateDirectory;
@@ -62,6 +63,7 @@ class EngineRegistryTest {
   private final AtomicLong nowNanos = new AtomicLong();
   private volatile String list = LIST;
   private boolean locationRules;
+  private List<Gpu> gpus = List.of();
   private MembershipView members = new MembershipView(SELF, 1, new TreeMap<>());
 
   private static NodeId id(int first) {
@@ -93,7 +95,7 @@ class EngineRegistryTest {
                 Stream::empty,
                 () -> "10.0.0.2",
                 held -> {},
-                List::of,
+                () -> gpus,
                 () -> false,
                 model -> locationRules,
                 () -> Bytes.of(new byte[32]),
@@ -616,6 +618,22 @@ class EngineRegistryTest {
 
     assertThat(ask(engines, "hi")).isEqualTo("chunk other");
     assertThat(ask(engines, "hi")).isEqualTo("chunk other");
+  }
+
+  @Test
+  void answersOnABusyGpuUnlessAPeerHasTheModel() throws Exception {
+    EngineRegistry engines = engines();
+    engines.attach(engine("one").address().toString(), Map.of(), "", "", EngineScope.DEFAULT);
+    gpus = List.of(new Gpu("GPU-1", "NVIDIA L4", 1, 0, 60));
+    nowNanos.addAndGet(GpuYield.DELAY_NANOS);
+    engines.tick();
+
+    assertThat(engines.yieldsGpu()).isTrue();
+    assertThat(ask(engines, "hi")).isEqualTo("chunk one");
+
+    members =
+        membersWith(List.of(EngineResidency.of("llama3.2-3b", "", "far", EngineModel.named("m"))));
+    assertThat(ask(engines, "hi")).endsWith("the GPU is busy with other work");
   }
 
   @Test

@@ -78,15 +78,15 @@ class StreamingTest {
   }
 
   @Test
-  void loadsNoStoredLanguageModelWhileTheGpuHasOtherWork() {
+  void loadsTheOnlyCopyOfALanguageModelAlthoughTheGpuHasOtherWork() {
     mesh.engines.models.clear();
     mesh.holdsHere(1);
     mesh.passTime(Duration.ofMillis(10));
     mesh.evictsUnseen();
     mesh.engines.yieldsGpu = true;
 
-    assertThat(mesh.stream().error().message()).contains("the GPU is busy");
-    assertThat(mesh.loads).isEmpty();
+    assertThat(mesh.stream().told).isEmpty();
+    assertThat(mesh.loads).hasSize(1);
   }
 
   @Test
