@@ -75,6 +75,8 @@ gpu:
   count: 0
   resourceName: nvidia.com/gpu
   runtimeClassName: ""
+  # The numbers of the groups that own the nodes' /dev/dri/renderD* devices, for AMD and Intel.
+  groups: []
 
 # Node settings by dotted key, such as `executor.queue: 512`; see docs/reference/settings.md.
 settings: {}
