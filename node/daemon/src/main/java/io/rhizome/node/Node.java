@@ -119,8 +119,7 @@ public final class Node implements AutoCloseable {
     Housekeeping.attempt(() -> PrivateDirectory.create(config.data().resolve("jobs")));
     NodeRuntime runtime = NodeRuntime.system();
     LocalExecutor executor =
-        shutdown.add(
-            LocalExecutor.start(ServingWiring.executorConfig(config), runtime::atNormalPriority));
+        shutdown.add(LocalExecutor.start(config.executorConfig(), runtime::atNormalPriority));
     gpuLoss = executor.gpuLoss();
     cluster = new ClusterWiring(config, shutdown, runtime);
     revocation = new RevocationNotice(cluster.state, cluster.id, cluster.runtime::nanos);
@@ -242,7 +241,7 @@ public final class Node implements AutoCloseable {
         cluster.proofs,
         requests.routing,
         requests.local.executor(),
-        ServingWiring.executorConfig(config).workers(),
+        config.executorConfig().workers(),
         requests.local.models(),
         requests.serving,
         requests.forwarder,

@@ -213,21 +213,10 @@ final class ServingWiring {
         () -> counters.served() + counters.forwarded() + counters.failed());
   }
 
-  static ExecutorConfig executorConfig(NodeConfig config) {
-    int workers = config.executor().workers();
-    int cores = Runtime.getRuntime().availableProcessors();
-    return new ExecutorConfig(
-        workers == 0 ? cores : workers,
-        config.executor().queue(),
-        config.executor().onnxLibraries(),
-        config.executor().llamaServer(),
-        config.gpuLibraries());
-  }
-
   static LocalModels openModels(
       ClusterWiring cluster, PolicyRouting routing, LocalExecutor executor) throws IOException {
     NodeConfig config = cluster.config;
-    ExecutorConfig capacity = executorConfig(config);
+    ExecutorConfig capacity = config.executorConfig();
     AdmissionDriver admission =
         new AdmissionDriver(
             AdmissionConfig.of(capacity.workers(), capacity.queueCapacity()),

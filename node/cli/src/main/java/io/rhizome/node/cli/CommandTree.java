@@ -15,6 +15,7 @@ import io.rhizome.node.cli.connect.ConnectCommand;
 import io.rhizome.node.cli.doctor.DoctorCommand;
 import io.rhizome.node.cli.drift.DriftCommand;
 import io.rhizome.node.cli.engine.EngineCommand;
+import io.rhizome.node.cli.gpu.GpuCommand;
 import io.rhizome.node.cli.infer.ExplainCommand;
 import io.rhizome.node.cli.infer.InferCommand;
 import io.rhizome.node.cli.job.JobCommand;
@@ -82,6 +83,7 @@ final class CommandTree {
           ConsoleCommand.class,
           ModelCommand.class,
           EngineCommand.class,
+          GpuCommand.class,
           InferCommand.class,
           ConnectCommand.class,
           NodeCommand.class,

@@ -72,4 +72,13 @@ public final class InferenceException extends Exception {
   public Code code() {
     return code;
   }
+
+  /** Returns the runtime's own error, without the advice for a model's author around it. */
+  public static String innermostMessage(Exception failure) {
+    Throwable innermost = failure;
+    while (innermost.getCause() instanceof InferenceException cause) {
+      innermost = cause;
+    }
+    return String.valueOf(innermost.getMessage());
+  }
 }

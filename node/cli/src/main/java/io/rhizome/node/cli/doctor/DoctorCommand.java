@@ -12,12 +12,11 @@ import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.setup.FirstRun;
-import io.rhizome.node.cli.setup.KeptFiles;
+import io.rhizome.node.cli.setup.MachineSettings;
 import io.rhizome.node.cli.setup.OtherNodes;
 import io.rhizome.store.DurableFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
 import java.net.URL;
 import java.nio.file.Files;
@@ -26,7 +25,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -67,7 +66,7 @@ public final class DoctorCommand implements Callable<Integer> {
   boolean json;
 
   @Override
-  public Integer call() throws IOException {
+  public Integer call() throws IOException, InterruptedException {
     List<CheckResult> results = new ArrayList<>();
     ConfigReport settings = readSettings(results);
     boolean onlyClient =
@@ -84,7 +83,7 @@ public final class DoctorCommand implements Callable<Integer> {
     results.add(
         MachineChecks.memory(
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize()));
-    results.add(machine.gpu(hasNvidiaCard()));
+    results.addAll(GpuChecks.run(settings.read(), machine.gpu(hasNvidiaCard())));
     Path llamaServer = settings.read().executor().llamaServer();
     boolean optional = llamaServer == null && EngineChecks.anyAnswers(engines);
     Stream.of(machine.llamaServer(llamaServer), machine.ffmpeg())
@@ -107,39 +106,18 @@ public final class DoctorCommand implements Callable<Integer> {
 
   /** Reads the settings with which the node would start. Adds a warning if they are damaged. */
   private ConfigReport readSettings(List<CheckResult> results) throws IOException {
-    UserMesh mesh = UserMesh.ofThisUser();
-    List<Path> candidates =
-        path == null
-            ? Stream.concat(
-                    Stream.of(Path.of(NodeConfig.FILE), mesh.settings()),
-                    OtherNodes.ofThisUser().joined().stream())
-                .toList()
-            : List.of(Files.isDirectory(path) ? path.resolve(NodeConfig.FILE) : path);
-    for (Path file : candidates) {
-      Path source = intactSettings(file);
-      if (!source.equals(file)) {
-        results.add(
-            CheckResult.warning(
-                "settings",
-                file + " is damaged, so those of the last start are checked",
-                "start the node, which restores the file"));
-      }
-      if (path != null || Files.exists(source)) {
-        return path == null && file.equals(mesh.settings())
-            ? FirstRun.read(source, file, System.getenv(), new TreeMap<>())
-            : ConfigReport.readCopy(source, file, System.getenv(), new TreeMap<>());
-      }
-    }
-    return FirstRun.preview(mesh, System.getenv());
-  }
-
-  private static Path intactSettings(Path file) {
-    try {
-      return KeptFiles.intactSettings(file);
-    } catch (IOException | UncheckedIOException e) {
-      // The check of the storage reports files that this user cannot read.
-      return file;
-    }
+    Optional<ConfigReport> found =
+        MachineSettings.find(
+            path,
+            file ->
+                results.add(
+                    CheckResult.warning(
+                        "settings",
+                        file + " is damaged, so those of the last start are checked",
+                        "start the node, which restores the file")));
+    return found.isPresent()
+        ? found.get()
+        : FirstRun.preview(UserMesh.ofThisUser(), System.getenv());
   }
 
   private static List<CheckResult> checkNode(ConfigReport settings) {

@@ -92,7 +92,7 @@ record MachineChecks(Function<List<String>, Optional<ProgramAnswer>> programs) {
       return cardPresent
           ? CheckResult.warning(
               "gpu", "an NVIDIA card is present, but nvidia-smi is not on the PATH", remedy)
-          : CheckResult.ok("gpu", "no NVIDIA GPU; the node's own models run on the CPU");
+          : CheckResult.ok("gpu", "no GPU is set up; the node's own models run on the CPU");
     }
     return answer.succeeded()
         ? CheckResult.ok("gpu", answer.output().lines().collect(Collectors.joining("; ")))

@@ -32,7 +32,7 @@ public record Checksum(boolean git, String hex) {
   }
 
   /** Compares a file with the checksum; reads the file. */
-  boolean matches(Path file) throws IOException {
+  public boolean matches(Path file) throws IOException {
     MessageDigest digest = digest();
     if (git) {
       digest.update(("blob " + Files.size(file) + "\0").getBytes(StandardCharsets.US_ASCII));

@@ -3,6 +3,7 @@ package io.rhizome.node.base.config;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.devices.DeviceChoice;
 import io.rhizome.text.Printable;
 import java.io.IOException;
@@ -226,8 +227,7 @@ public record NodeConfig(
    * @param onnxLibraries {@code executor.onnxLibraries}; a directory with ONNX Runtime's libraries
    *     for CUDA; null for those that come with this installation
    * @param llamaServer {@code executor.llamaServer}; runs GGUF models; null to search the PATH
-   * @param gpuLibraries {@code executor.gpuLibraries}; null for the default of {@link
-   *     #gpuLibraries}
+   * @param gpuLibraries {@code executor.gpuLibraries}; null for {@code gpu} in {@code data}
    */
   public record Workers(
       int workers,
@@ -237,9 +237,14 @@ public record NodeConfig(
       @Nullable Path llamaServer,
       @Nullable Path gpuLibraries) {}
 
-  /** Returns the directory that {@code rhizome gpu setup} fills. */
-  public Path gpuLibraries() {
-    return Objects.requireNonNullElse(executor.gpuLibraries(), data.resolve("gpu"));
+  /** Returns the executor's settings, with the defaults that depend on this machine filled in. */
+  public ExecutorConfig executorConfig() {
+    return new ExecutorConfig(
+        executor.workers() == 0 ? Runtime.getRuntime().availableProcessors() : executor.workers(),
+        executor.queue(),
+        executor.onnxLibraries(),
+        executor.llamaServer(),
+        Objects.requireNonNullElse(executor.gpuLibraries(), data.resolve("gpu")));
   }
 
   /**

@@ -73,7 +73,10 @@ final class EngineOffers {
     AttachedEngine engine = offer.engine();
     long capacityBytes =
         !offer.model().loaded() && engine.settings.address().isOfThisMachine()
-            ? gpus.get().stream().filter(gpu -> !gpu.sharesMemory()).mapToLong(Gpu::totalBytes).sum()
+            ? gpus.get().stream()
+                .filter(gpu -> !gpu.sharesMemory())
+                .mapToLong(Gpu::totalBytes)
+                .sum()
             : 0;
     return engine.forecast(offer.model(), capacityBytes);
   }

@@ -21,7 +21,7 @@ record LlamaFailure(Cause cause, String message) {
           "(?i)(failed to|unable to|cannot) allocate|out ?of ?(device)?memory|insufficient memory|bad_alloc");
   private static final Pattern OLD_BUILD_OR_GPU =
       Pattern.compile(
-          "unknown (model architecture|pre-tokenizer)|invalid ggml type|(CUDA|ROCm) error|vk::");
+          "unknown (model architecture|pre-tokenizer)|invalid ggml type|(CUDA|ROCm) error|vk::|Unsupported device");
   private static final Pattern REJECTED =
       Pattern.compile("failed to load model|error loading model");
 

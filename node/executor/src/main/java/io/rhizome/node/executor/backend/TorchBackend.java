@@ -16,9 +16,11 @@ import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Collections;
@@ -137,6 +139,18 @@ public final class TorchBackend implements Backend {
       CudaLibraries.preload(GpuLibrary.PYTORCH_CUDA, gpuLibraries);
       setIfAbsent(LIBRARY_PATH, libtorch.toAbsolutePath().toString());
       setIfAbsent("PYTORCH_FLAVOR", CUDA_FLAVOR);
+    }
+  }
+
+  /** Adds DJL's binding to a libtorch for CUDA, so that a node need not write it into a cache. */
+  public static void copyCudaBinding(Path libtorch) throws IOException {
+    String name = System.mapLibraryName("djl_torch");
+    String resource = "/jnilib/linux-x86_64/" + CUDA_FLAVOR + "/" + name;
+    try (InputStream in = TorchBackend.class.getResourceAsStream(resource)) {
+      if (in == null) {
+        throw new NoSuchFileException(resource);
+      }
+      Files.copy(in, libtorch.resolve(ai.djl.engine.Engine.getDjlVersion() + "-" + name));
     }
   }
 

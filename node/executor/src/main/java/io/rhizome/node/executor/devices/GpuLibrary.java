@@ -30,6 +30,10 @@ public enum GpuLibrary {
     return title;
   }
 
+  public String version() {
+    return directory.substring(directory.lastIndexOf('-') + 1);
+  }
+
   /** Returns its place among the libraries of a node. */
   public Path in(Path libraries) {
     return libraries.resolve(directory);

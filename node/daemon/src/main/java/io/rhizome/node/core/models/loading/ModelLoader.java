@@ -122,7 +122,7 @@ public final class ModelLoader {
         if (!refused || !failed.addAll(device.gpus())) {
           throw e;
         }
-        failure = "it failed on " + device + ": " + runtimeError(e);
+        failure = "it failed on " + device + ": " + InferenceException.innermostMessage(e);
         LOG.warn("{} is loaded elsewhere: {}", model, failure);
       }
     }
@@ -161,7 +161,7 @@ public final class ModelLoader {
       throw new ModelException(
           Code.LOCAL_FAULT,
           "%s fails on %s: %s; run `rhizome gpu check` on this machine, or choose the device cpu"
-              .formatted(model, device, runtimeError(e)),
+              .formatted(model, device, InferenceException.innermostMessage(e)),
           e);
     }
   }
@@ -176,15 +176,6 @@ public final class ModelLoader {
         throw e;
       }
     }
-  }
-
-  /** Returns the runtime's own error, without the advice for a model's author around it. */
-  private static String runtimeError(ModelException failure) {
-    Throwable innermost = failure;
-    while (innermost.getCause() instanceof InferenceException cause) {
-      innermost = cause;
-    }
-    return String.valueOf(innermost.getMessage());
   }
 
   private void loadNow(SignedManifest model, Device device, Consumer<LoadProgress> progress)

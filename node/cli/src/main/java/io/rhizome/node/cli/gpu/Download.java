@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.gpu;
+
+import io.rhizome.node.cli.hub.Checksum;
+import io.rhizome.node.executor.devices.GpuLibrary;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * A published archive that holds a part of a library. This release pins each by its digest.
+ *
+ * @param platform a platform as the packages name it, such as {@code linux-x86_64}
+ */
+record Download(GpuLibrary library, String platform, long bytes, Checksum checksum, URI address) {
+  /** Returns the downloads of all platforms. */
+  static List<Download> pinned() throws IOException {
+    try (InputStream in =
+        Objects.requireNonNull(Download.class.getResourceAsStream("/gpu/downloads.tsv"))) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> !line.startsWith("#"))
+          .map(line -> line.split("\t", -1))
+          .map(
+              fields ->
+                  new Download(
+                      GpuLibrary.valueOf(fields[0]),
+                      fields[1],
+                      Long.parseLong(fields[2]),
+                      Checksum.sha256(fields[3]),
+                      URI.create(fields[4])))
+          .toList();
+    }
+  }
+
+  String fileName() {
+    String path = address.getPath();
+    return path.substring(path.lastIndexOf('/') + 1);
+  }
+}
