@@ -63,6 +63,7 @@ export function NodeDetails({ selected, mesh }) {
       <${Notices} texts=${problems} />
       <dl>
         ${report && reportFacts(node)} ${fact("Address", info.mesh_address || "never seen")}
+        ${info.path && fact("Path", info.path_reason ? `${info.path} (${info.path_reason})` : info.path)}
         ${info.last_seen_millis > 0 && fact("Last seen", dateTime(info.last_seen_millis))}
         ${fact("Report", node.report_age_millis < 0 ? "none" : `${duration(node.report_age_millis)} old`)}
       </dl>

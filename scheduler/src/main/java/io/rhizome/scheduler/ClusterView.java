@@ -41,7 +41,8 @@ public interface ClusterView {
 
   /**
    * Returns the relays of which a connection to a node needs one, because the node can only dial
-   * out; empty if it needs none. Such a connection counts as one hop, and as direct.
+   * out or its link is broken; empty if it needs none. Such a connection counts as one hop, and as
+   * direct.
    */
   default List<NodeId> relays(NodeId id) {
     return List.of();

@@ -55,6 +55,11 @@ public final class GossipLoop implements AutoCloseable {
   /** The datagrams of one {@link #pingByDatagram}, some of which may be lost by chance. */
   private static final int PINGS = 3;
 
+  /** The nonce of a ping that is a {@link #knock}. Nodes of 0.4 merely acknowledge it. */
+  private static final long KNOCK = 0x6b6e6f636b6e6f63L;
+
+  private static final long KNOCK_PAUSE_MILLIS = 400;
+
   private final EventLoopGroup group;
   private final EventLoop loop;
   private final UdpTransport transport;
@@ -71,6 +76,8 @@ public final class GossipLoop implements AutoCloseable {
   private volatile MembershipView view;
   private volatile GossipStats stats;
   private @Nullable DatagramObserver datagrams;
+  private AddressChoice addresses = AddressChoice.ADVERTISED;
+  private Consumer<NodeId> knocks = member -> {};
   private java.util.concurrent.@Nullable Future<?> tick;
   private java.util.concurrent.@Nullable Future<?> previousKeyExpiry;
   private long tickNanos;
@@ -206,6 +213,27 @@ public final class GossipLoop implements AutoCloseable {
   /** Reports all later datagrams to an observer. */
   public void observeDatagrams(DatagramObserver next) {
     run(() -> datagrams = next);
+  }
+
+  /** Sets the choice among the addresses of members. */
+  public void setAddressChoice(AddressChoice choice) {
+    run(() -> addresses = choice);
+  }
+
+  /** Tells a member by a few datagrams that this node cannot connect to it. */
+  public void knock(NodeId member, Endpoint at) {
+    Runnable ping = () -> out.send(at, List.of(new Message.Ping(KNOCK, member)));
+    run(
+        () -> {
+          for (int i = 0; i < PINGS; i++) {
+            var unused = loop.schedule(ping, i * KNOCK_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+          }
+        });
+  }
+
+  /** Sets the listener for the members that {@link #knock}. It must not block. */
+  public void onKnock(Consumer<NodeId> listener) {
+    run(() -> knocks = listener);
   }
 
   /** Probes a member immediately; see {@link Swim#probeNow}. Does nothing after close. */
@@ -419,12 +447,26 @@ public final class GossipLoop implements AutoCloseable {
       if (!awaitedAcks.isEmpty() && sender.link() == PacketSource.Link.DATAGRAM) {
         noteAcks(sender.id(), packet);
       }
+      Message.Ping ping = pingIn(packet);
+      if (ping != null && ping.nonce() == KNOCK) {
+        knocks.accept(sender.id());
+        return;
+      }
       swim.onPacket(System.nanoTime(), sender, packet, out);
     } catch (MalformedPacketException e) {
       malformed++;
       log.debug(
           "malformed packet from {} at {}: {}", sender.id(), sender.address(), e.getMessage());
     }
+  }
+
+  private static Message.@Nullable Ping pingIn(List<Message> packet) {
+    for (Message message : packet) {
+      if (message instanceof Message.Ping ping) {
+        return ping;
+      }
+    }
+    return null;
   }
 
   private final class Inbound implements UdpTransport.Receiver {
@@ -435,6 +477,7 @@ public final class GossipLoop implements AutoCloseable {
         if (datagrams != null) {
           datagrams.onReceived(opened.sender(), from, content.length);
         }
+        addresses.onDatagram(opened.sender(), from);
         deliver(
             new PacketSource(opened.sender(), from, PacketSource.Link.DATAGRAM), opened.content());
       }
@@ -450,15 +493,18 @@ public final class GossipLoop implements AutoCloseable {
     @Override
     public void send(Endpoint to, List<Message> packet) {
       byte[] sealed = seal.seal(GossipCodec.encode(packet));
-      transport.send(to, sealed);
-      if (datagrams != null) {
-        datagrams.onSent(to, sealed.length);
+      Message.Ping ping = pingIn(packet);
+      for (Endpoint address : addresses.forDatagram(to, ping == null ? null : ping.target())) {
+        transport.send(address, sealed);
+        if (datagrams != null) {
+          datagrams.onSent(address, sealed.length);
+        }
       }
     }
 
     @Override
     public void stream(NodeId to, Endpoint at, List<Message> packet) {
-      streams.send(to, at, seal.seal(GossipCodec.encode(packet)));
+      streams.send(to, addresses.forStream(to, at), seal.seal(GossipCodec.encode(packet)));
     }
 
     @Override

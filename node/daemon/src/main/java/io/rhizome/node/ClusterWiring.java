@@ -211,6 +211,7 @@ final class ClusterWiring {
     GossipLoop gossip = shutdown.add(GossipLoop.start(gossipSettings(streams)));
     shutdown.add(() -> leave(gossip));
     gossip.setNames(this::describe);
+    gossip.setAddressChoice(channels.gossipAddresses());
     gossip.setLinks(new GossipSiteLinks(channels.links()));
     advertisement.startPublishing(gossip);
     searchForPeers(gossip);

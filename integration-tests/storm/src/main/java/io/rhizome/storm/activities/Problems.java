@@ -27,7 +27,7 @@ public final class Problems implements Activity {
   private static final Map<String, Symptom> REPORTED =
       Map.of(
           "link",
-          new Symptom(Duration.ofSeconds(75), Set.of("link-broken")),
+          new Symptom(Duration.ofSeconds(75), Set.of("link-broken", "link-blocked")),
           "disk",
           new Symptom(Duration.ofSeconds(75), Set.of("disk-full")),
           "clock",

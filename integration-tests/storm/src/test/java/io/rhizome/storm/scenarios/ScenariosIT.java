@@ -25,8 +25,8 @@ final class ScenariosIT {
   /** The scenarios of each world, divided so that both take about as long. */
   private static final List<String> WORLDS =
       List.of(
-          "VoterLoss,PolicyRecovery,FirstMachine,Enrollment,Retirement,Reports,DamagedFiles,Idle,LateNat",
-          "Comeback,Placement,DefaultPlacement,Rollouts,ColdModel,SiteLimits,BrokenLink,Leave,VoterDisk,Founding");
+          "VoterLoss,PolicyRecovery,FirstMachine,Enrollment,Retirement,Reports,DamagedFiles,Idle,LateNat,Firewall",
+          "Comeback,Placement,DefaultPlacement,Rollouts,ColdModel,SiteLimits,BrokenLink,Leave,VoterDisk,Founding,LinkFlap");
 
   @TestFactory
   List<DynamicTest> scenariosPass() {

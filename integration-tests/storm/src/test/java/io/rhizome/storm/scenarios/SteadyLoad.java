@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.storm.world.World;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +20,7 @@ final class SteadyLoad implements AutoCloseable {
   private final SortedSet<Integer> servers = new TreeSet<>();
   private final CompletableFuture<Void> client;
   private int answers;
+  private Duration slowest = Duration.ZERO;
   private boolean closed;
 
   SteadyLoad(World world, Digits digits, int entry) {
@@ -27,9 +30,11 @@ final class SteadyLoad implements AutoCloseable {
 
   private void send(Digits digits, int entry) {
     while (!closed) {
-      Duration next = world.now().plus(PERIOD);
+      Duration sent = world.now();
+      Duration next = sent.plus(PERIOD);
       servers.add(digits.classify(entry, answers));
       answers++;
+      slowest = Collections.max(List.of(slowest, world.now().minus(sent)));
       if (world.now().compareTo(next) < 0) {
         world.pass(next.minus(world.now()));
       }
@@ -39,6 +44,11 @@ final class SteadyLoad implements AutoCloseable {
   /** The nodes that have served a request so far. */
   SortedSet<Integer> servers() {
     return servers;
+  }
+
+  /** The longest time that a request has taken. */
+  Duration slowest() {
+    return slowest;
   }
 
   void awaitAnswers(int more) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.doctor;
 
+import io.grpc.Status;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -22,7 +23,8 @@ import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.members.Sighting;
 import io.rhizome.node.core.members.SightingsFile;
-import io.rhizome.node.features.sites.StallProbes;
+import io.rhizome.node.core.mesh.PathFault;
+import io.rhizome.node.core.mesh.PathProbe;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.store.state.StateDirectory;
@@ -216,8 +218,11 @@ final class PeerChecks implements AutoCloseable {
                 loops, new MeshTls(key, Enrollments.NONE).clientOfStrangers(), tunnels);
         var large =
             calls
-                .call(peer, LinkProbeServiceGrpc.getProbeMethod(), StallProbes.PADDED)
-                .handle((answer, error) -> error != null && StallProbes.isStall(error));
+                .call(peer, LinkProbeServiceGrpc.getProbeMethod(), PathProbe.PADDED)
+                .handle(
+                    (answer, error) ->
+                        error != null
+                            && PathFault.of(Status.fromThrowable(error)) == PathFault.STALLED);
         if (large.join()) {
           return List.of(
               CheckResult.failed(

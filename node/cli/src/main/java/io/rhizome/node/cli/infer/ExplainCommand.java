@@ -171,6 +171,12 @@ public final class ExplainCommand implements Callable<Integer> {
       }
       table.print(out);
     }
+    for (ExplainedHolder holder : response.getHoldersList()) {
+      if (!holder.getPathReason().isEmpty()) {
+        out.printf(
+            "path to %s: %s (%s)%n", holder.getName(), holder.getPath(), holder.getPathReason());
+      }
+    }
     if (body != null && response.getHoldersCount() > 0) {
       out.println("cached share of the prompt: " + cachedShares(response));
     }

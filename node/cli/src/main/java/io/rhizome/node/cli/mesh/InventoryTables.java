@@ -85,6 +85,17 @@ final class InventoryTables {
     return table;
   }
 
+  /** The paths from the answering node to its peers. */
+  static Table paths(List<NodeOverview> nodes) {
+    Table table = new Table("PEER", "PATH FROM HERE", "WHY");
+    for (NodeOverview node : nodes) {
+      if (!node.getInfo().getPath().isEmpty()) {
+        table.row(node.getName(), node.getInfo().getPath(), node.getInfo().getPathReason());
+      }
+    }
+    return table;
+  }
+
   /** Says which nodes the tables lack, and why. */
   static List<String> gaps(List<NodeOverview> nodes, boolean links) {
     List<String> gaps = new ArrayList<>();

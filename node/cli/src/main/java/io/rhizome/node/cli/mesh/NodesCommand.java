@@ -60,7 +60,10 @@ public final class NodesCommand implements Callable<Integer> {
   @Option(names = "--resources", description = "Show cores, memory, disk, power and GPUs.")
   boolean resources;
 
-  @Option(names = "--links", description = "Show the links to other sites, with traffic and cost.")
+  @Option(
+      names = "--links",
+      description =
+          "Show the links to other sites, with traffic and cost, and the path to each peer.")
   boolean links;
 
   @Option(
@@ -153,6 +156,10 @@ public final class NodesCommand implements Callable<Integer> {
     }
     if (links) {
       InventoryTables.links(nodes).print(out);
+      if (nodes.stream().anyMatch(peer -> !peer.getInfo().getPath().isEmpty())) {
+        out.println();
+        InventoryTables.paths(nodes).print(out);
+      }
     }
     page.printFooter(out, overview.getTotals().getMatching(), PageOption.ROWS);
     InventoryTables.gaps(nodes, links).forEach(spec.commandLine().getErr()::println);

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.simulation;
 
 import io.rhizome.gossip.Member;
+import io.rhizome.node.core.mesh.PathTable;
 import io.rhizome.node.features.placement.LivePlacementPolicy;
 import io.rhizome.node.jobs.site.SiteJobs.Limits;
 import io.rhizome.node.policy.PolicyStore;
@@ -44,6 +45,7 @@ final class DaemonRules implements NodePolicy {
             now -> Load.UNKNOWN,
             routing,
             new Peers(List::of),
+            PathTable.withoutEvidence(),
             host.nowNanos());
     views.setFailover(placement);
   }

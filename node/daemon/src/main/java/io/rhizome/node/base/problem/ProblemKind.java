@@ -54,7 +54,12 @@ public enum ProblemKind {
   LINK_BUDGET(
       Severity.WARNING,
       "the background traffic of a priced site has exceeded its [budget](links.md#the-budget) for half an hour"),
-  LINK_BROKEN(Severity.WARNING, "two nodes have reached each other only through a third for 30 s"),
+  LINK_BROKEN(
+      Severity.WARNING,
+      "for 30 s, a node has reached another only through a third, or on connections that the other opens"),
+  LINK_BLOCKED(
+      Severity.WARNING,
+      "a node has answered gossip for 30 s, while no path has carried a call to it"),
   LINK_STALLED(
       Severity.WARNING,
       "a link passes gossip and stalls calls, as one does that drops packets above its MTU"),

@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.runtime.EventLoops;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -45,6 +46,9 @@ public final class Circuits {
   private final class Circuit {
     final List<Party> parties;
 
+    /** True until the target has fetched its ticket, if it was not sent one. */
+    boolean awaitsCollection;
+
     Circuit(NodeId caller, NodeId target) {
       parties = List.of(party(caller), party(target));
       CircuitEnd.join(parties.get(0).end(), parties.get(1).end());
@@ -76,12 +80,34 @@ public final class Circuits {
 
   /** Reserves a circuit, invites its target, and returns the caller's ticket. */
   public RelayTicket open(NodeId caller, NodeId target) throws StatusException {
+    return open(caller, target, false);
+  }
+
+  /** Reserves a circuit from this node, whose target has to {@link #collect} its ticket. */
+  public RelayTicket openForCollection(NodeId target) throws StatusException {
+    return open(self, target, true);
+  }
+
+  /** Returns the tickets that wait for a node, each once. */
+  public synchronized List<RelayTicket> collect(NodeId target) {
+    List<RelayTicket> tickets = new ArrayList<>();
+    for (Circuit circuit : open) {
+      if (circuit.awaitsCollection && circuit.parties.get(1).node().equals(target)) {
+        circuit.awaitsCollection = false;
+        tickets.add(circuit.parties.get(1).ticket());
+      }
+    }
+    return tickets;
+  }
+
+  private RelayTicket open(NodeId caller, NodeId target, boolean collected) throws StatusException {
     if (!enrolled.test(caller) || !enrolled.test(target)) {
       throw EnrolledPeerInterceptor.refusal(enrolled.test(caller) ? target : caller).asException();
     }
     Circuit circuit = new Circuit(caller, target);
+    circuit.awaitsCollection = collected;
     reserve(circuit);
-    if (!invite.test(target, circuit.parties.get(1).ticket())) {
+    if (!collected && !invite.test(target, circuit.parties.get(1).ticket())) {
       release(circuit);
       throw Status.UNAVAILABLE
           .withDescription("node " + target.shortName() + " has no connection to it")

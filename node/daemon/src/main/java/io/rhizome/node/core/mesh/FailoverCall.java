@@ -11,16 +11,20 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.rhizome.node.base.runtime.SerialContext;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that moves to the next path if its path fails. A call is committed to its path once it was
- * sent; a {@linkplain MeshChannels#REPEATABLE repeatable} one only once the peer answers. Until
- * then, it keeps its messages.
+ * A call that moves to the next path if its path fails, or to a better one if its connection
+ * stalls. A call is committed to its path once it was sent; a {@linkplain MeshChannels#REPEATABLE
+ * repeatable} one only once the peer answers. Until then, it keeps its messages.
  *
  * <p>A GOAWAY ends a connection, and not its path. So a call that one refuses unsent first tries
  * the same path again, once.
@@ -30,16 +34,41 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
   private static final Set<Status.Code> BROKEN =
       Set.of(Status.Code.UNAVAILABLE, Status.Code.UNKNOWN, Status.Code.INTERNAL);
 
-  /** The paths of one call, each offered once. Never called concurrently. */
-  interface Paths {
-    /** Returns the next path; null if none is left. */
-    @Nullable Channel next();
+  private static final Status STALLED =
+      Status.UNAVAILABLE.withDescription("the connection to the node has stalled");
 
-    /** Reports that the latest path failed. */
+  /** The paths of one call. Each report concerns the latest path. */
+  interface Paths {
+    /**
+     * Returns the next path; null if none is left.
+     *
+     * @param onBetterPath runs, on any thread, if the call may do better on another connection
+     */
+    @Nullable Channel next(Runnable onBetterPath);
+
+    /** Returns whether a better connection can be had. If so, {@link #next} returns it. */
+    boolean offerBetterPath();
+
+    /** Reports that the peer has begun to answer. */
+    void onAnswered();
+
+    /** Reports that the call was cancelled or has timed out before the peer answered. */
+    void onGivenUp();
+
+    /** Reports that the connection failed. */
     void onFailed(Status status);
 
     /** Says why there was no path at all. */
     Status whyNone();
+  }
+
+  /** The states of an attempt. It leaves {@code WAITING} once. */
+  private enum Progress {
+    WAITING,
+    ANSWERED,
+    GIVEN_UP,
+    /** The attempt was cancelled so that the call can move. Its answer is dropped. */
+    LEFT
   }
 
   private final MethodDescriptor<Q, R> method;
@@ -51,7 +80,7 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
   /** What the caller did so far, for the next path. Guarded by {@link #serial}. */
   private final List<Consumer<ClientCall<Q, R>>> history = new ArrayList<>();
 
-  private volatile @Nullable ClientCall<Q, R> current;
+  private volatile @Nullable Attempt current;
   private volatile boolean committed;
   private volatile boolean reconnected;
 
@@ -63,7 +92,7 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
 
   @Override
   public void start(Listener<R> listener, Metadata headers) {
-    Channel first = paths.next();
+    Channel first = paths.next(this::onBetterPath);
     if (first == null) {
       listener.onClose(paths.whyNone(), new Metadata());
     } else {
@@ -86,21 +115,26 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
     apply(ClientCall::halfClose);
   }
 
+  /** Reports at once, so that the retry which may follow avoids the link of this call. */
   @Override
   public void cancel(@Nullable String message, @Nullable Throwable cause) {
+    Attempt attempt = current;
+    if (attempt != null) {
+      attempt.giveUp();
+    }
     apply(call -> call.cancel(message, cause));
   }
 
   @Override
   public boolean isReady() {
-    ClientCall<Q, R> call = current;
-    return call != null && call.isReady();
+    Attempt attempt = current;
+    return attempt != null && attempt.call.isReady();
   }
 
   @Override
   public Attributes getAttributes() {
-    ClientCall<Q, R> call = current;
-    return call == null ? Attributes.EMPTY : call.getAttributes();
+    Attempt attempt = current;
+    return attempt == null ? Attributes.EMPTY : attempt.call.getAttributes();
   }
 
   private void apply(Consumer<ClientCall<Q, R>> action) {
@@ -109,9 +143,9 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
           if (!committed) {
             history.add(action);
           }
-          ClientCall<Q, R> call = current;
-          if (call != null) {
-            action.accept(call);
+          Attempt attempt = current;
+          if (attempt != null) {
+            action.accept(attempt.call);
           }
         });
   }
@@ -122,14 +156,33 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
   }
 
   private void abort(Throwable error) {
-    ClientCall<Q, R> call = current;
-    if (call != null) {
-      call.cancel("cannot send", error);
+    Attempt attempt = current;
+    if (attempt != null) {
+      attempt.call.cancel("cannot send", error);
+    }
+  }
+
+  private void onBetterPath() {
+    serial.execute(this::leaveForBetterPath);
+  }
+
+  /** The next attempt starts when this one has closed, which shows whether it was sent. */
+  private void leaveForBetterPath() {
+    Attempt attempt = current;
+    if (attempt != null
+        && !committed
+        && attempt.progress.get() == Progress.WAITING
+        && paths.offerBetterPath()
+        && attempt.progress.compareAndSet(Progress.WAITING, Progress.LEFT)) {
+      current = null;
+      attempt.call.cancel("the call moves to another connection", null);
     }
   }
 
   /** The call on one path. */
   private final class Attempt extends Listener<R> {
+    final ClientCall<Q, R> call;
+    final AtomicReference<Progress> progress = new AtomicReference<>(Progress.WAITING);
     private final Channel path;
     private final Listener<R> listener;
     private final Metadata headers;
@@ -140,30 +193,58 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
       this.path = path;
       this.listener = listener;
       this.headers = headers;
+      Context previous = context.attach();
+      try {
+        call = path.newCall(method, options.withStreamTracerFactory(new Tracer()));
+      } finally {
+        context.detach(previous);
+      }
     }
 
     void start() {
       Metadata copy = new Metadata();
       copy.merge(headers);
+      current = this;
       context.run(
           () -> {
-            ClientCall<Q, R> call =
-                path.newCall(method, options.withStreamTracerFactory(new Progress()));
-            current = call;
             call.start(this, copy);
             history.forEach(action -> action.accept(call));
           });
     }
 
+    void giveUp() {
+      if (progress.compareAndSet(Progress.WAITING, Progress.GIVEN_UP)) {
+        paths.onGivenUp();
+      }
+    }
+
+    /** Returns false if the call has left this attempt. */
+    private boolean noteAnswer() {
+      if (progress.compareAndSet(Progress.WAITING, Progress.ANSWERED)) {
+        paths.onAnswered();
+      }
+      return progress.get() != Progress.LEFT;
+    }
+
     @Override
     public void onHeaders(Metadata answer) {
-      commit();
-      listener.onHeaders(answer);
+      if (noteAnswer()) {
+        commit();
+        listener.onHeaders(answer);
+      }
     }
 
     @Override
     public void onMessage(R message) {
-      listener.onMessage(message);
+      if (progress.get() != Progress.LEFT) {
+        listener.onMessage(message);
+      } else if (message instanceof InputStream buffers) {
+        try {
+          buffers.close();
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+      }
     }
 
     @Override
@@ -173,13 +254,36 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      Channel next = !closedByPeer && BROKEN.contains(status.getCode()) ? pathAfter(status) : null;
+      boolean broken = !closedByPeer && BROKEN.contains(status.getCode());
+      if (closedByPeer) {
+        var unused = noteAnswer();
+      } else if (!broken) {
+        giveUp();
+      }
+      // An attempt that has closed can no longer be left.
+      Progress last =
+          progress.getAndUpdate(now -> now == Progress.WAITING ? Progress.GIVEN_UP : now);
+      Channel next = null;
+      if (last == Progress.LEFT) {
+        next = nextPath();
+      } else if (broken) {
+        next = pathAfter(status);
+      }
       if (next == null) {
         commit();
-        listener.onClose(status, trailers);
+        listener.onClose(last == Progress.LEFT ? STALLED : status, trailers);
       } else {
-        serial.execute(() -> new Attempt(next, listener, headers).start());
+        Channel chosen = next;
+        serial.execute(() -> new Attempt(chosen, listener, headers).start());
       }
+    }
+
+    private @Nullable Channel nextPath() {
+      if (committed) {
+        paths.onGivenUp();
+        return null;
+      }
+      return paths.next(FailoverCall.this::onBetterPath);
     }
 
     /** Returns the path to try after the connection failed; null if the call must fail. */
@@ -193,10 +297,10 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
         return path;
       }
       paths.onFailed(failure);
-      return committed ? null : paths.next();
+      return committed ? null : paths.next(FailoverCall.this::onBetterPath);
     }
 
-    private final class Progress extends ClientStreamTracer.Factory {
+    private final class Tracer extends ClientStreamTracer.Factory {
       @Override
       public ClientStreamTracer newClientStreamTracer(
           ClientStreamTracer.StreamInfo info, Metadata outbound) {

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * The channel to a peer with several paths. Each call takes the best path that it may use. The
- * channel owns no connection, so there is nothing to shut down.
+ * The channel to a peer. Each call takes the best path that it may use. The channel owns no
+ * connection, so there is nothing to shut down.
  */
 final class MultipathChannel extends ManagedChannel {
   private final Function<CallOptions, FailoverCall.Paths> paths;

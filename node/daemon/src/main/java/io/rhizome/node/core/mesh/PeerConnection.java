@@ -3,108 +3,311 @@ package io.rhizome.node.core.mesh;
 
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import io.rhizome.gossip.Member;
-import io.rhizome.gossip.MembershipView;
-import io.rhizome.gossip.Reachability;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.EventLoop;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.rhizome.node.core.mesh.link.CallTimeouts;
+import io.rhizome.node.core.mesh.link.ConnectionTimeouts;
+import io.rhizome.node.core.mesh.link.LinkProfile;
+import io.rhizome.node.core.mesh.link.Liveness;
+import io.rhizome.node.core.mesh.link.PathWatch;
+import io.rhizome.node.core.mesh.link.PathWatch.Trust;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An outbound connection, with its nodes as they were when it was made.
- *
- * @param firstHop the relay, or the peer if the connection is direct
- * @param self this node; null if the membership did not list it yet
- * @param calls knows the open calls, and when bytes last arrived
+ * An outbound connection over one path. If it is in doubt, it pings the peer, and tells its
+ * listener whether the answer came in time. The peer's event loop answers a ping, however busy its
+ * models are. Thread-safe.
  */
-record PeerConnection(
-    ManagedChannel channel,
-    Member peer,
-    Member firstHop,
-    @Nullable Member self,
-    long madeNanos,
-    CallTimeouts calls) {
-  /** The minimum age at which a failing connection is replaced. */
+final class PeerConnection implements PathWatch {
+  /** The time for the answer to a ping on a LAN. A wrong verdict costs only a probe. */
+  private static final long PING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** A call that is given up sooner, as the loser of a hedge is, says nothing about its path. */
+  private static final long MIN_SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(75);
+
+  private static final Duration METERED_PING_TIME = Duration.ofSeconds(1);
+
+  /** A handshake needs the processors of both nodes, and a circuit those of its relay too. */
+  private static final Duration HANDSHAKE_TIME = Duration.ofSeconds(2);
+
+  /** A ping waits behind an upload, whose receiver sends a receipt every two seconds. */
+  private static final Duration UPLOAD_TIME = Duration.ofSeconds(3);
+
+  private static final long UPLOAD_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /** The minimum age at which a failed or silent connection is replaced. */
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** Bytes within this time outweigh the suspicion of a relay, and a call that was given up. */
-  private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private final PeerPath path;
+  private final PathEnds ends;
+  private final EventLoop loop;
+  private final LongSupplier nanoClock;
+  private final Supplier<LinkProfile> link;
+  private final Listener listener;
+  private final long madeNanos;
+  private final ManagedChannel channel;
+  private final CallTimeouts calls;
 
-  /** What happens to a connection after a change of the membership, from mild to severe. */
-  enum Fate {
-    KEEP,
-    /** Running calls may finish. */
-    FINISH,
-    /** Running calls fail, so that they are retried. */
-    ABORT
+  /** The actions that move the calls whose answer has not begun. Guarded by itself. */
+  private final Set<Runnable> waiting = new LinkedHashSet<>();
+
+  private volatile @Nullable Channel socket;
+  private volatile @Nullable Ping ping;
+  private volatile long connectRttNanos;
+  private volatile long usedNanos;
+  private volatile boolean retired;
+
+  /** Receives the evidence of a connection. No method may block. */
+  interface Listener {
+    void onPinged(PeerPath path, long answerNanos);
+
+    void onSilent(PeerPath path);
+
+    void onLateAnswer(PeerPath path);
+
+    Trust trust(PeerPath path);
+  }
+
+  /** The channel of a connection, with the watcher of its calls. */
+  record Opened(ManagedChannel channel, CallTimeouts calls) {}
+
+  /** A ping, which is unanswered as long as the time of the last read stays {@code readNanos}. */
+  private record Ping(long sentNanos, long readNanos, boolean overdue) {}
+
+  /** Creates a connection. {@code open} builds its channel, which connects on the first call. */
+  PeerConnection(
+      PeerPath path,
+      PathEnds ends,
+      EventLoop loop,
+      LongSupplier nanoClock,
+      Supplier<LinkProfile> link,
+      Listener listener,
+      Function<PeerConnection, Opened> open) {
+    this.path = path;
+    this.ends = ends;
+    this.loop = loop;
+    this.nanoClock = nanoClock;
+    this.link = link;
+    this.listener = listener;
+    madeNanos = nanoClock.getAsLong();
+    usedNanos = madeNanos;
+    Opened opened = open.apply(this);
+    channel = opened.channel();
+    calls = opened.calls();
+  }
+
+  /** Watches a new socket of the channel, and returns it. */
+  Channel watch(Channel made) {
+    socket = made;
+    made.pipeline()
+        .addFirst(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelActive(ChannelHandlerContext context) {
+                if (made instanceof EpollSocketChannel linux) {
+                  connectRttNanos = TimeUnit.MICROSECONDS.toNanos(linux.tcpInfo().rtt());
+                }
+                context.fireChannelActive();
+                context.pipeline().remove(this);
+              }
+            });
+    return made;
+  }
+
+  PeerPath path() {
+    return path;
+  }
+
+  PathEnds ends() {
+    return ends;
+  }
+
+  ManagedChannel channel() {
+    return channel;
+  }
+
+  long madeNanos() {
+    return madeNanos;
+  }
+
+  /** The time at which bytes last arrived, or at which the connection was made. */
+  long readNanos() {
+    return calls.readNanos();
+  }
+
+  /**
+   * The round trip of TCP's handshake, which no load distorts; 0 if the system does not tell it.
+   */
+  long connectRttNanos() {
+    return connectRttNanos;
+  }
+
+  Liveness.Use use() {
+    return calls.use();
+  }
+
+  /** Returns the time since the connection last had a call. */
+  long idleNanos(long nowNanos) {
+    if (use() != Liveness.Use.IDLE) {
+      usedNanos = nowNanos;
+    }
+    return nowNanos - usedNanos;
   }
 
   /** Returns the time since bytes last arrived; {@link Long#MAX_VALUE} if none did. */
   long silentNanos(long nowNanos) {
-    long readNanos = calls.readNanos();
+    long readNanos = readNanos();
     return readNanos - madeNanos > 0 ? Math.max(0, nowNanos - readNanos) : Long.MAX_VALUE;
   }
 
-  boolean isStuck(long nowNanos) {
+  boolean isReady() {
+    return channel.getState(false) == ConnectivityState.READY;
+  }
+
+  /** True if it could not connect. gRPC would back off for up to two minutes. */
+  boolean hasFailed(long nowNanos) {
     return channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE
         && nowNanos - madeNanos > RETRY_NANOS;
   }
 
-  /** True if it has been silent for a while, in which a call was given up. */
+  /**
+   * True if the answer to its ping is overdue. TCP doubles its pause after each lost packet, so it
+   * may stay silent for as long again as its link was down.
+   */
   boolean isStalled(long nowNanos) {
-    return calls.isUnanswered() && nowNanos - calls.readNanos() > RECENT_NANOS;
+    Ping last = ping;
+    return last != null
+        && last.overdue()
+        && last.readNanos() == readNanos()
+        && nowNanos - madeNanos > RETRY_NANOS;
   }
 
-  /** True if it was made after that time, and is connected. */
-  boolean hasConnectedSince(long nanos) {
-    return madeNanos - nanos > 0 && channel.getState(false) == ConnectivityState.READY;
+  /** Lets the running calls finish, and takes no new ones. */
+  void retire() {
+    retired = true;
+    channel.shutdown();
   }
 
-  Fate fate(MembershipView view, long nowNanos) {
-    Member target = view.members().get(peer.id());
-    Fate ofPeer = fate(peer, target);
-    if (ofPeer == Fate.KEEP && hasMoved(view)) {
-      ofPeer = Fate.FINISH;
+  boolean isRetired() {
+    return retired;
+  }
+
+  /** Notes a call whose answer has not begun. {@code move} offers it a better path. */
+  void addWaiting(long nowNanos, Runnable move) {
+    usedNanos = nowNanos;
+    synchronized (waiting) {
+      waiting.add(move);
     }
-    if (firstHop.id().equals(peer.id()) || target == null) {
-      return ofPeer;
+  }
+
+  void removeWaiting(Runnable move) {
+    synchronized (waiting) {
+      waiting.remove(move);
     }
-    Member relay = view.members().get(firstHop.id());
-    Fate ofRelay =
-        isSilent(relay, nowNanos) && hasOtherPath(view, target)
-            ? Fate.ABORT
-            : fate(firstHop, relay);
-    return ofRelay.compareTo(ofPeer) > 0 ? ofRelay : ofPeer;
   }
 
-  /** A connection from an address that this node has lost is silent, and a call would time out. */
-  private boolean hasMoved(MembershipView view) {
-    Member now = view.members().get(view.self());
-    return self != null && now != null && !now.state().mesh().equals(self.state().mesh());
-  }
-
-  /** A peer that accepts connections may have its direct path again, or another detour. */
-  private static boolean hasOtherPath(MembershipView view, Member target) {
-    return !target.relaying().dialsOutOnly()
-        || PeerPaths.firstHops(view, target, PeerPaths.Findings.NONE).size() > 1;
-  }
-
-  /** Calls need not wait for a relay's death if they have another path. */
-  private boolean isSilent(@Nullable Member relay, long nowNanos) {
-    return relay != null
-        && relay.status() == Member.Status.SUSPECT
-        && relay.reachability() instanceof Reachability.None
-        && nowNanos - calls.readNanos() > RECENT_NANOS;
-  }
-
-  private static Fate fate(Member then, @Nullable Member now) {
-    if (now == null
-        || now.status() == Member.Status.DEAD
-        || now.incarnation() >>> 32 != then.incarnation() >>> 32) {
-      return Fate.ABORT;
+  /** Lets each call whose answer has not begun look for a better path. */
+  void moveWaitingCalls() {
+    List<Runnable> moves;
+    synchronized (waiting) {
+      moves = List.copyOf(waiting);
     }
-    return now.status().usable() && now.state().mesh().equals(then.state().mesh())
-        ? Fate.KEEP
-        : Fate.FINISH;
+    moves.forEach(Runnable::run);
+  }
+
+  /** Doubts the connection if nothing has arrived in the life of a call that was given up. */
+  void onCallGivenUp(long startedNanos) {
+    if (readNanos() - startedNanos <= 0
+        && nanoClock.getAsLong() - startedNanos > MIN_SILENCE_NANOS + 2 * link.get().rttNanos()) {
+      onTrouble();
+    }
+  }
+
+  /** Pings the peer, unless an earlier ping is unanswered. */
+  @Override
+  public void onTrouble() {
+    Ping sent = new Ping(nanoClock.getAsLong(), readNanos(), false);
+    synchronized (this) {
+      Ping last = ping;
+      if (last != null && last.readNanos() == sent.readNanos()) {
+        return;
+      }
+      ping = sent;
+    }
+    long answerNanos = answerNanos();
+    listener.onPinged(path, answerNanos);
+    Channel open = socket;
+    if (open != null) {
+      schedule(() -> ConnectionTimeouts.ping(open), 0);
+    }
+    schedule(() -> judge(sent), answerNanos);
+  }
+
+  private long answerNanos() {
+    LinkProfile profile = link.get();
+    Channel open = socket;
+    // The kernel answers TCP's handshake, so that needs no more time than a ping.
+    boolean awaitsKernel = path.isDirect() && open != null && open.isOpen() && !open.isActive();
+    if (!isReady() && !awaitsKernel && !retired) {
+      return profile.allow(HANDSHAKE_TIME).toNanos();
+    }
+    return profile.isMetered()
+        ? profile.allow(METERED_PING_TIME).toNanos()
+        : PING_NANOS + 2 * profile.rttNanos() + 4 * profile.rttVariationNanos();
+  }
+
+  private void judge(Ping sent) {
+    Channel open = socket;
+    if (readNanos() != sent.readNanos() || (retired && channel.isTerminated())) {
+      return;
+    }
+    LinkProfile profile = link.get();
+    boolean mayWaitBehindUpload =
+        calls.isUploading()
+            && nanoClock.getAsLong() - sent.sentNanos() < profile.allow(UPLOAD_TIME).toNanos()
+            && (profile.thin() || open == null || !ConnectionTimeouts.losesPackets(open));
+    if (mayWaitBehindUpload) {
+      schedule(() -> judge(sent), UPLOAD_CHECK_NANOS);
+      return;
+    }
+    ping = new Ping(sent.sentNanos(), sent.readNanos(), true);
+    if (open != null && open.isActive()) {
+      open.pipeline()
+          .addFirst(
+              new ChannelInboundHandlerAdapter() {
+                @Override
+                public void channelRead(ChannelHandlerContext context, Object bytes) {
+                  context.pipeline().remove(this);
+                  context.fireChannelRead(bytes);
+                  listener.onLateAnswer(path);
+                }
+              });
+    }
+    listener.onSilent(path);
+  }
+
+  private void schedule(Runnable task, long delayNanos) {
+    try {
+      var unused = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException e) {
+      channel.shutdownNow(); // The event loops have shut down.
+    }
+  }
+
+  @Override
+  public Trust trust() {
+    return listener.trust(path);
   }
 }

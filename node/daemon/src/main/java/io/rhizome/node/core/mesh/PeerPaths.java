@@ -7,47 +7,17 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the paths to a peer from the membership and from {@link PathChecks}. A path is named by
- * its first hop: the peer for a direct connection, and otherwise a relay, which may be this node.
+ * Derives from the membership which nodes may lead to a peer. {@link PathTable} ranks them. A first
+ * hop is the peer for a direct connection, and otherwise a relay, which may be this node.
  */
 public final class PeerPaths {
-  /** The relays that one call or one round of checks tries. */
-  static final int MAX_RELAYS = 3;
-
-  /**
-   * What connections and checks have shown of the paths to one peer.
-   *
-   * @param broken the first hops that failed, and have not passed a check since
-   * @param working the first hop that passed the last round of checks; null if none did
-   */
-  record Findings(Set<NodeId> broken, @Nullable NodeId working) {
-    static final Findings NONE = new Findings(Set.of(), null);
-
-    Findings {
-      broken = Set.copyOf(broken);
-    }
-
-    boolean works(NodeId hop) {
-      return working != null && working.equals(hop);
-    }
-
-    Findings withBroken(NodeId hop) {
-      Set<NodeId> all = new HashSet<>(broken);
-      all.add(hop);
-      return new Findings(all, working);
-    }
-  }
-
   private PeerPaths() {}
 
   /** Returns the relays to a peer behind a NAT, best first; empty if its first path is direct. */
@@ -59,37 +29,10 @@ public final class PeerPaths {
     return hops.get(0).equals(peer.id()) ? List.of() : hops;
   }
 
-  /** Returns the relay through which gossip reaches a peer; empty if it needs none. */
-  public static Optional<NodeId> firstRelay(MembershipView view, Member peer) {
-    return Optional.of(firstHops(view, peer, Findings.NONE).get(0))
-        .filter(hop -> !hop.equals(peer.id()));
-  }
-
-  /** Returns the first hops of the paths for a call, best first. There is at least one. */
-  static List<NodeId> firstHops(MembershipView view, Member peer, Findings known) {
-    if (peer.relaying().dialsOutOnly()) {
-      return behindNat(view, peer).stream()
-          .sorted(Comparator.comparing(known.broken()::contains))
-          .toList();
-    }
-    boolean confirmed = known.working() != null && known.broken().contains(peer.id());
-    if (known.works(peer.id()) || !(confirmed || isBehindBrokenLink(peer))) {
-      return List.of(peer.id());
-    }
-    List<NodeId> hops = new ArrayList<>(detours(view, peer, known));
-    // Until a check confirms it, gossip may have lost its packets by chance.
-    if (!confirmed || hops.isEmpty()) {
-      hops.add(peer.id());
-    }
-    return hops;
-  }
-
-  /** Returns the first hops for a round of checks, the preferred first. There is at least one. */
-  static List<NodeId> toCheck(MembershipView view, Member peer, Findings known) {
-    return peer.relaying().dialsOutOnly()
-        ? behindNat(view, peer)
-        : Stream.concat(Stream.of(peer.id()), detours(view, peer, known).stream().limit(MAX_RELAYS))
-            .toList();
+  /** True if gossip suspects a member, and reaches it in no way. */
+  static boolean seemsDown(Member member) {
+    return member.status() == Member.Status.SUSPECT
+        && member.reachability() instanceof Reachability.None;
   }
 
   /** True if a peer accepts connections, but gossip reaches it only through a helper. */
@@ -99,10 +42,7 @@ public final class PeerPaths {
 
   /** Returns the members that may lead around a broken link to a peer, best first. */
   public static List<NodeId> detours(MembershipView view, Member peer) {
-    return detours(view, peer, Findings.NONE);
-  }
 
-  static List<NodeId> detours(MembershipView view, Member peer, Findings known) {
     Member self = view.members().get(view.self());
     if (self == null || self.id().equals(peer.id()) || !peer.relaying().supported()) {
       return List.of();
@@ -111,9 +51,7 @@ public final class PeerPaths {
         .filter(relay -> !relay.id().equals(self.id()) && !relay.id().equals(peer.id()))
         .filter(relay -> canRelay(relay) && isDirect(relay))
         .sorted(
-            Comparator.comparing((Member relay) -> known.broken().contains(relay.id()))
-                .thenComparing(relay -> !known.works(relay.id()))
-                .thenComparing(relay -> !Objects.equals(relay.id(), helperOf(peer)))
+            Comparator.comparing((Member relay) -> !Objects.equals(relay.id(), helperOf(peer)))
                 .thenComparing(relay -> !isWellPlaced(relay, self, peer))
                 .thenComparingLong(relay -> hasAnswered(relay) ? relay.rttNanos() : Long.MAX_VALUE))
         .map(Member::id)
@@ -133,7 +71,8 @@ public final class PeerPaths {
     return peer.reachability() instanceof Reachability.Via via ? via.relay() : null;
   }
 
-  private static List<NodeId> behindNat(MembershipView view, Member peer) {
+  /** Returns the first hops to a peer that can only dial out, best first. There is at least one. */
+  static List<NodeId> behindNat(MembershipView view, Member peer) {
     NodeId fastest = helperOf(peer);
     Member self = view.members().get(view.self());
     if (!peer.relaying().supported() || self == null || self.id().equals(peer.id())) {

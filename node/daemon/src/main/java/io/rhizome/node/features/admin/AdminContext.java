@@ -6,6 +6,7 @@ import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
 import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.core.members.KnownMembers;
+import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.features.FeatureContext;
 import io.rhizome.node.request.serving.Forwarder;
@@ -34,6 +35,8 @@ public interface AdminContext extends FeatureContext {
   Serving serving();
 
   Forwarder forwarder();
+
+  MeshChannels channels();
 
   Supplier<StatusResponse> status();
 

@@ -13,6 +13,7 @@ import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.core.members.KnownMembers;
+import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.core.models.support.LoadProgress;
 import io.rhizome.node.core.models.support.ModelException;
@@ -66,6 +67,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -96,6 +98,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final Supplier<StatusResponse> status;
   private final RouteExplainer explainer;
   private final LoadSurvey loads;
+  private final Function<NodeId, MeshChannels.PathText> paths;
   private final MeshOverview overview;
   private final Supplier<NodeLoad> ownLoad;
   private final Consumer<PauseNodeRequest> pause;
@@ -113,6 +116,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       Supplier<StatusResponse> status,
       RouteExplainer explainer,
       LoadSurvey loads,
+      Function<NodeId, MeshChannels.PathText> paths,
       MeshOverview overview,
       Supplier<NodeLoad> ownLoad,
       Consumer<PauseNodeRequest> pause,
@@ -129,6 +133,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     this.status = status;
     this.explainer = explainer;
     this.loads = loads;
+    this.paths = paths;
     this.overview = overview;
     this.ownLoad = ownLoad;
     this.pause = pause;
@@ -185,7 +190,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   private NodePage selectNodes(ListNodesRequest request, Map<NodeId, NodeLoad> known) {
     List<NodeInfo> all =
-        MeshListings.nodes(membership.get(), members, known).stream()
+        MeshListings.nodes(membership.get(), members, known, paths).stream()
             .filter(info -> request.getWithUnseen() || !info.getApiAddress().isEmpty())
             .toList();
     return request.hasPage() ? NodePage.of(all, request.getPage()) : new NodePage(all, all.size());
@@ -196,7 +201,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       GetOverviewRequest request, StreamObserver<GetOverviewResponse> observer) {
     MembershipView view = membership.get();
     ModelResponses.answer(
-        overview.of(view, request, ownNames.addTo(MeshListings.nodes(view, members, Map.of()))),
+        overview.of(view, request, ownNames.addTo(MeshListings.nodes(view, members, Map.of(), paths))),
         response -> response,
         observer);
   }

@@ -10,6 +10,7 @@ import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.members.Presence;
 import io.rhizome.node.core.members.Sighting;
 import io.rhizome.node.core.members.SightingMessages;
+import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerPaths;
 import io.rhizome.node.request.serving.NodeLoad;
 import io.rhizome.node.request.serving.forward.GpuMessages;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Lists the mesh's nodes and models for operators, with those that are away. */
@@ -32,14 +34,17 @@ final class MeshListings {
 
   /** Describes all admitted nodes, ordered by id. Those that were never seen have no addresses. */
   static List<NodeInfo> nodes(
-      MembershipView view, KnownMembers members, Map<NodeId, NodeLoad> loads) {
+      MembershipView view,
+      KnownMembers members,
+      Map<NodeId, NodeLoad> loads,
+      Function<NodeId, MeshChannels.PathText> paths) {
     Map<NodeId, Sighting> seen = members.sightings().current();
     List<NodeInfo> nodes = new ArrayList<>();
     for (KnownMember known : members.all()) {
       Member member = view.members().get(known.id());
       nodes.add(
           member != null && member.status().usable()
-              ? describe(view, member, loads.get(known.id()))
+              ? describe(view, member, loads.get(known.id()), paths.apply(known.id()))
               : describeAbsent(known, seen.get(known.id()))
                   .setSelf(known.id().equals(view.self()))
                   .build());
@@ -58,7 +63,8 @@ final class MeshListings {
     return info.putAllLabels(known.labels());
   }
 
-  private static NodeInfo describe(MembershipView view, Member member, @Nullable NodeLoad known) {
+  private static NodeInfo describe(
+      MembershipView view, Member member, @Nullable NodeLoad known, MeshChannels.PathText path) {
     NodeInfo.Builder info =
         NodeInfo.newBuilder()
             .setNodeId(member.id().toString())
@@ -71,9 +77,7 @@ final class MeshListings {
                 member.rttNanos() < 0 ? -1 : TimeUnit.NANOSECONDS.toMicros(member.rttNanos()))
             .addAllRelays(PeerPaths.relayNames(view, member.id()))
             .setSelf(member.id().equals(view.self()));
-    PeerPaths.firstRelay(view, member)
-        .filter(relay -> !relay.equals(view.self()))
-        .ifPresent(relay -> info.setVia(PeerPaths.nameOf(view, relay)));
+    info.setVia(path.relay()).setPath(path.path()).setPathReason(path.reason());
     if (known != null) {
       Load load = known.load();
       info.setInFlight(load.inFlight())

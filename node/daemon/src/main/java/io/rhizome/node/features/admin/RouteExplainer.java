@@ -4,6 +4,7 @@ package io.rhizome.node.features.admin;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.engines.Weights;
+import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.request.api.continuation.PlainRequest;
 import io.rhizome.node.request.ingress.RequestHints;
@@ -25,6 +26,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Explains how a request would be routed. Thread-safe. */
@@ -36,6 +38,7 @@ public final class RouteExplainer {
   private final NodeId self;
   private final String region;
   private final EventLoops loops;
+  private final Function<NodeId, MeshChannels.PathText> paths;
 
   /**
    * Creates an explainer.
@@ -43,7 +46,13 @@ public final class RouteExplainer {
    * @param region this node's region, the default origin of requests
    */
   public RouteExplainer(
-      Serving serving, ModelNames names, NodeId self, String region, EventLoops loops) {
+      Serving serving,
+      ModelNames names,
+      NodeId self,
+      String region,
+      EventLoops loops,
+      Function<NodeId, MeshChannels.PathText> paths) {
+    this.paths = paths;
     this.loops = loops;
     this.serving = serving;
     this.names = names;
@@ -149,12 +158,15 @@ public final class RouteExplainer {
     NodeView node = holder.node();
     Estimate estimate = holder.estimate();
     long age = node.loadAgeNanos();
+    MeshChannels.PathText path = paths.apply(node.id());
     return ExplainedHolder.newBuilder()
         .setNodeId(node.id().toString())
         .setName(serving.view().nameOf(node.id()))
         .setVersion(holder.version())
         .setVerdict(holder.verdict())
         .setExcluded(holder.excluded())
+        .setPath(path.path())
+        .setPathReason(path.reason())
         .setCachedShare(holder.cachedShare())
         .setNetworkMicros(micros(estimate.networkNanos()))
         .setTransferMicros(micros(estimate.transferNanos()))

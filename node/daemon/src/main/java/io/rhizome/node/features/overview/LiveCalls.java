@@ -11,6 +11,7 @@ import io.rhizome.mesh.v1.LiveReport;
 import io.rhizome.mesh.v1.LiveRequest;
 import io.rhizome.mesh.v1.RollupServiceGrpc;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.reports.ReportingNode;
 import io.rhizome.v1.NodeActivity;
@@ -87,7 +88,9 @@ record LiveCalls(
                     peer,
                     method,
                     request,
-                    PeerCalls.within(timeout).withMaxInboundMessageSize(maxBytes)),
+                    PeerCalls.within(timeout)
+                        .withOption(MeshChannels.IMPATIENT, true)
+                        .withMaxInboundMessageSize(maxBytes)),
             loop);
   }
 }

@@ -6,6 +6,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.HistoryQuery;
 import io.rhizome.mesh.v1.RollupServiceGrpc;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.reports.Minutes;
 import io.rhizome.node.reports.ReportingNode;
@@ -58,7 +59,33 @@ record ReportHolders(
     return runtime.completeOnTimeout(call.copy(), null, SLOW);
   }
 
+  /** Returns holders whose answers to one query must all come within a time from now. */
+  ReportReader.Holders within(Duration limit) {
+    long endNanos = runtime.nanos() + limit.toNanos();
+    return new ReportReader.Holders() {
+      @Override
+      public CompletableFuture<ReportAnswer> reports(NodeId holder, HistoryQuery query) {
+        CompletableFuture<ReportAnswer> answer = ReportHolders.this.reports(holder, query);
+        return holder.equals(self.id())
+            ? answer
+            : runtime.orTimeout(answer, Duration.ofNanos(Math.max(0, endNanos - runtime.nanos())));
+      }
+
+      @Override
+      public CompletableFuture<EventAnswer> events(NodeId holder, EventQuery query) {
+        return ReportHolders.this.events(holder, query);
+      }
+
+      @Override
+      public CompletableFuture<?> whenDoneOrSlow(CompletableFuture<?> call) {
+        return ReportHolders.this.whenDoneOrSlow(call);
+      }
+    };
+  }
+
   private static CallOptions options(Duration timeout) {
-    return PeerCalls.within(timeout).withMaxInboundMessageSize(MAX_ANSWER_BYTES);
+    return PeerCalls.within(timeout)
+        .withOption(MeshChannels.IMPATIENT, true)
+        .withMaxInboundMessageSize(MAX_ANSWER_BYTES);
   }
 }

@@ -10,6 +10,7 @@ import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.gossip.RareUpdates;
 import io.rhizome.node.features.Feature;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -20,7 +21,7 @@ public final class SitesFeature implements Feature {
   private final LocalInventory inventory;
   private final LinkUsageExchange exchange;
   private final LinkProbes probes;
-  private final StallProbes stalls;
+  private final LongSupplier nanoClock;
   private final MeshChannels channels;
   private final Supplier<MembershipView> membership;
 
@@ -59,13 +60,13 @@ public final class SitesFeature implements Feature {
                     node.runtime()));
     node.every(SiteMonitor.TICK, monitor::tick);
     probes = new LinkProbes(channels, node.membership());
-    stalls = new StallProbes(channels, membership, node.runtime()::nanos);
+    nanoClock = node.runtime()::nanos;
     node.every(SiteMonitor.TICK, () -> classify(node));
   }
 
   private void classify(SitesContext node) {
     probes.tick(node.runtime().nanos(), node.membership().get());
-    stalls.tick();
+
     node.advertisement().setMeasured(LinkProfiles.THIN_LABEL, node.links().thinLabel());
   }
 
@@ -89,9 +90,9 @@ public final class SitesFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
-    List<Problem> links = BrokenLinks.problems(membership.get(), channels.detours());
-    return Stream.of(inventory.problems(site), links, stalls.problems())
-        .flatMap(List::stream)
-        .toList();
+    MembershipView view = membership.get();
+    List<Problem> links =
+        BrokenLinks.problems(view, channels.paths().troubles(nanoClock.getAsLong(), view));
+    return Stream.of(inventory.problems(site), links).flatMap(List::stream).toList();
   }
 }

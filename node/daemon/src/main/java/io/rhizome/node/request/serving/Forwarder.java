@@ -7,6 +7,7 @@ import io.rhizome.mesh.v1.ListEngineModelsRequest;
 import io.rhizome.mesh.v1.ListEngineModelsResponse;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.core.mesh.PathTable;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.protocol.HopMetadata;
@@ -110,6 +111,11 @@ public interface Forwarder {
    */
   default long silentNanos(NodeId peer) {
     return Long.MAX_VALUE;
+  }
+
+  /** The ranked paths to peers. */
+  default PathTable paths() {
+    return PathTable.withoutEvidence();
   }
 
   /** Returns the time that the link to a peer may add to an exchange. */

@@ -2,9 +2,11 @@
 package io.rhizome.node.request.serving;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.executor.devices.Gpu;
 import io.rhizome.node.protocol.HopReport;
 import io.rhizome.scheduler.Load;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -16,21 +18,29 @@ public final class LoadSurvey {
   /** Peers beyond this many are not asked. */
   static final int MAX_PEERS = 256;
 
-  private final Forwarder forwarder;
+  /**
+   * A probe's own limit grows with its link and its paths, to minutes at a node that is cut off.
+   */
+  private static final Duration LIMIT = Duration.ofSeconds(2);
 
-  public LoadSurvey(Forwarder forwarder) {
+  private final Forwarder forwarder;
+  private final NodeRuntime runtime;
+
+  public LoadSurvey(Forwarder forwarder, NodeRuntime runtime) {
+    this.runtime = runtime;
     this.forwarder = forwarder;
   }
 
-  /** Returns the loads of the peers that respond. Completes within about a second. */
+  /** Returns the loads of the peers that respond within two seconds. */
   public CompletableFuture<Map<NodeId, NodeLoad>> ask(List<NodeId> peers) {
     Map<NodeId, NodeLoad> loads = new ConcurrentHashMap<>();
-    return CompletableFuture.allOf(
+    CompletableFuture<Void> all =
+        CompletableFuture.allOf(
             peers.stream()
                 .limit(MAX_PEERS)
                 .map(peer -> ask(peer, loads))
-                .toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> loads);
+                .toArray(CompletableFuture<?>[]::new));
+    return runtime.completeOnTimeout(all, null, LIMIT).thenApply(done -> Map.copyOf(loads));
   }
 
   private CompletableFuture<Void> ask(NodeId peer, Map<NodeId, NodeLoad> loads) {

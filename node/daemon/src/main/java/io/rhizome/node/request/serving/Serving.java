@@ -177,6 +177,7 @@ public final class Serving {
             admission::load,
             routing,
             peers,
+            dependencies.forwarder().paths(),
             clock.getAsLong());
     this.payloads = new RouterPayloads(self, routing, peers, clock);
     this.membership = dependencies.membership();

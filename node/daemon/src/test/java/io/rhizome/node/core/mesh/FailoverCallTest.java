@@ -80,9 +80,20 @@ final class FailoverCallTest {
 
   private final class OnlyPath implements FailoverCall.Paths {
     @Override
-    public @Nullable Channel next() {
+    public @Nullable Channel next(Runnable onBetterPath) {
       return pathFailures.isEmpty() ? channel : null;
     }
+
+    @Override
+    public boolean offerBetterPath() {
+      return false;
+    }
+
+    @Override
+    public void onAnswered() {}
+
+    @Override
+    public void onGivenUp() {}
 
     @Override
     public void onFailed(Status status) {

@@ -9,9 +9,9 @@ import static io.rhizome.node.core.mesh.RelayViews.with;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
-import io.rhizome.node.core.mesh.PeerPaths.Findings;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -22,7 +22,13 @@ class PeerPathsTest {
   private final Member elsewhere = member(4, "d", id(1), id(2));
 
   private List<NodeId> hops(Member self, Member peer) {
-    return PeerPaths.firstHops(view(self, one, two, peer), peer, Findings.NONE);
+    return hops(view(self, one, two, peer), peer);
+  }
+
+  private static List<NodeId> hops(MembershipView view, Member peer) {
+    return PathTable.withoutEvidence().ranking(0, view, peer).forCalls().stream()
+        .map(PeerPath::firstHop)
+        .toList();
   }
 
   @Test
@@ -54,18 +60,15 @@ class PeerPathsTest {
   @Test
   void skipsADeadRelayAndTriesASilentOneLast() {
     Member silent = with(one, Member.Status.SUSPECT, Reachability.NONE);
-    assertThat(PeerPaths.firstHops(view(elsewhere, silent, two, hidden), hidden, Findings.NONE))
-        .containsExactly(id(2), id(1));
+    assertThat(hops(view(elsewhere, silent, two, hidden), hidden)).containsExactly(id(2), id(1));
     Member dead = with(one, Member.Status.DEAD, Reachability.NONE);
-    assertThat(PeerPaths.firstHops(view(elsewhere, dead, two, hidden), hidden, Findings.NONE))
-        .containsExactly(id(2));
+    assertThat(hops(view(elsewhere, dead, two, hidden), hidden)).containsExactly(id(2));
   }
 
   @Test
   void anOlderReleaseIsNeitherRelayNorTarget() {
     Member old = new Member(id(1), Member.Status.ALIVE, 1, one.state(), 1);
-    assertThat(PeerPaths.firstHops(view(elsewhere, old, two, hidden), hidden, Findings.NONE))
-        .containsExactly(id(2));
+    assertThat(hops(view(elsewhere, old, two, hidden), hidden)).containsExactly(id(2));
     assertThat(hops(elsewhere, via(old, id(2)))).containsExactly(id(1));
   }
 

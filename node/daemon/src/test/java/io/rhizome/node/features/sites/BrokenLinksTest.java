@@ -7,8 +7,13 @@ import static io.rhizome.node.core.mesh.RelayViews.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Member;
+import io.rhizome.gossip.Reachability;
 import io.rhizome.node.base.problem.Problem;
-import io.rhizome.node.core.mesh.Detour;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.core.mesh.PathFault;
+import io.rhizome.node.core.mesh.PathReport;
+import io.rhizome.node.core.mesh.PeerPath;
+import io.rhizome.node.core.mesh.RelayViews;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -18,8 +23,37 @@ class BrokenLinksTest {
   private final Member two = member(2, "b");
 
   private static List<Problem> problems(Member self, Member peer, int seconds) {
-    Detour detour = new Detour(peer.id(), id(3), TimeUnit.SECONDS.toNanos(seconds));
-    return BrokenLinks.problems(view(self, peer, member(3, "c")), List.of(detour));
+    return problems(
+        self, peer, new PeerPath(peer.id(), id(3), null), PathReport.State.DETOUR, seconds);
+  }
+
+  private static List<Problem> problems(
+      Member self, Member peer, PeerPath path, PathReport.State state, int seconds) {
+    PathReport report =
+        new PathReport(
+            path, state, direct(peer), PathFault.UNREACHABLE, TimeUnit.SECONDS.toNanos(seconds));
+    return BrokenLinks.problems(view(self, peer, member(3, "c")), List.of(report));
+  }
+
+  private static PeerPath direct(Member peer) {
+    return PeerPath.direct(peer.id(), peer.state().mesh());
+  }
+
+  @Test
+  void aPeerThatGossipsAndTakesNoCallsIsAProblemUnlessItIsAbsent() {
+    assertThat(problems(one, two, direct(two), PathReport.State.BLOCKED, 29)).isEmpty();
+    Problem problem = problems(one, two, direct(two), PathReport.State.BLOCKED, 30).get(0);
+    assertThat(problem.is(ProblemKind.LINK_BLOCKED)).isTrue();
+    assertThat(problem.summary()).contains("host2:7700 does not answer");
+
+    Member absent = RelayViews.with(two, Member.Status.SUSPECT, Reachability.NONE);
+    assertThat(problems(one, absent, direct(two), PathReport.State.BLOCKED, 30)).isEmpty();
+  }
+
+  @Test
+  void aLinkThatStallsCallsNamesTheMtu() {
+    assertThat(problems(one, two, direct(two), PathReport.State.STALLED, 1).get(0).text())
+        .contains("MTU");
   }
 
   @Test
@@ -33,9 +67,9 @@ class BrokenLinksTest {
   }
 
   @Test
-  void aNatAtEitherEndIsNoProblem() {
+  void aNatAtThisEndIsNoProblem() {
     Member hidden = member(2, "b", id(3));
-    assertThat(problems(one, hidden, 30)).isEmpty();
+
     assertThat(problems(hidden, one, 30)).isEmpty();
   }
 }

@@ -90,7 +90,7 @@ final class GossipDialler {
       if (wanted == null) {
         ConnectionTimeouts.install(builder, sockets, loops, this::link, PathWatch.NONE);
       } else {
-        links.equip(builder, sockets, loops, PeerPath.direct(wanted), PathWatch.NONE);
+        links.equip(builder, sockets, loops, PeerPath.direct(wanted, at), PathWatch.NONE);
       }
       this.channel = builder.build();
       this.loop = loop;

@@ -58,9 +58,6 @@ public final class CallTimeouts implements ClientInterceptor {
   private volatile long transferNanos;
   private volatile long readNanos;
 
-  /** True if no byte has arrived since a call was cancelled or timed out. */
-  private volatile boolean unanswered;
-
   /** Confined to the channel's event loop, as is {@link #uploadEndNanos}. */
   private TlsRecords records = new TlsRecords();
 
@@ -95,9 +92,9 @@ public final class CallTimeouts implements ClientInterceptor {
     return standingCalls.get() > 0 ? Liveness.Use.STREAM : Liveness.Use.IDLE;
   }
 
-  /** True if no byte has arrived since a call was given up. */
-  public boolean isUnanswered() {
-    return unanswered;
+  /** True if a large write may still be on its way. Call it on the channel's event loop. */
+  public boolean isUploading() {
+    return nanoTime.getAsLong() - uploadEndNanos < 0;
   }
 
   /** Notes that the channel has a new connection. */
@@ -108,7 +105,7 @@ public final class CallTimeouts implements ClientInterceptor {
   void onRead(ByteBuf bytes) {
     long now = nanoTime.getAsLong();
     readNanos = now;
-    unanswered = false;
+
     records.onBytes(bytes);
     if (records.missingBytes() > 0
         || bytes.readableBytes() > LinkEstimate.TRICKLE_BYTES
@@ -224,10 +221,7 @@ public final class CallTimeouts implements ClientInterceptor {
 
             @Override
             public void onClose(Status status, Metadata trailers) {
-              if (status.getCode() == Status.Code.CANCELLED
-                  || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-                unanswered = true;
-              }
+
               open.decrementAndGet();
               super.onClose(explain(watchdog == null ? status : watchdog.end(status)), trailers);
             }

@@ -34,8 +34,14 @@ import org.jspecify.annotations.Nullable;
  * due.
  */
 public final class ConnectionTimeouts extends ChannelDuplexHandler {
-  /** The message of the failure that closes a silent connection. */
-  public static final String SILENCE = "the peer stopped answering";
+  /** The failure that closes a silent connection. */
+  public static final class SilenceException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    SilenceException() {
+      super("the peer stopped answering");
+    }
+  }
 
   private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Duration CONNECT_TIME = Duration.ofSeconds(2);
@@ -253,7 +259,7 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
       case PING -> ping(http);
       case CLOSE -> {
         watch.onTrouble();
-        context.fireExceptionCaught(new IOException(SILENCE));
+        context.fireExceptionCaught(new SilenceException());
         var unused = context.close();
       }
     }
@@ -261,13 +267,18 @@ public final class ConnectionTimeouts extends ChannelDuplexHandler {
   }
 
   /** Asks the kernel, on Linux. Unlike a time-out, this does not depend on the peer's load. */
-  private static boolean losesPackets(Channel channel) {
+  public static boolean losesPackets(Channel channel) {
     try {
       return channel instanceof EpollSocketChannel socket
           && socket.tcpInfo().retransmits() >= TROUBLE_RETRANSMITS;
     } catch (ChannelException e) {
       return false; // The socket has closed.
     }
+  }
+
+  /** Pings the peer of a socket, unless its handshake still runs. Call it on the socket's loop. */
+  public static void ping(Channel socket) {
+    ping(socket.pipeline().context(Http2ConnectionHandler.class));
   }
 
   /** Sends empty settings, which every peer acknowledges. gRPC reserves real pings for itself. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh.link;
 
-/** Connects one connection to the {@code PathChecks} of its path. Thread-safe; does not block. */
+/** Connects one connection to the {@code PathTable}. Thread-safe; does not block. */
 public interface PathWatch {
   /** The watch of a connection that has no other path. */
   PathWatch NONE =
@@ -18,9 +18,9 @@ public interface PathWatch {
   /** What is known of a path. */
   enum Trust {
     TRUSTED,
-    /** The path had trouble, and its check has not ended. */
+    /** The path had trouble, and no other has replaced it. */
     DOUBTED,
-    /** The path failed its check, and another path passed. */
+    /** The path failed its probe, and another path works. */
     REPLACED
   }
 

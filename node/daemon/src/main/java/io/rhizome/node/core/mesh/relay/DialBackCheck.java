@@ -6,10 +6,13 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.node.core.mesh.PeerPaths;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -25,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A firewall that appears under a running node spares its open connections, and its own probes
  * keep gossip's way open, so nobody suspects it. Only new connections fail. The node therefore also
- * asks after a peer has started, but not across a metered link.
+ * asks after a peer has knocked because it could not connect. Nodes of 0.4 do not knock, so it asks
+ * after any peer's start as well, but not across a metered link.
  */
 final class DialBackCheck {
   private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -39,7 +43,12 @@ final class DialBackCheck {
   private final Predicate<NodeId> metered;
   private @Nullable Question pending;
   private @Nullable Question answered;
-  private @Nullable Endpoint address;
+  private List<Endpoint> addresses = List.of();
+
+  /** The peer that could not connect, until a question about that has been answered. */
+  private @Nullable NodeId knocker;
+
+  private @Nullable NodeId lastKnocker;
   private boolean unreachable;
   private boolean pausing;
   private long pauseNanos = MIN_PAUSE_NANOS;
@@ -69,14 +78,15 @@ final class DialBackCheck {
     if (self == null || pending != null) {
       return null;
     }
-    if (!self.state().mesh().equals(address)) {
-      address = self.state().mesh();
+    if (!MemberAddresses.mesh(self.state()).equals(addresses)) {
+      addresses = MemberAddresses.mesh(self.state());
       answered = null;
       pauseNanos = MIN_PAUSE_NANOS;
       nextNanos = nowNanos;
     }
     Question last = answered;
-    boolean settled = last != null && !unreachable && last.incarnation() == self.incarnation();
+    boolean settled =
+        last != null && !unreachable && knocker == null && last.incarnation() == self.incarnation();
     boolean confirmed = settled && last != null && last.otherSite();
     long starts = hashOfStarts(view);
     pausing = nowNanos - nextNanos < 0;
@@ -111,6 +121,7 @@ final class DialBackCheck {
         .min(
             Comparator.comparing((Member peer) -> !isInOtherSite(self, peer))
                 .thenComparing(peer -> failed == null || !peer.id().equals(failed))
+                .thenComparing(peer -> Objects.equals(peer.id(), knocker))
                 .thenComparing(peer -> timesAsked.getOrDefault(peer.id(), 0))
                 .thenComparingLong(Member::rttNanos))
         .orElse(null);
@@ -124,8 +135,23 @@ final class DialBackCheck {
     return address.host().startsWith("127.") || LOOPBACK.contains(address.host());
   }
 
+  /**
+   * A peer could not connect. Another one is asked if possible, because only their link may be
+   * broken. Further knocks wait for the pause after an answer, since that link may stay so.
+   */
+  void onKnock(long nowNanos, NodeId peer) {
+    if (!unreachable && knocker == null) {
+      knocker = peer;
+      if (!Objects.equals(peer, lastKnocker)) {
+        nextNanos = nowNanos;
+      }
+      lastKnocker = peer;
+    }
+  }
+
   /** The peer tried to connect. */
   void onAnswer(long nowNanos, boolean reached) {
+    knocker = null;
     if (reached == unreachable) {
       pauseNanos = MIN_PAUSE_NANOS;
     }

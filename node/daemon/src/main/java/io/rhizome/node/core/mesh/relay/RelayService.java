@@ -7,6 +7,8 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.CollectTicketsRequest;
+import io.rhizome.mesh.v1.CollectTicketsResponse;
 import io.rhizome.mesh.v1.DialBackRequest;
 import io.rhizome.mesh.v1.DialBackResponse;
 import io.rhizome.mesh.v1.OpenCircuitRequest;
@@ -50,6 +52,15 @@ final class RelayService extends RelayServiceGrpc.RelayServiceImplBase {
     } catch (StatusException e) {
       reply.onError(e);
     }
+  }
+
+  @Override
+  public void collectTickets(
+      CollectTicketsRequest request, StreamObserver<CollectTicketsResponse> reply) {
+    CollectTicketsResponse.Builder tickets = CollectTicketsResponse.newBuilder();
+    circuits.collect(CallingPeer.KEY.get()).forEach(ticket -> tickets.addTickets(ticket.secret()));
+    reply.onNext(tickets.build());
+    reply.onCompleted();
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.port.RelayAdvice;
 import io.rhizome.gossip.transport.GossipLoop;
+import io.rhizome.mesh.v1.CollectTicketsRequest;
 import io.rhizome.mesh.v1.DialBackRequest;
 import io.rhizome.mesh.v1.RelayServiceGrpc;
 import io.rhizome.node.base.runtime.EventLoops;
@@ -21,15 +22,16 @@ import io.rhizome.node.core.mesh.MeshServer;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.PeerPaths;
 import io.rhizome.node.core.mesh.PeerService;
-import io.rhizome.node.core.mesh.RelayRule;
 import io.rhizome.node.core.mesh.RelayTicket;
 import io.rhizome.node.core.mesh.gossip.GossipStreams;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -46,8 +48,8 @@ import org.slf4j.LoggerFactory;
  *       and serves that connection like an accepted one.
  *   <li>As a relay: {@link RelayService} reserves {@link Circuits}, {@code TicketReader} recognises
  *       their connections, and {@code CircuitEnd} copies the bytes.
- *   <li>As a caller: {@link MeshChannels} follows {@link PeerPaths}, with a {@code FailoverCall}.
- *       {@code PathChecks} finds the paths that work.
+ *   <li>As a caller: {@link MeshChannels} takes the best path. If that is a connection which the
+ *       peer opens, this node is its own relay, and knocks: the peer then collects its ticket.
  * </ul>
  */
 public final class Relays implements AutoCloseable {
@@ -55,8 +57,10 @@ public final class Relays implements AutoCloseable {
   private static final Duration TICK = Duration.ofSeconds(1);
   private static final Duration DIAL_BACK_TIME = Duration.ofSeconds(30);
 
-  /** A peer behind a broken link would fail to dial back, and this node would assume a NAT. */
-  private static final RelayRule NO_RELAY = relay -> "only a peer with a direct path may dial back";
+  private static final Duration COLLECT_TIME = Duration.ofSeconds(3);
+
+  /** The connections that one knock may ask for. It covers all lanes of a peer several times. */
+  private static final int MAX_TICKETS = 16;
 
   private final NodeId self;
   private final EventLoops loops;
@@ -66,6 +70,7 @@ public final class Relays implements AutoCloseable {
   private final Circuits circuits;
   private final DialBackCheck check;
   private final ShutdownSequence ticks = new ShutdownSequence();
+  private final Set<NodeId> collecting = ConcurrentHashMap.newKeySet();
   private volatile Runnable onChange = () -> {};
   private RelayAdvice advice = RelayAdvice.NONE;
   private List<NodeId> logged = List.of();
@@ -103,7 +108,8 @@ public final class Relays implements AutoCloseable {
       GossipLoop gossip,
       Executor blocking,
       BiPredicate<Member, Member> mayCarry) {
-    serve(server, blocking);
+    serve(server, blocking, peer -> gossip.knock(peer.id(), peer.state().mesh()));
+    gossip.onKnock(peer -> onKnock(server, blocking, peer));
     RoundDriver driver =
         ticks.add(loops.runtime().rounds("relays", new Ticks(() -> tick(gossip, mayCarry))));
     onChange = driver::onEvent;
@@ -116,17 +122,59 @@ public final class Relays implements AutoCloseable {
     onChange.run();
   }
 
-  /** Starts the part that needs no gossip. */
-  void serve(MeshServer server, Executor blocking) {
+  /** Starts the part that needs no gossip. {@code knock} leads to a peer's {@link #onKnock}. */
+  void serve(MeshServer server, Executor blocking, Consumer<Member> knock) {
     server.relay(circuits);
-    channels.relayItself(server.localAddress(), this::openOwnCircuit);
+    channels.relayItself(server.localAddress(), target -> openOwnCircuit(target, knock));
     streams.keepOpen(this::isRelayOf);
     streams.onTicket((relay, ticket) -> blocking.execute(() -> answer(server, relay, ticket)));
   }
 
-  private CompletableFuture<RelayTicket> openOwnCircuit(NodeId target) {
+  /** Connects to a peer that cannot connect to this node, and finds out whether others can. */
+  void onKnock(MeshServer server, Executor blocking, NodeId peer) {
+    if (!collecting.add(peer)) {
+      return;
+    }
+    var unused =
+        channels
+            .calls(Lane.CONTROL)
+            .call(
+                peer,
+                RelayServiceGrpc.getCollectTicketsMethod(),
+                CollectTicketsRequest.getDefaultInstance(),
+                PeerCalls.within(COLLECT_TIME).withOption(MeshChannels.DIRECT_ONLY, true))
+            .whenComplete(
+                (response, error) -> {
+                  collecting.remove(peer);
+                  if (error == null && response.getTicketsCount() > 0) {
+                    response.getTicketsList().stream()
+                        .limit(MAX_TICKETS)
+                        .filter(secret -> secret.size() == RelayTicket.BYTES)
+                        .forEach(
+                            secret ->
+                                blocking.execute(
+                                    () -> answer(server, peer, new RelayTicket(secret))));
+                    blocking.execute(() -> doubtOwnAddress(peer));
+                  }
+                });
+  }
+
+  private void doubtOwnAddress(NodeId knocker) {
+    synchronized (this) {
+      check.onKnock(loops.runtime().nanos(), knocker);
+    }
+    onChange.run();
+  }
+
+  private CompletableFuture<RelayTicket> openOwnCircuit(NodeId target, Consumer<Member> knock) {
+    Member member = membership.get().members().get(target);
     try {
-      return CompletableFuture.completedFuture(circuits.open(self, target));
+      if (member == null || member.relaying().dialsOutOnly()) {
+        return CompletableFuture.completedFuture(circuits.open(self, target));
+      }
+      RelayTicket ticket = circuits.openForCollection(target);
+      knock.accept(member);
+      return CompletableFuture.completedFuture(ticket);
     } catch (StatusException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -144,13 +192,13 @@ public final class Relays implements AutoCloseable {
       return false;
     }
     boolean mayDial = PeerPaths.relays(view, member).isEmpty();
-    return streams.sendTicket(target, mayDial ? member.state().mesh() : null, ticket);
+    return streams.sendTicket(target, mayDial ? channels.addressOf(member) : null, ticket);
   }
 
   private void answer(MeshServer server, NodeId relay, RelayTicket ticket) {
     Member member = membership.get().members().get(relay);
     if (member != null) {
-      server.acceptThrough(relay, member.state().mesh(), ticket);
+      server.acceptThrough(relay, channels.addressOf(member), ticket);
     }
   }
 
@@ -236,6 +284,7 @@ public final class Relays implements AutoCloseable {
     }
   }
 
+  /** A peer behind a broken link would fail to dial back, and this node would assume a NAT. */
   private void askToDialBack(NodeId peer, Endpoint address) {
     var unused =
         channels
@@ -245,7 +294,7 @@ public final class Relays implements AutoCloseable {
                 RelayServiceGrpc.getDialBackMethod(),
                 DialBackRequest.newBuilder().setAddress(address.toString()).build(),
                 PeerCalls.within(channels.links().to(peer).allow(DIAL_BACK_TIME))
-                    .withOption(MeshChannels.RELAY_RULE, NO_RELAY))
+                    .withOption(MeshChannels.DIRECT_ONLY, true))
             .whenComplete(
                 (response, error) -> {
                   synchronized (this) {

@@ -3,8 +3,6 @@ package io.rhizome.node.features.quorum.peers;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.grpc.ConnectivityState;
-import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.gossip.NodeId;
@@ -106,11 +104,7 @@ public final class GrpcVoterTransport implements VoterTransport {
     if (serving == null) {
       return CompletableFuture.failedFuture(new ConnectException("this node has no vote"));
     }
-    // The sender is up, so calls to it can skip the reconnect backoff.
-    ManagedChannel back = channels.to(from);
-    if (back != null && back.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-      back.resetConnectBackoff();
-    }
+
     return serving.handle(from, subject, body);
   }
 }

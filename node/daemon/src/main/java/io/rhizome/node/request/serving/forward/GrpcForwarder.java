@@ -21,6 +21,7 @@ import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.StreamHandle;
 import io.rhizome.node.core.mesh.Lane;
 import io.rhizome.node.core.mesh.MeshChannels;
+import io.rhizome.node.core.mesh.PathTable;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.HopMetadata;
@@ -162,6 +163,11 @@ public final class GrpcForwarder implements Forwarder {
   @Override
   public long silentNanos(NodeId peer) {
     return channels.silentNanos(peer, Lane.REQUESTS);
+  }
+
+  @Override
+  public PathTable paths() {
+    return channels.paths();
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.core.mesh.PathTable;
 import io.rhizome.node.core.mesh.PeerPaths;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Holders;
@@ -40,6 +41,7 @@ public final class ClusterViewBuilder {
   private final LongFunction<Load> ownLoad;
   private final Routing routing;
   private final Peers peers;
+  private final PathTable paths;
   private volatile Index latest;
   private final AtomicInteger failoverChanges = new AtomicInteger();
   private volatile Failover failover = Failover.NONE;
@@ -57,12 +59,14 @@ public final class ClusterViewBuilder {
       LongFunction<Load> ownLoad,
       Routing routing,
       Peers peers,
+      PathTable paths,
       long nowNanos) {
     this.membership = membership;
     this.resident = resident;
     this.ownLoad = ownLoad;
     this.routing = routing;
     this.peers = peers;
+    this.paths = paths;
     MembershipView members = membership.get();
     peers.retain(members.members().keySet());
     this.latest = new Index(members, resident.get(), nowNanos);
@@ -186,6 +190,9 @@ public final class ClusterViewBuilder {
     /** The last node read, since a decision reads its winner several times. Races are harmless. */
     private @Nullable NodeView last;
 
+    /** The relays that were read, so that a decision and the check of it see the same. */
+    private volatile @Nullable Map<NodeId, List<NodeId>> relays;
+
     Snapshot(Index index, long nowNanos, Peers peerStats, LongFunction<Load> here) {
       this.index = index;
       this.nowNanos = nowNanos;
@@ -229,13 +236,30 @@ public final class ClusterViewBuilder {
 
     private NodeView peer(Member member) {
       boolean suspect = member.status() == Member.Status.SUSPECT;
-      // A connection through a relay replaces forwarding by it.
-      Reachability path =
-          member.reachability() instanceof Reachability.Via && !relays(member.id()).isEmpty()
-              ? Reachability.DIRECT
-              : member.reachability();
       return peerStats.learnt(
-          nowNanos, NodeView.unheard(member.id(), suspect, path, member.rttNanos(), place(member)));
+          nowNanos,
+          NodeView.unheard(
+              member.id(), suspect, reachability(member), member.rttNanos(), place(member)));
+    }
+
+    /**
+     * The channel to a peer goes around a broken link by itself. Only for a node of 0.2, which
+     * takes no circuits, does a router name a relay that forwards the request.
+     */
+    private Reachability reachability(Member member) {
+      if (paths.isBlocked(member.id())) {
+        return Reachability.NONE;
+      }
+      return member.reachability() instanceof Reachability.Via via
+              && member.relaying().supported()
+              && (!relays(member.id()).isEmpty()
+                  || index
+                      .members
+                      .member(via.relay())
+                      .filter(helper -> helper.relaying().supported())
+                      .isPresent())
+          ? Reachability.DIRECT
+          : member.reachability();
     }
 
     @Override
@@ -247,7 +271,19 @@ public final class ClusterViewBuilder {
     @Override
     public List<NodeId> relays(NodeId id) {
       Member member = index.members.members().get(id);
-      return member == null ? List.of() : PeerPaths.relays(index.members, member);
+      return member == null || id.equals(self())
+          ? List.of()
+          : knownRelays()
+              .computeIfAbsent(id, first -> paths.relays(nowNanos, index.members, member));
+    }
+
+    private Map<NodeId, List<NodeId>> knownRelays() {
+      Map<NodeId, List<NodeId>> known = relays;
+      if (known == null) {
+        known = new ConcurrentHashMap<>();
+        relays = known;
+      }
+      return known;
     }
 
     @Override

@@ -97,17 +97,6 @@ final class CallTimeoutsTest {
   }
 
   @Test
-  void isUnansweredFromATimeOutUntilAByteArrives() throws Exception {
-    assertThat(timeouts.isUnanswered()).isFalse();
-
-    secondsUntilFailure(this::receiveHeartbeat);
-    assertThat(timeouts.isUnanswered()).isTrue();
-
-    receiveHeartbeat();
-    assertThat(timeouts.isUnanswered()).isFalse();
-  }
-
-  @Test
   void waitsWhileDataArrivesButNotForever() throws Exception {
     assertThat(secondsUntilFailure(this::receiveData)).isEqualTo(600);
   }

@@ -68,6 +68,22 @@ class DialBackCheckTest {
     assertThat(check.onTick(2 * DAY, view(self, restarted, third))).isEqualTo(id(3));
   }
 
+  @Test
+  void asksAnotherPeerThanTheOneThatKnockedUnlessThereIsNone() {
+    metered = true;
+    assertThat(check.onTick(0, view(self, remote))).isEqualTo(id(2));
+    check.onAnswer(0, true);
+    check.onKnock(1, id(2));
+    assertThat(check.onTick(1, view(self, remote))).isEqualTo(id(2));
+    check.onAnswer(1, true);
+
+    check.onKnock(2, id(3));
+    assertThat(check.onTick(2, view(self, remote, third))).isEqualTo(id(2));
+    check.onAnswer(2, true);
+    check.onKnock(3, id(3));
+    assertThat(check.onTick(3, view(self, remote, third))).as("after a pause only").isNull();
+  }
+
   private Member remoteWith(long incarnation) {
     return new Member(
         remote.id(),

@@ -87,6 +87,8 @@ class RelaysTest {
   private final Set<NodeId> revoked = ConcurrentHashMap.newKeySet();
   private final BlockingQueue<Arrived> arrived = new LinkedBlockingQueue<>();
   private final Set<NodeId> closedToCaller = ConcurrentHashMap.newKeySet();
+  private final Map<NodeId, Side> sides = new ConcurrentHashMap<>();
+  private volatile boolean knocksPass;
   private Side caller;
   private Side first;
   private Side second;
@@ -162,7 +164,16 @@ class RelaysTest {
               new JoinServiceGrpc.JoinServiceImplBase() {},
               loops,
               MAX_BYTES);
-      relays.serve(server, Runnable::run);
+      sides.put(id, this);
+      relays.serve(
+          server,
+          Runnable::run,
+          peer -> {
+            Side knocked = Objects.requireNonNull(sides.get(peer.id()));
+            if (knocksPass) {
+              knocked.relays.onKnock(knocked.server, Runnable::run, id);
+            }
+          });
       members.put(id, RelayViews.member(id, site, server.localAddress()));
     }
 
@@ -352,6 +363,7 @@ class RelaysTest {
     RelayRule onlyFirst = relay -> relay.id().equals(first.id) ? null : "wrong zone";
     CallOptions options = ONCE.withOption(MeshChannels.RELAY_RULE, onlyFirst);
     members.remove(target.id);
+
     assertThatThrownBy(caller.call(second.id, Lane.CONTROL, options)::get)
         .hasMessageContaining("UNAVAILABLE");
 
@@ -450,40 +462,60 @@ class RelaysTest {
   }
 
   @Test
-  void aNodeThatHasMovedGivesUpTheConnectionsFromItsOldAddress() {
-    members.keySet().retainAll(List.of(caller.id, first.id));
-    var before = caller.channels.to(first.id);
+  void aNodeThatHasMovedGivesUpTheConnectionsFromItsOldAddress() throws Exception {
+    var answer = caller.call(Lane.CONTROL, ONCE);
+    arrived.take().answer(1);
+    answer.get();
     caller.channels.onMembershipChange(caller.view());
-    assertThat(caller.channels.to(first.id)).isSameAs(before);
+    assertThat(first.relays.circuits()).isOne();
 
     members.put(caller.id, RelayViews.member(caller.id, "caller", new Endpoint("127.0.0.1", 2)));
     caller.channels.onMembershipChange(caller.view());
 
-    assertThat(caller.channels.to(first.id)).isNotNull().isNotSameAs(before);
+    await(() -> first.relays.circuits() == 0);
   }
 
   @Test
-  void aDetourClosesTheDirectConnectionWhoseCallsWentUnanswered() throws Exception {
+  void aPeerWhosePortIsClosedOpensTheConnectionForItsCaller() throws Exception {
+    members.keySet().retainAll(List.of(caller.id, second.id));
+    closedToCaller.add(second.id);
+    knocksPass = true;
+    caller.channels.startReviews();
+
+    assertThatThrownBy(caller.call(second.id, Lane.CONTROL, ONCE)::get)
+        .hasMessageContaining("UNAVAILABLE");
+    await(() -> caller.channels.describePath(second.id).path().equals("dialled by the peer"));
+    var answer = caller.call(second.id, Lane.REQUESTS, ONCE);
+    Arrived call = arrived.take();
+    call.answer(7);
+
+    assertThat(call.from()).isEqualTo(caller.id);
+    assertThat(answer.get().getData().size()).isEqualTo(7);
+    assertThat(caller.channels.describePath(second.id).reason())
+        .isEqualTo("127.0.0.1:1 refuses connections");
+  }
+
+  @Test
+  void aCallThatWaitsForAConnectionMovesToAPathThatWorks() throws Exception {
     try (ServerSocket mute = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
       Member peer =
           RelayViews.member(second.id, "second", new Endpoint("127.0.0.1", mute.getLocalPort()));
       members.keySet().retainAll(List.of(caller.id));
       members.put(second.id, peer);
-      var direct = Objects.requireNonNull(caller.channels.to(second.id));
-      var call = caller.call(second.id, Lane.CONTROL, ONCE.withDeadlineAfter(Duration.ofMillis(1)));
-      assertThatThrownBy(call::get).hasMessageContaining("DEADLINE_EXCEEDED");
-      assertThat(direct.isShutdown()).isFalse();
-      var running = caller.call(second.id, Lane.CONTROL, ONCE);
+      var waiting = caller.call(second.id, Lane.CONTROL, ONCE);
 
       members.put(first.id, RelayViews.member(first.id, "first", first.server.localAddress()));
       members.put(second.id, RelayViews.via(peer, first.id));
+      second.streams.send(first.id, first.server.localAddress(), new byte[] {1});
+      await(() -> first.streams.isOpen(second.id));
+      var around = caller.call(second.id, Lane.BULK, ONCE);
+      arrived.take().answer(1);
+      around.get();
       caller.channels.startReviews();
 
-      await(direct::isShutdown);
-
-      members.remove(second.id);
-      caller.channels.onMembershipChange(caller.view());
-      assertThatThrownBy(running::get).hasMessageContaining("or restarted");
+      arrived.take().answer(7);
+      assertThat(waiting.get().getData().size()).isEqualTo(7);
+      assertThat(arrived).isEmpty();
     }
   }
 

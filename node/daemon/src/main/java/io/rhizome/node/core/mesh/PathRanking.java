@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.mesh;
+
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Reachability;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Ranks the paths to one peer, as a pure function of the membership and the findings.
+ *
+ * <p>A direct path is given up only for a path that has worked, or for the helper through which
+ * gossip reaches the peer. Calls to a peer that is down thus fail without trying relays.
+ *
+ * @param isInDoubt tests whether the link from this node to a relay may be broken
+ */
+record PathRanking(
+    MembershipView view,
+    Member peer,
+    Map<PeerPath, Finding> findings,
+    Predicate<NodeId> isInDoubt) {
+  /** The relays that one call tries, and that are probed together. */
+  static final int MAX_RELAYS = 3;
+
+  /** An address overtakes one that its machine prefers if it saves half the round trip and this. */
+  private static final long MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+  /** The classes of paths, best first. */
+  private enum Standing {
+    WORKS,
+    UNTRIED,
+    FAILS
+  }
+
+  /** Returns the paths for a call, best first. There is at least one. */
+  List<PeerPath> forCalls() {
+    if (peer.relaying().dialsOutOnly()) {
+      return byStanding(behindNat());
+    }
+    List<PeerPath> direct = byStanding(direct());
+    boolean helped = PeerPaths.isBehindBrokenLink(peer);
+    if (works(direct.get(0)) || (!helped && findings.isEmpty())) {
+      return direct;
+    }
+    List<PeerPath> detours = detours();
+    List<PeerPath> around =
+        byStanding(Stream.concat(reverse().filter(this::works), detours.stream()).toList());
+    if (!around.isEmpty() && works(around.get(0)) && (helped || fails(direct.get(0)))) {
+      return around;
+    }
+    // Until a probe confirms it, gossip may have lost its packets by chance.
+    return helped
+        ? Stream.concat(detours.stream().filter(path -> !fails(path)), direct.stream()).toList()
+        : direct;
+  }
+
+  /** Returns the paths that a call tries unprobed, once the peer's host has ignored it. */
+  List<PeerPath> lastResorts() {
+    List<PeerPath> detours = detours();
+    return detours.isEmpty() ? reverse().toList() : detours;
+  }
+
+  /**
+   * Returns the paths to probe, the preferred first: after a fault, those that are preferred to the
+   * best working one; and each address of a machine with several, once.
+   */
+  List<PeerPath> toProbe() {
+    boolean troubled =
+        PeerPaths.isBehindBrokenLink(peer)
+            || findings.values().stream().anyMatch(Finding.Fails.class::isInstance);
+    List<PeerPath> preferred = peer.relaying().dialsOutOnly() ? behindNat() : direct();
+    List<PeerPath> direct = preferred.stream().filter(PeerPath::isDirect).toList();
+    Stream<PeerPath> all = preferred.stream();
+    if (troubled && !peer.relaying().dialsOutOnly() && direct.stream().noneMatch(this::works)) {
+      Stream<PeerPath> detours = detours().stream().filter(path -> !leadsIntoDoubt(path));
+      all = Stream.concat(all, Stream.concat(reverse(), detours.limit(MAX_RELAYS)));
+    }
+    return Stream.concat(
+            all.takeWhile(path -> troubled && !works(path)).filter(path -> !leadsIntoDoubt(path)),
+            direct.stream().filter(path -> direct.size() > 1 && isUnprobed(path)))
+        .distinct()
+        .toList();
+  }
+
+  private boolean isUnprobed(PeerPath path) {
+    Finding finding = findings.get(path);
+    return finding == null
+        || (finding instanceof Finding.Works works && works.rttNanos() == Finding.Works.UNPROBED);
+  }
+
+  boolean works(PeerPath path) {
+    return standing(path) == Standing.WORKS;
+  }
+
+  boolean fails(PeerPath path) {
+    return standing(path) == Standing.FAILS;
+  }
+
+  private Standing standing(PeerPath path) {
+    Finding finding = findings.get(path);
+    if (finding instanceof Finding.Fails || leadsIntoDoubt(path)) {
+      return Standing.FAILS;
+    }
+    return finding == null ? Standing.UNTRIED : Standing.WORKS;
+  }
+
+  /** A circuit shares the link to its relay with the calls to that relay. */
+  private boolean leadsIntoDoubt(PeerPath path) {
+    return !path.isDirect() && isInDoubt.test(path.firstHop());
+  }
+
+  /** Sorts paths. Among failed circuits, the oldest failure comes first, so that all get a turn. */
+  private List<PeerPath> byStanding(List<PeerPath> paths) {
+    if (paths.size() == 1) {
+      return paths;
+    }
+    long leastRttNanos =
+        paths.stream().mapToLong(this::rttNanos).filter(nanos -> nanos > 0).min().orElse(0);
+    return paths.stream()
+        .sorted(
+            Comparator.comparing(this::standing)
+                .thenComparing(path -> rttNanos(path) > 2 * leastRttNanos + MARGIN_NANOS)
+                .thenComparing(this::leadsIntoDoubt)
+                .thenComparingLong(this::failedNanos))
+        .toList();
+  }
+
+  private long rttNanos(PeerPath path) {
+    return path.isDirect() && findings.get(path) instanceof Finding.Works works
+        ? works.rttNanos()
+        : 0;
+  }
+
+  private long failedNanos(PeerPath path) {
+    return findings.get(path) instanceof Finding.Fails fails ? fails.atNanos() : Long.MIN_VALUE;
+  }
+
+  /** Returns a path for each address of the peer, in the order of its own preference. */
+  List<PeerPath> direct() {
+    List<Endpoint> addresses = MemberAddresses.mesh(peer.state());
+    return addresses.size() == 1
+        ? List.of(PeerPath.direct(peer.id(), addresses.get(0)))
+        : addresses.stream().map(address -> PeerPath.direct(peer.id(), address)).toList();
+  }
+
+  /** Returns the path on which the peer dials, if datagrams can ask it to. */
+  private Stream<PeerPath> reverse() {
+    boolean possible =
+        peer.relaying().supported()
+            && !peer.id().equals(view.self())
+            && peer.reachability() instanceof Reachability.Direct
+            && view.member(view.self()).filter(PeerPaths::canRelay).isPresent();
+    return possible ? Stream.of(PeerPath.through(peer.id(), view.self())) : Stream.empty();
+  }
+
+  private List<PeerPath> detours() {
+    return byStanding(
+        PeerPaths.detours(view, peer).stream()
+            .map(relay -> PeerPath.through(peer.id(), relay))
+            .toList());
+  }
+
+  private List<PeerPath> behindNat() {
+    return PeerPaths.behindNat(view, peer).stream()
+        .flatMap(
+            hop ->
+                hop.equals(peer.id())
+                    ? direct().stream()
+                    : Stream.of(PeerPath.through(peer.id(), hop)))
+        .toList();
+  }
+}
