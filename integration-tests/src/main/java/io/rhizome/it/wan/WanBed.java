@@ -138,11 +138,16 @@ public final class WanBed implements AutoCloseable {
     drop("ip saddr " + host.publicAddress() + " tcp sport " + port + " " + WITH_DATA);
   }
 
+  /** Drops all TCP packets that other sites send to a port, until {@link #heal}. */
+  public void closePort(WanHost host, int port) throws IOException, InterruptedException {
+    drop("ip daddr " + host.publicAddress() + " tcp dport " + port);
+  }
+
   private void drop(String match) throws IOException, InterruptedException {
     core.configure("nft add rule ip faults forward " + match + " drop");
   }
 
-  /** Undoes {@link #cut}, {@link #cutOneWay} and {@link #silence}. */
+  /** Undoes {@link #cut}, {@link #cutOneWay}, {@link #silence} and {@link #closePort}. */
   public void heal() throws IOException, InterruptedException {
     core.configure("nft flush chain ip faults forward");
     for (WanHost host : filteringHosts) {

@@ -66,12 +66,24 @@ public final class WanHost {
     namespace.configure("ip link set eth0 down");
   }
 
+  /** Undoes {@link #unplug}, with the same address. */
+  public void replug() throws IOException, InterruptedException {
+    site.bringUp(namespace, "eth0", 0);
+  }
+
+  /**
+   * Gives the host a wireless interface in another site, as its second choice. Returns its address.
+   */
+  public String addWireless(WanSite other) throws IOException, InterruptedException {
+    return other.plugIn(namespace, "wlan0", 600);
+  }
+
   /** Like {@link #changeAddress}, with an address in the given site. */
   public synchronized void moveTo(WanSite newSite) throws IOException, InterruptedException {
     if (!address.isEmpty()) {
       namespace.configure("ip link del eth0");
     }
-    address = newSite.plugIn(namespace);
+    address = newSite.plugIn(namespace, "eth0", 0);
     site = newSite;
   }
 

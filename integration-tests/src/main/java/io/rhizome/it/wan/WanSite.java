@@ -91,21 +91,28 @@ public final class WanSite {
     return host;
   }
 
-  /** Connects a host's {@code eth0} to the LAN, and returns its address, which is a new one. */
-  String plugIn(NetworkNamespace host) throws IOException, InterruptedException {
+  /** Connects a new device of a host to the LAN, and returns its address, which is a new one. */
+  String plugIn(NetworkNamespace host, String device, int metric)
+      throws IOException, InterruptedException {
     int last = nextAddress.getAndIncrement();
     String address = network + "." + last;
     gateway.configure(
-        "ip link add host" + last + " type veth peer name eth0 netns " + host.path(),
+        "ip link add host" + last + " type veth peer name " + device + " netns " + host.path(),
         "ip link set host" + last + " master lan up");
-    host.configure(
-        "ip addr add " + address + "/24 dev eth0",
-        "ip link set eth0 up",
-        // Most machines run CUBIC, whatever this one's default is.
-        "ip route add default via " + gatewayAddress() + " congctl cubic",
-        awaitUp("eth0"));
+    host.configure("ip addr add " + address + "/24 dev " + device);
+    bringUp(host, device, metric);
     gateway.configure(awaitUp("host" + last), awaitUp("lan"));
     return address;
+  }
+
+  /** Turns a host's device on, with a default route. The lowest metric wins. */
+  void bringUp(NetworkNamespace host, String device, int metric)
+      throws IOException, InterruptedException {
+    host.configure(
+        "ip link set " + device + " up",
+        // Most machines run CUBIC, whatever this one's default is.
+        "ip route add default via " + gatewayAddress() + " metric " + metric + " congctl cubic",
+        awaitUp(device));
   }
 
   /** The kernel activates a device up to a second late, and drops its packets until then. */

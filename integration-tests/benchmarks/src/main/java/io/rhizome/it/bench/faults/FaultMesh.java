@@ -12,6 +12,8 @@ import io.rhizome.it.bench.MeshRow;
 import io.rhizome.it.wan.WanBed;
 import io.rhizome.it.wan.WanHost;
 import io.rhizome.it.wan.WanLink;
+import io.rhizome.v1.ListNodesRequest;
+import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.StatusRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,8 +24,8 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mesh of three nodes. Node 1 is the entry node and holds no model. Nodes 2 and 3 hold a timer
- * model. Not thread-safe.
+ * A mesh of two or three nodes. Node 1 is the entry node and holds no model. The others hold a
+ * timer model. Not thread-safe.
  */
 final class FaultMesh implements MeshRow.Workload {
   static final int ENTRY = 1;
@@ -31,7 +33,6 @@ final class FaultMesh implements MeshRow.Workload {
 
   static final String MODEL = "timer";
 
-  private static final int NODES = 3;
   private static final int CLIENTS = 8;
   private static final int SMALL_BYTES = 4;
   private static final Duration WARM_UP = Duration.ofSeconds(5);
@@ -50,14 +51,17 @@ final class FaultMesh implements MeshRow.Workload {
       throws IOException, InterruptedException {
     this.environment = environment;
     this.mesh = mesh;
-    if (environment == MeshEnvironment.LINKS) {
+    if (environment.hasNamespaces()) {
       mesh.addUplinks(WanLink.UNSHAPED);
+    }
+    if (environment == MeshEnvironment.PAIR) {
+      mesh.node(HOLDERS.get(0)).setEnvironment("RHIZOME_MESH_BIND", "0.0.0.0");
     }
     slowRuns =
         environment == MeshEnvironment.PLAIN && NativeLibrary.isCompilerAvailable()
             ? SlowRuns.build(mesh.checkout(), mesh.directory())
             : null;
-    for (int i = 1; i <= NODES; i++) {
+    for (int i = 1; i <= names().size(); i++) {
       if (slowRuns != null && i != ENTRY) {
         slowRuns.prepare(mesh.node(i));
       }
@@ -72,7 +76,7 @@ final class FaultMesh implements MeshRow.Workload {
   /** Starts the mesh and waits until the entry node knows both holders. */
   static FaultMesh create(Checkout checkout, MeshEnvironment environment)
       throws IOException, InterruptedException {
-    LocalMesh mesh = LocalMesh.create(checkout, NODES);
+    LocalMesh mesh = LocalMesh.create(checkout, 1 + environment.holders().size());
     return mesh.setUp(() -> new FaultMesh(environment, mesh));
   }
 
@@ -95,17 +99,40 @@ final class FaultMesh implements MeshRow.Workload {
   void hold(String model, int serviceMillis) throws IOException, InterruptedException {
     mesh.pushBuiltInAs(HOLDERS.get(0), model, "timer", "service_millis=" + serviceMillis);
     awaitHolders(model, 1);
-    mesh.load(HOLDERS.get(1), model);
-    awaitHolders(model, HOLDERS.size());
+    if (environment.holders().size() > 1) {
+      mesh.load(HOLDERS.get(1), model);
+      awaitHolders(model, HOLDERS.size());
+    }
   }
 
   /** Waits until the entry knows both holders. Sends no request for the model. */
   void awaitHolders() {
-    awaitHolders(MODEL, HOLDERS.size());
+    awaitHolders(MODEL, environment.holders().size());
   }
 
   private void awaitHolders(String model, int holders) {
     MeshConvergence.awaitHolders(List.of(mesh.client(ENTRY)), model, holders);
+  }
+
+  /**
+   * Returns the path that the entry's calls to a holder take, as {@code node ls --links} shows it.
+   */
+  String pathTo(int holder) {
+    return mesh
+        .client(ENTRY)
+        .admin(CALL_LIMIT)
+        .listNodes(ListNodesRequest.getDefaultInstance())
+        .getNodesList()
+        .stream()
+        .filter(info -> info.getLabelsOrDefault("name", "").equals(node(holder).name()))
+        .map(NodeInfo::getPath)
+        .findFirst()
+        .orElse("");
+  }
+
+  /** The nodes, for an operator's commands. */
+  LocalMesh nodes() {
+    return mesh;
   }
 
   private int members() {
@@ -185,7 +212,7 @@ final class FaultMesh implements MeshRow.Workload {
           .pollDelay(POLL_INTERVAL)
           .pollInterval(POLL_INTERVAL)
           .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-          .until(() -> bothAnswer(load, before) && members() == NODES);
+          .until(() -> bothAnswer(load, before) && members() == names().size());
     } catch (ConditionTimeoutException e) {
       System.out.println(
           "  (after " + SETTLE_LIMIT.toSeconds() + " s, the mesh has not recovered)");

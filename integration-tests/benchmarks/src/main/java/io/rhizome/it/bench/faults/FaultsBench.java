@@ -23,12 +23,16 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
           new OutageRow(Fault.SILENT),
           new OutageRow(Fault.ONE_WAY),
           new OutageRow(Fault.RELAY),
+          new FlapRow(),
           new LossyRow(),
           new SoakRow(),
           new QuietRow("quiet_hang", Fault.HANG, false),
           new QuietRow("quiet_cut", Fault.RELAY, false),
           new QuietRow("new_hang", Fault.HANG, true),
           new QuietRow("new_cut", Fault.RELAY, true),
+          new SwitchRow(),
+          new FirewallRow(),
+          new LossyTcpRow(),
           new OverloadRow());
 
   /** The rows that allow no client errors and no long waits. */
@@ -62,7 +66,7 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
         gap: the longest time between consecutive responses across all clients, from just before
         the fault until both holders respond again; maximum of all rounds.
         slowest: the highest latency of the requests in flight during that time.
-        silent, one_way, relay, lossy, soak, and the quiet and new rows run in network namespaces,
+        The rows that break links run in network namespaces,
         connected by a router that drops packets. Each new mesh first serves these clients for 5 s. Rows:
         """
         .lines()
@@ -86,13 +90,19 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
         findings.none("leaked", "cancel.leaked"),
         findings.atLeast("goodput", 0.95, "overload.goodput"),
         findings.atMost("p99_ratio", 1.5, "overload.p99_ratio"),
-        findings.none("quiet_failed", each("failed", QUIET).toArray(String[]::new)));
+        findings.none("quiet_failed", each("failed", QUIET).toArray(String[]::new)),
+        findings.none("flap_failed", "flap.failed", "flap.rejected"),
+        findings.none("switch_failed", "switch.failed", "switch.rejected"),
+        findings.atMost("firewall_s", 15, "firewall.gap_s"),
+        findings.atMost("lossy_tcp_ratio", 1.2, "lossy_tcp.ratio"));
   }
 
   @Override
   public List<Figure> furtherFigures(Findings findings) {
     return List.of(
         findings.atMost("gap_one_way_ms", 500, "one_way.gap_ms"),
+        findings.atMost("flap_slowest_ms", 1_000, "flap.slowest_ms"),
+        findings.atMost("switch_back_s", 30, "switch.back_s"),
         findings.atLeast("quiet_hang_hit", 1, "quiet_hang.hit"),
         findings.atLeast("quiet_cut_hit", 1, "quiet_cut.hit"),
         findings.atMost(

@@ -14,11 +14,11 @@ interface FaultsRow extends MeshRow<FaultMesh> {
 
   @Override
   default Optional<String> skipReason() throws IOException, InterruptedException {
-    return environment() == MeshEnvironment.LINKS ? WanBed.missing() : Optional.empty();
+    return environment().hasNamespaces() ? WanBed.missing() : Optional.empty();
   }
 
   @Override
-  default MeshEnvironment kind() {
+  default Object kind() {
     return environment();
   }
 

@@ -105,7 +105,12 @@ public final class RequestWindow {
 
   /** Returns the maximum latency of any outcome, or 0 if there are no requests. */
   double slowestMillis() {
-    return quantileMillis(latencies((log, i) -> true), 1);
+    return quantileMillis(1);
+  }
+
+  /** Returns a latency quantile of all requests, or 0 if there are none. */
+  double quantileMillis(double share) {
+    return quantileMillis(latencies((log, i) -> true), share);
   }
 
   /** Returns a latency quantile of the requests with the given outcome, or 0 if there are none. */
