@@ -34,6 +34,7 @@ final class SteadyLoad implements AutoCloseable {
       Duration next = sent.plus(PERIOD);
       servers.add(digits.classify(entry, answers));
       answers++;
+
       slowest = Collections.max(List.of(slowest, world.now().minus(sent)));
       if (world.now().compareTo(next) < 0) {
         world.pass(next.minus(world.now()));

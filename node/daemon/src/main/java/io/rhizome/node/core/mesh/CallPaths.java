@@ -59,9 +59,13 @@ final class CallPaths implements FailoverCall.Paths {
           && isAllowed(path)
           && (path.isDirect() || countCircuits() <= PathRanking.MAX_RELAYS)) {
         tried.add(path);
-        PeerConnection made = driver.pool().get(nowNanos, path, lane);
+        PeerConnection made =
+            options.getOption(MeshChannels.UNSHARED)
+                ? driver.pool().getUnshared(nowNanos, path, lane)
+                : driver.pool().get(nowNanos, path, lane);
         if (made != null) {
           connection = made;
+
           startedNanos = nowNanos;
           move = onBetterPath;
           made.addWaiting(nowNanos, onBetterPath);
@@ -122,7 +126,7 @@ final class CallPaths implements FailoverCall.Paths {
     return objection == null;
   }
 
-  /** The better path must have worked since the call's connection was last heard. */
+  /** A new connection on the same path is better only if the path has worked since the stall. */
   @Override
   public synchronized boolean offerBetterPath() {
     PeerConnection current = connection;
@@ -131,12 +135,11 @@ final class CallPaths implements FailoverCall.Paths {
     }
     long nowNanos = driver.nanos();
     PeerPath best = ranked(nowNanos).stream().filter(this::isAllowed).findFirst().orElse(null);
-    if (best == null || (best.equals(current.path()) && !current.isStalled(nowNanos))) {
-      return false;
-    }
-    if (current.isStalled(nowNanos)
-        ? !driver.table().hasWorkedSince(best, current.readNanos())
-        : !driver.table().hasWorkedSince(best, current.madeNanos())) {
+    if (best == null
+        || !(best.equals(current.path())
+            ? current.isStalled(nowNanos)
+                && driver.table().hasWorkedSince(best, current.readNanos())
+            : driver.table().works(best))) {
       return false;
     }
     moves++;

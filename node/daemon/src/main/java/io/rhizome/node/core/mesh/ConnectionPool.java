@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh;
 
+import io.grpc.ConnectivityState;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
@@ -14,6 +15,7 @@ import io.rhizome.node.base.outbound.Tunnels;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.mesh.link.CallTimeouts;
+import io.rhizome.node.core.mesh.link.Liveness;
 import io.rhizome.node.core.mesh.link.PathWatch;
 import java.util.List;
 import java.util.Set;
@@ -29,8 +31,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps at most one connection per path, lane and event loop. It judges no path. Thread-safe; does
- * not block.
+ * Keeps one connection per path, lane and event loop. It judges no path. Thread-safe; does not
+ * block.
  *
  * <p>A connection opens on first use. It closes when it is idle, and when the peer or its relay
  * leaves, restarts or loses its address. A failed or stalled connection is replaced on use.
@@ -45,6 +47,13 @@ final class ConnectionPool implements AutoCloseable {
 
   /** Outlasts the pauses of periodic calls on a metered link, where a handshake costs money. */
   private static final long METERED_IDLE_NANOS = TimeUnit.MINUTES.toNanos(11);
+
+  /**
+   * From this round trip on, a lost packet holds up the other calls of its connection noticeably.
+   */
+  private static final long FAR_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private static final int MAX_SPARES = 4;
 
   private final EventLoops loops;
   private final MeshTls tls;
@@ -70,7 +79,8 @@ final class ConnectionPool implements AutoCloseable {
     void onNewConnection();
   }
 
-  private record Key(PeerPath path, Lane lane, EventLoop loop) {}
+  /** A {@code spare} above 0 numbers a further connection for short calls. */
+  private record Key(PeerPath path, Lane lane, EventLoop loop, int spare) {}
 
   ConnectionPool(
       EventLoops loops,
@@ -97,7 +107,37 @@ final class ConnectionPool implements AutoCloseable {
    * and bulk data stay on the calling event loop. Other traffic has one connection for all loops.
    */
   @Nullable PeerConnection get(long nowNanos, PeerPath path, Lane lane) {
-    Key key = new Key(path, lane, loopOf(path, lane));
+    return get(nowNanos, new Key(path, lane, loopOf(path, lane), 0));
+  }
+
+  /**
+   * Returns a connection without other calls if the peer is far, so that the call waits for no lost
+   * packet but its own. A further connection is used only once it is ready.
+   */
+  @Nullable PeerConnection getUnshared(long nowNanos, PeerPath path, Lane lane) {
+    PeerConnection usual = get(nowNanos, path, lane);
+    if (usual == null
+        || usual.connectRttNanos() < FAR_NANOS
+        || usual.use() == Liveness.Use.IDLE
+        || !path.isDirect()
+        || links.to(path.peer()).priced()
+        || links.dialsOutOnly(membership.get().self())) {
+      return usual;
+    }
+    for (int number = 1; number <= MAX_SPARES; number++) {
+      PeerConnection spare = get(nowNanos, new Key(path, lane, loops.of(path.peer()), number));
+      if (spare == null || spare.channel().getState(true) != ConnectivityState.READY) {
+        break;
+      }
+      if (spare.use() == Liveness.Use.IDLE) {
+        return spare;
+      }
+    }
+    return usual;
+  }
+
+  private @Nullable PeerConnection get(long nowNanos, Key key) {
+    PeerPath path = key.path();
     PeerConnection connection = connections.get(key);
     if (connection != null && !connection.hasFailed(nowNanos) && !connection.isStalled(nowNanos)) {
       return connection;
@@ -137,7 +177,7 @@ final class ConnectionPool implements AutoCloseable {
 
   /** Opens a connection outside the pool, which the caller must shut down. */
   PeerConnection connectOnce(PeerPath path, Member peer, Member hop) {
-    return connect(new Key(path, Lane.CONTROL, loops.current()), peer, hop, null);
+    return connect(new Key(path, Lane.CONTROL, loops.current(), 0), peer, hop, null);
   }
 
   private PeerConnection connect(

@@ -36,6 +36,10 @@ public final class MeshChannels implements AutoCloseable {
   public static final CallOptions.Key<Boolean> REPEATABLE =
       CallOptions.Key.createWithDefault("rhizome-repeatable", false);
 
+  /** Marks a short call that should not wait for the lost packets of other calls. */
+  public static final CallOptions.Key<Boolean> UNSHARED =
+      CallOptions.Key.createWithDefault("rhizome-unshared", false);
+
   /** Restricts the relays through which the data of a call may pass. */
   public static final CallOptions.Key<RelayRule> RELAY_RULE =
       CallOptions.Key.createWithDefault("rhizome-relay-rule", RelayRule.ANY);

@@ -26,6 +26,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Drives the {@link PathTable}: gives it the evidence of connections, runs its probes, and moves
@@ -33,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  * traffic. Thread-safe; does not block.
  */
 final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(PathDriver.class);
+
   /** Gathers the changes of the membership, which come in bursts. */
   private static final long CHANGE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -116,6 +120,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
   }
 
   void onFailed(PeerPath path, PathFault fault) {
+    log.debug("the path {} {}", describe(path), fault.text());
     table.onFailed(nanos(), path, fault);
     reviewWithin(EVIDENCE_NANOS);
   }
@@ -263,6 +268,13 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
         && nowNanos - connection.madeNanos() > MIN_DETOUR_NANOS;
   }
 
+  private String describe(PeerPath path) {
+    return "to %s at %s"
+        .formatted(
+            PeerPaths.nameOf(view(), path.peer()),
+            path.isDirect() ? path.address() : PeerPaths.nameOf(view(), path.firstHop()));
+  }
+
   private void run(MembershipView view, PathTable.Probe probe) {
     PeerPath path = probe.path();
     PeerConnection connection =
@@ -274,6 +286,11 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
         connection,
         probe.padded(),
         fault -> {
+          log.debug(
+              "the probe of the path {} {} after {} ms",
+              describe(path),
+              fault == null ? "passes" : fault.text(),
+              TimeUnit.NANOSECONDS.toMillis(nanos() - probe.startedNanos()));
           table.onProbed(nanos(), probe, fault, connection.connectRttNanos());
           reviewWithin(0);
         });

@@ -198,6 +198,10 @@ public final class PathTable {
     return findings(path.peer()).get(path) instanceof Finding.Fails;
   }
 
+  boolean works(PeerPath path) {
+    return findings(path.peer()).get(path) instanceof Finding.Works;
+  }
+
   /** True if a path works, and has done so after a time. */
   boolean hasWorkedSince(PeerPath path, long nanos) {
     return findings(path.peer()).get(path) instanceof Finding.Works works
@@ -239,6 +243,10 @@ public final class PathTable {
               before.sinceNanos(),
               saysMore ? fault : before.fault(),
               before.failedProbes()));
+      if (!state.served) {
+        // Calls wait for the peer, and no pause should keep them from a link that has healed.
+        state.schedule.hasten(PeerPath::isDirect);
+      }
       return;
     }
     state.faults++;
@@ -301,12 +309,8 @@ public final class PathTable {
     if (fault == null) {
       state.put(path, new Finding.Works(nowNanos, rttNanos));
       if (!path.isDirect()) {
-        // A peer that was starting has refused the direct path only a moment ago.
-        state.schedule.hasten(
-            other ->
-                other.isDirect()
-                    && state.findings.get(other) instanceof Finding.Fails fails
-                    && fails.fault() == PathFault.REFUSED);
+        // The link may just have healed, or the peer was starting when it refused a connection.
+        state.schedule.hasten(PeerPath::isDirect);
       }
     } else if (!isOutdated(probe, fault, before)) {
       Finding.Fails earlier = before instanceof Finding.Fails fails ? fails : null;
@@ -430,15 +434,17 @@ public final class PathTable {
     if (best.isDirect() && ranking.works(best)) {
       state.forget((path, finding) -> !path.isDirect());
     }
-    if (PeerPaths.seemsDown(peer)) {
+    LinkProfile link = links.apply(peer.id());
+    boolean down = PeerPaths.seemsDown(peer);
+    if (down && link.isMetered()) {
       return Long.MAX_VALUE;
     }
     Long helpedNanos = helpedSinceNanos.get(peer.id());
     if (helpedNanos != null && state.faults == 0 && nowNanos - helpedNanos < CHANCE_NANOS) {
       return helpedNanos + CHANCE_NANOS - nowNanos;
     }
-    LinkProfile link = links.apply(peer.id());
-    List<PeerPath> wanted = ranking.toProbe();
+    List<PeerPath> wanted =
+        ranking.toProbe().stream().filter(path -> path.isDirect() || !down).toList();
     state.schedule.retain(path -> wanted.contains(path) || state.findings.containsKey(path));
     long nextNanos = Long.MAX_VALUE;
     for (PeerPath path : wanted) {

@@ -37,6 +37,9 @@ final class PeerConnection implements PathWatch {
   /** A call that is given up sooner, as the loser of a hedge is, says nothing about its path. */
   private static final long MIN_SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(75);
 
+  /** A little less than the silence after which a request probes the load of its holder. */
+  private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
   private static final Duration METERED_PING_TIME = Duration.ofSeconds(1);
 
   /** A handshake needs the processors of both nodes, and a circuit those of its relay too. */
@@ -62,6 +65,9 @@ final class PeerConnection implements PathWatch {
 
   /** The actions that move the calls whose answer has not begun. Guarded by itself. */
   private final Set<Runnable> waiting = new LinkedHashSet<>();
+
+  /** The time since which calls have waited without a check. Guarded by {@link #waiting}. */
+  private long waitingSinceNanos;
 
   private volatile @Nullable Channel socket;
   private volatile @Nullable Ping ping;
@@ -207,8 +213,26 @@ final class PeerConnection implements PathWatch {
   /** Notes a call whose answer has not begun. {@code move} offers it a better path. */
   void addWaiting(long nowNanos, Runnable move) {
     usedNanos = nowNanos;
+    long readNanos = readNanos();
+    boolean check = false;
     synchronized (waiting) {
+      if (waiting.isEmpty()) {
+        waitingSinceNanos = nowNanos;
+      } else if (Math.min(nowNanos - waitingSinceNanos, nowNanos - readNanos) > QUIET_NANOS) {
+        waitingSinceNanos = nowNanos;
+        check = true;
+      }
       waiting.add(move);
+    }
+    if (check) {
+      // The new call is most likely the load probe for a silent request, and is answered at once.
+      schedule(
+          () -> {
+            if (readNanos() == readNanos) {
+              onTrouble();
+            }
+          },
+          answerNanos());
     }
   }
 
@@ -265,7 +289,13 @@ final class PeerConnection implements PathWatch {
     }
     return profile.isMetered()
         ? profile.allow(METERED_PING_TIME).toNanos()
-        : PING_NANOS + 2 * profile.rttNanos() + 4 * profile.rttVariationNanos();
+        : PING_NANOS + 2 * profile.rttNanos() + jitterNanos(profile);
+  }
+
+  /** An outage inflates the measured variation, just when a quick verdict matters. */
+  private static long jitterNanos(LinkProfile profile) {
+    long nanos = 4 * profile.rttVariationNanos();
+    return profile.rttNanos() == 0 ? nanos : Math.min(nanos, profile.rttNanos());
   }
 
   private void judge(Ping sent) {

@@ -172,11 +172,11 @@ class PathTableTest {
   }
 
   @Test
-  void probesNothingWhileGossipSuspectsASilentPeer() {
+  void troublesNoRelayWhileGossipSuspectsASilentPeer() {
     peer = with(peer, Member.Status.SUSPECT, Reachability.NONE);
     breakPath(DIRECT);
 
-    assertThat(probed).isEmpty();
+    assertThat(probed).containsOnly(DIRECT);
   }
 
   @Test

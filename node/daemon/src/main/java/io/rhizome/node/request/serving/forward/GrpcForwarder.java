@@ -55,6 +55,9 @@ public final class GrpcForwarder implements Forwarder {
   private static final CallOptions FORWARDING =
       CallOptions.DEFAULT.withOption(MeshChannels.FORWARDS_REQUEST, true);
 
+  private static final CallOptions FORWARDING_UNARY =
+      FORWARDING.withOption(MeshChannels.UNSHARED, true);
+
   private final MeshChannels channels;
   private final PeerCalls calls;
   private final InFlightBytes inFlight;
@@ -80,7 +83,7 @@ public final class GrpcForwarder implements Forwarder {
     try {
       ResponseTracker tracker = new ResponseTracker(inFlight);
       ClientCall<byte[], InputStream> call =
-          channel.newCall(RawMessages.FORWARD_INFER, options(result, tracker));
+          channel.newCall(RawMessages.FORWARD_INFER, options(FORWARDING_UNARY, result, tracker));
       call.start(new Attempt(result, tracker), headers(hop, trace));
       call.request(2);
       call.sendMessage(message);
@@ -91,9 +94,8 @@ public final class GrpcForwarder implements Forwarder {
     }
   }
 
-  private static CallOptions options(Failures attempt, PeerFailures tracer) {
-    return FORWARDING
-        .withStreamTracerFactory(tracer)
+  private static CallOptions options(CallOptions base, Failures attempt, PeerFailures tracer) {
+    return base.withStreamTracerFactory(tracer)
         .withOption(MeshChannels.REPEATABLE, attempt.isRepeatable())
         .withOption(MeshChannels.RELAY_RULE, attempt::objectionToRelay);
   }
@@ -124,7 +126,8 @@ public final class GrpcForwarder implements Forwarder {
       PeerFailures failures = new PeerFailures();
       StreamCaller caller =
           new StreamCaller(
-              channel.newCall(ForwardServiceGrpc.getStreamMethod(), options(result, failures)),
+              channel.newCall(
+                  ForwardServiceGrpc.getStreamMethod(), options(FORWARDING, result, failures)),
               result,
               failures);
       caller.start(headers(hop, trace), request);
