@@ -243,7 +243,7 @@ final class ClusterWiring {
           lan.update(
               runtime.nanos(),
               LanDiscovery.addressOf(
-                  config, address.host(), admitted > 1 || isPairing.getAsBoolean()),
+                  config, address.local(), admitted > 1 || isPairing.getAsBoolean()),
               Math.max(1, present),
               present < admitted);
         };

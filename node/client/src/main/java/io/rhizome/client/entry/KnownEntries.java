@@ -31,6 +31,9 @@ final class KnownEntries {
   /** One list of 16 nodes, and some of earlier lists. */
   static final int MAX_ENTRIES = 24;
 
+  /** The further addresses of one node that are tried. Each costs a handshake in a survey. */
+  private static final int MAX_OTHER_ADDRESSES = 5;
+
   /** Stands in the saved text, as a comment, once the mesh has removed the given node. */
   private static final String SEED_REMOVED = "# The given node was removed.\n";
 
@@ -66,7 +69,7 @@ final class KnownEntries {
   }
 
   private List<Entry> learned() {
-    return known.getNodesList().stream().flatMap(node -> entry(node).stream()).toList();
+    return known.getNodesList().stream().flatMap(this::entries).toList();
   }
 
   /** Another node may have taken the address of a pinned one, and is then an entry of its own. */
@@ -92,8 +95,7 @@ final class KnownEntries {
 
   /** Returns whether the given address is one that its node advertises, and so is no tunnel. */
   boolean isSeedAdvertised() {
-    return known.getNodesList().stream()
-        .flatMap(node -> entry(node).stream())
+    return learned().stream()
         .map(Entry::endpoint)
         .anyMatch(
             endpoint ->
@@ -153,7 +155,7 @@ final class KnownEntries {
   private void keep(EntryList list, Stream<EntryNode> newestFirst) {
     Map<ByteString, EntryNode> byId = new LinkedHashMap<>();
     newestFirst
-        .filter(node -> entry(node).isPresent())
+        .filter(node -> entries(node).findAny().isPresent())
         .forEach(node -> byId.putIfAbsent(node.getId(), node));
     known =
         list.toBuilder()
@@ -164,9 +166,9 @@ final class KnownEntries {
         .keySet()
         .removeIf(id -> learned().stream().noneMatch(each -> Objects.equals(id, each.id())));
     for (EntryNode node : known.getNodesList()) {
-      entry(node)
+      entries(node)
           .map(entry -> isSeed(entry) ? seed : entry)
-          .ifPresent(entry -> sites.putIfAbsent(entry, node.getSite()));
+          .forEach(entry -> sites.putIfAbsent(entry, node.getSite()));
     }
     sites.keySet().retainAll(entries());
   }
@@ -192,10 +194,18 @@ final class KnownEntries {
     return doubted;
   }
 
+  /** Returns an entry for each address of a node. They are raced like those of different nodes. */
+  private Stream<Entry> entries(EntryNode node) {
+    return Stream.concat(
+            Stream.of(node.getAddress()),
+            node.getOtherAddressesList().stream().limit(MAX_OTHER_ADDRESSES))
+        .flatMap(address -> entry(node, address).stream());
+  }
+
   /** Leaves out malformed entries, and addresses that would lead to this machine or its link. */
-  private Optional<Entry> entry(EntryNode node) {
+  private Optional<Entry> entry(EntryNode node, String address) {
     try {
-      Endpoint endpoint = Endpoint.parse(node.getAddress());
+      Endpoint endpoint = Endpoint.parse(address);
       InetAddress literal = NetUtil.createInetAddressFromIpAddressString(endpoint.host());
       boolean special =
           literal != null

@@ -51,6 +51,24 @@ final class KnownEntriesTest {
   }
 
   @Test
+  void makesAnEntryOfEachAddressOfANodeAndRemembersThem() throws IOException {
+    ListEntriesResponse.Builder answer = ListEntriesResponse.newBuilder();
+    answer
+        .getListBuilder()
+        .addNodes(
+            EntryNode.newBuilder()
+                .setId(id("a"))
+                .setAddress("a:1")
+                .addAllOtherAddresses(List.of("100.64.0.2:1", "127.0.0.1:1")));
+    known.learn(known.entries().get(0), answer.build());
+    KnownEntries restored = new KnownEntries(SEED);
+    restored.restore(known.toText());
+
+    assertThat(addresses(restored)).containsExactly("seed:8001", "a:1", "100.64.0.2:1");
+    assertThat(restored.entries().get(2).id()).isEqualTo(restored.entries().get(1).id());
+  }
+
+  @Test
   void keepsAnUnlistedNodeUntilTheMeshHasRemovedIt() {
     learn("a:1", "b:1");
     learn("a:1");

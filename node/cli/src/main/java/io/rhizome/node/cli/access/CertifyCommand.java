@@ -11,9 +11,11 @@ import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
@@ -221,6 +223,10 @@ public final class CertifyCommand implements Callable<Integer> {
       if (info.getNodeId().equals(node.id().toString())) {
         all.add(Endpoint.parse(info.getApiAddress()).host());
         all.add(Endpoint.parse(info.getMeshAddress()).host());
+        // A name or a public address needs the operator's word, since the node could claim any.
+        MemberAddresses.otherHosts(info.getLabelsMap()).stream()
+            .filter(OwnAddress::isPrivate)
+            .forEach(all::add);
       }
     }
     all.addAll(further);

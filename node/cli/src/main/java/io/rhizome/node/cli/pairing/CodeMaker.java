@@ -24,6 +24,8 @@ import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.PolicyStatusResponse;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Has a node make pairing codes, as an operator. Blocks. */
 record CodeMaker(NodeClient node, Identity operator) {
@@ -82,6 +84,7 @@ record CodeMaker(NodeClient node, Identity operator) {
         local
             ? "this node listens on loopback; for other machines, it needs a network address and mesh.bind set to 0.0.0.0"
             : "from another network, add this machine's address after the code: "
-                + code.getAddress());
+                + Stream.concat(Stream.of(code.getAddress()), code.getOtherAddressesList().stream())
+                    .collect(Collectors.joining(" or ")));
   }
 }

@@ -6,12 +6,14 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Residency;
+import io.rhizome.gossip.swim.Swim;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.storage.EncryptedDevices;
 import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.node.core.resources.Places;
 import java.util.List;
 import java.util.SortedMap;
@@ -77,6 +79,13 @@ public final class NodeAdvertisement {
     return address.host();
   }
 
+  /** The machine's further addresses. There are none if the settings name one address. */
+  public List<String> otherHosts() {
+    return config.mesh().onAny() && config.mesh().advertise().isEmpty()
+        ? address.others()
+        : List.of();
+  }
+
   /** The configured seeds, excluding this node. */
   public List<Endpoint> otherSeeds() {
     return config.seeds().stream().filter(seed -> !seed.equals(mesh())).toList();
@@ -85,6 +94,16 @@ public final class NodeAdvertisement {
   public synchronized NodeState state() {
     SortedMap<String, String> marked = new TreeMap<>(labels);
     marked.putAll(measured);
+    List<String> others = otherHosts();
+    if (!others.isEmpty()) {
+      marked.put(MemberAddresses.LABEL, String.join(",", others));
+      try {
+        Swim.check(new NodeState(mesh(), api(), config.cell(), marked, List.of()));
+      } catch (IllegalArgumentException tooLarge) {
+        // The operator's labels come first, and the advertised address still works.
+        marked.remove(MemberAddresses.LABEL);
+      }
+    }
     if (!paused) {
       List<Residency> all = Stream.of(held, attached).flatMap(List::stream).toList();
       return new NodeState(mesh(), api(), config.cell(), marked, all);

@@ -92,7 +92,10 @@ public final class PortCertificates {
         ? status
         : status.toBuilder()
             .setStableName(ownSource.stableName().orElse(""))
-            .addAllUncertifiedHosts(ownSource.uncertifiedHosts())
+            .addAllUncertifiedHosts(
+                ownSource.uncertifiedHosts().stream()
+                    .filter(host -> !advertisement.otherHosts().contains(host))
+                    .toList())
             .build();
   }
 
@@ -128,7 +131,11 @@ public final class PortCertificates {
   }
 
   private List<String> hosts() {
-    return Stream.of(advertisement.api().host(), advertisement.mesh().host()).distinct().toList();
+    return Stream.concat(
+            Stream.of(advertisement.api().host(), advertisement.mesh().host()),
+            advertisement.otherHosts().stream())
+        .distinct()
+        .toList();
   }
 
   /**
@@ -196,7 +203,9 @@ public final class PortCertificates {
   public List<Problem> problems() {
     Instant now = runtime.wall().instant();
     Optional<Problem> ofHosts =
-        own == null ? Optional.empty() : ownSource.hostProblem(advertisement.machine());
+        own == null
+            ? Optional.empty()
+            : ownSource.hostProblem(advertisement.machine(), advertisement.otherHosts());
     return Stream.concat(
             used.stream().map(certificate -> certificate.expiryProblem(now)), Stream.of(ofHosts))
         .flatMap(Optional::stream)

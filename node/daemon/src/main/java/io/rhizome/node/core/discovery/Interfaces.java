@@ -15,4 +15,19 @@ public interface Interfaces {
 
   /** All addresses of interfaces that are up, in a stable order. */
   List<InetAddress> all();
+
+  /** The kinds of interface, in the order in which peers should prefer their addresses. */
+  enum Kind {
+    WIRED,
+    WIRELESS,
+    /** A VPN, such as WireGuard or Tailscale. */
+    TUNNEL,
+    /** A bridge for containers or virtual machines, whose address many machines have. */
+    INTERNAL
+  }
+
+  /** Returns the kind of the interface that has an address. */
+  default Kind kindOf(InetAddress address) {
+    return Kind.WIRED;
+  }
 }

@@ -5,26 +5,30 @@ import io.netty.util.NetUtil;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.PeriodicTask;
+import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Selects the address to advertise if none is configured: the source address of the routes to the
- * seeds if they agree, as for seeds in a VPN, else that of the default route, else the first
- * private address, else the first routable one. Checks again every 5 s, because a DHCP lease may
- * end. Without any address it keeps the previous one, initially loopback. Thread-safe.
+ * Knows this machine's addresses, and selects the one to advertise if none is configured: the
+ * source address of the routes to the seeds if they agree, as for seeds in a VPN, else that of the
+ * default route, else the first private address, else the first routable one. A VPN that takes the
+ * default route does not displace the local network. Checks again every 5 s, because a DHCP lease
+ * may end. Without any address it keeps the previous one, initially loopback. Thread-safe.
  */
 public final class OwnAddress implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OwnAddress.class);
@@ -36,6 +40,10 @@ public final class OwnAddress implements AutoCloseable {
   private final List<InetAddress> seeds;
   private final NodeRuntime runtime;
   private volatile String host;
+  private volatile List<String> others = List.of();
+
+  /** The kinds of the usable addresses, in the order of their interfaces. Empty if there is one. */
+  private volatile Map<InetAddress, Interfaces.Kind> kinds = Map.of();
 
   /** A configured address that this machine has had itself; null if there is none. */
   private @Nullable InetAddress pinned;
@@ -59,7 +67,9 @@ public final class OwnAddress implements AutoCloseable {
             .toList();
     this.interfaces = interfaces;
     this.ipv6 = ipv6;
+    readKinds();
     this.host = choose().map(InetAddress::getHostAddress).orElse(LOOPBACK);
+    this.others = listOthers();
   }
 
   /**
@@ -115,6 +125,17 @@ public final class OwnAddress implements AutoCloseable {
     return host;
   }
 
+  /** Returns the machine's further addresses as literals, the best first. */
+  public List<String> others() {
+    return others;
+  }
+
+  /** Returns the address in the local network, which is {@link #host} unless that is a VPN's. */
+  public String local() {
+    InetAddress chosen = NetUtil.createInetAddressFromIpAddressString(host);
+    return chosen == null ? host : preferLocal(chosen).getHostAddress();
+  }
+
   /** Invokes the callback after each address change. */
   public synchronized void watch(Runnable onChange) {
     if (watch != null) {
@@ -126,18 +147,73 @@ public final class OwnAddress implements AutoCloseable {
   /** Checks the address and invokes the callback if it changed. */
   void refresh(Runnable onChange) {
     try {
+      readKinds();
       String found = choose().map(InetAddress::getHostAddress).orElse(host);
       boolean moved = !found.equals(host);
       if (moved) {
         log.info("this machine's address is now {}, no longer {}", found, host);
         host = found;
       }
-      if (checkPinned() || moved) {
+      List<String> before = others;
+      others = listOthers();
+      if (checkPinned() || moved || !others.equals(before)) {
         onChange.run();
       }
     } catch (RuntimeException e) {
       log.error("cannot determine this machine's address", e);
     }
+  }
+
+  /** Asks for the kinds only after a change, since each question reads all interfaces. */
+  private void readKinds() {
+    List<InetAddress> usable =
+        interfaces.all().stream()
+            .filter(address -> ipv6 || address instanceof Inet4Address)
+            .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())
+            .distinct()
+            .toList();
+    if (usable.size() < 2) {
+      kinds = Map.of();
+    } else if (!usable.equals(List.copyOf(kinds.keySet()))) {
+      Map<InetAddress, Interfaces.Kind> found = new LinkedHashMap<>();
+      usable.forEach(address -> found.put(address, interfaces.kindOf(address)));
+      kinds = found;
+    }
+  }
+
+  private Stream<InetAddress> bestFirst(Interfaces.Kind worst) {
+    return kinds.entrySet().stream()
+        .filter(entry -> entry.getValue().compareTo(worst) <= 0)
+        .sorted(
+            Map.Entry.<InetAddress, Interfaces.Kind>comparingByValue()
+                .thenComparing(entry -> !(entry.getKey() instanceof Inet4Address)))
+        .map(Map.Entry::getKey);
+  }
+
+  /** IPv4 comes first among those that fit, because an interface may have many IPv6 addresses. */
+  private List<String> listOthers() {
+    InetAddress chosen = NetUtil.createInetAddressFromIpAddressString(host.replaceFirst("%.*", ""));
+    List<InetAddress> all =
+        bestFirst(Interfaces.Kind.TUNNEL).filter(address -> !address.equals(chosen)).toList();
+    List<InetAddress> fitting =
+        all.stream()
+            .sorted(Comparator.comparing(address -> !(address instanceof Inet4Address)))
+            .limit(MemberAddresses.MAX_OTHERS)
+            .toList();
+    return all.stream()
+        .filter(fitting::contains)
+        .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
+        .toList();
+  }
+
+  /** Returns an address of the local network in place of a VPN's private one. */
+  private InetAddress preferLocal(InetAddress address) {
+    return kinds.get(address) == Interfaces.Kind.TUNNEL && (isPrivate(address) || isShared(address))
+        ? bestFirst(Interfaces.Kind.WIRELESS)
+            .filter(other -> other.getClass().equals(address.getClass()))
+            .findFirst()
+            .orElse(address)
+        : address;
   }
 
   private Optional<InetAddress> choose() {
@@ -153,17 +229,18 @@ public final class OwnAddress implements AutoCloseable {
   private Optional<InetAddress> choose(boolean six) {
     InetAddress routed = interfaces.routed(six);
     if (routed != null) {
-      return Optional.of(routed);
+      return Optional.of(preferLocal(routed));
     }
     List<InetAddress> usable =
         interfaces.all().stream()
             .filter(address -> address instanceof Inet4Address != six)
             .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())
             .toList();
-    Predicate<InetAddress> isPrivate = OwnAddress::isPrivate;
-    return Stream.of(isPrivate, isPrivate.negate())
-        .flatMap(kind -> usable.stream().filter(kind))
-        .findFirst();
+    return usable.stream()
+        .min(
+            Comparator.comparing(
+                    (InetAddress address) -> kinds.getOrDefault(address, Interfaces.Kind.WIRED))
+                .thenComparing(address -> !isPrivate(address)));
   }
 
   /** Returns whether a host is an address that the Internet does not route. */

@@ -5,6 +5,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.members.Presence;
 import io.rhizome.node.core.members.Sighting;
+import io.rhizome.node.core.mesh.MemberAddresses;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -71,7 +72,8 @@ public final class PeerAddresses {
   private static boolean isInContact(@Nullable Sighting last, Endpoint announced) {
     return last != null
         && (last.presence() == Presence.ALIVE
-            || (last.presence().isPresent() && last.state().mesh().equals(announced)));
+            || (last.presence().isPresent()
+                && MemberAddresses.mesh(last.state()).contains(announced)));
   }
 
   /** Returns a source that gives a few addresses at each call, and all of them in turn. */
@@ -114,7 +116,7 @@ public final class PeerAddresses {
                         !siteOf(peer).equals(site)
                             && OwnAddress.isPrivate(peer.state().mesh().host()))
                 .thenComparingLong(peer -> peer.id().prefix() ^ self.prefix()))
-        .map(peer -> peer.state().mesh())
+        .flatMap(peer -> MemberAddresses.mesh(peer.state()).stream())
         .distinct()
         .toList();
   }

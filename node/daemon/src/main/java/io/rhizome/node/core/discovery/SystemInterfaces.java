@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.discovery;
 
+import io.rhizome.node.core.resources.Kind;
 import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -10,6 +11,7 @@ import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the addresses from the operating system. */
@@ -19,6 +21,14 @@ public final class SystemInterfaces implements Interfaces {
   private static final String ANYWHERE_IPV4 = "192.0.2.1";
   private static final String ANYWHERE_IPV6 = "2001:db8::1";
   private static final int ANY_PORT = 9;
+
+  // The names that Linux, macOS and the JDK on Windows give to interfaces.
+  private static final Pattern INTERNAL =
+      Pattern.compile(
+          "(docker|podman|br-|virbr|lx[cd]br|incusbr|veth|cni|flannel|cali|cilium|kube-|vboxnet|vmnet|bridge1).*");
+  private static final Pattern TUNNEL =
+      Pattern.compile("(u?tun|tap|wg|tailscale|zt|nordlynx|proton|ipsec|ppp).*");
+  private static final Pattern WIRELESS = Pattern.compile("(wl|ww|wireless).*");
 
   @Override
   public @Nullable InetAddress routed(boolean ipv6) {
@@ -52,6 +62,26 @@ public final class SystemInterfaces implements Interfaces {
       return List.of();
     }
     return addresses;
+  }
+
+  @Override
+  public Kind kindOf(InetAddress address) {
+    try {
+      NetworkInterface found = NetworkInterface.getByInetAddress(address);
+      return found == null ? Kind.WIRED : kindOf(found.getName(), found.isPointToPoint());
+    } catch (SocketException e) {
+      return Kind.WIRED;
+    }
+  }
+
+  static Kind kindOf(String name, boolean pointToPoint) {
+    if (INTERNAL.matcher(name).matches()) {
+      return Kind.INTERNAL;
+    }
+    if (WIRELESS.matcher(name).matches()) {
+      return Kind.WIRELESS;
+    }
+    return pointToPoint || TUNNEL.matcher(name).matches() ? Kind.TUNNEL : Kind.WIRED;
   }
 
   private static boolean isUp(NetworkInterface found) {

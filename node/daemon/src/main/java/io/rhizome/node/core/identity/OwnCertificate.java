@@ -115,10 +115,11 @@ public final class OwnCertificate implements PortCertificate.Source {
 
   /**
    * A problem if the certificate lacks a host. An address that the machine merely has at present
-   * does not count if clients can use the stable name.
+   * does not count if clients can use the stable name, and its further addresses never do.
    */
-  public Optional<Problem> hostProblem(String machine) {
+  public Optional<Problem> hostProblem(String machine, List<String> others) {
     return uncertifiedHosts().stream()
+        .filter(host -> !others.contains(host))
         .filter(host -> !host.equals(machine) || stableName().isEmpty())
         .findFirst()
         .map(

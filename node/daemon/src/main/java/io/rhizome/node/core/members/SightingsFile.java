@@ -6,6 +6,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.SightingList;
 import io.rhizome.node.base.storage.NodeFiles;
+import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
@@ -30,11 +31,12 @@ public final class SightingsFile {
   private long writtenMillis;
 
   /** The part of a sighting whose change is worth a write. Labels change with measurements. */
-  private record Gist(NodeId id, Endpoint address, long lastSeenMillis, List<Residency> models) {
+  private record Gist(
+      NodeId id, List<Endpoint> addresses, long lastSeenMillis, List<Residency> models) {
     static Gist of(Sighting sighting) {
       return new Gist(
           sighting.id(),
-          sighting.state().mesh(),
+          MemberAddresses.mesh(sighting.state()),
           sighting.endingAt(-1).seenMillis(),
           sighting.allModels());
     }

@@ -2,8 +2,10 @@
 package io.rhizome.node.features.entries;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
+import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.v1.EntryNode;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -71,6 +73,8 @@ final class EntrySelection {
         .setId(ByteString.copyFrom(member.id().bytes()))
         .setAddress(member.state().api().toString())
         .setSite(site(member))
+        .addAllOtherAddresses(
+            MemberAddresses.api(member.state()).stream().skip(1).map(Endpoint::toString).toList())
         .build();
   }
 }

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.client.calls.NodeAddress;
+import io.rhizome.gossip.Endpoint;
 import io.rhizome.mesh.v1.JoinSeed;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.core.access.Permission;
@@ -139,8 +140,13 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
   }
 
   private CodeInfo.Builder describe(OpenCode open) {
+    Endpoint mesh = node.advertisement().mesh();
     return open.describe(codes.now()).toBuilder()
-        .setAddress(node.advertisement().mesh().toString());
+        .setAddress(mesh.toString())
+        .addAllOtherAddresses(
+            node.advertisement().otherHosts().stream()
+                .map(host -> new Endpoint(host, mesh.port()).toString())
+                .toList());
   }
 
   private static CompletableFuture<CodeInfo> fail(Status status, String description) {

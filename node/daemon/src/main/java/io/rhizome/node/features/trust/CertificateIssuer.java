@@ -11,6 +11,7 @@ import io.rhizome.mesh.v1.CertifyRequest;
 import io.rhizome.mesh.v1.CertifyResponse;
 import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.mesh.CallingPeer;
+import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.text.ConfigException;
@@ -31,8 +32,8 @@ import org.slf4j.LoggerFactory;
 final class CertificateIssuer extends CertificatePeerServiceGrpc.CertificatePeerServiceImplBase {
   private static final Logger log = LoggerFactory.getLogger(CertificateIssuer.class);
 
-  /** A node advertises one address for peers and one for clients. */
-  private static final int MAX_HOSTS = 2;
+  /** A node advertises one address for peers, one for clients, and further ones. */
+  private static final int MAX_HOSTS = 2 + MemberAddresses.MAX_OTHERS;
 
   private final Path key;
   private final Supplier<Collection<Roster.Entry>> admitted;
@@ -71,7 +72,11 @@ final class CertificateIssuer extends CertificatePeerServiceGrpc.CertificatePeer
     List<byte[]> ofOthers =
         membership.get().members().values().stream()
             .filter(member -> member.status().usable() && !member.id().equals(peer))
-            .flatMap(member -> Stream.of(member.state().mesh(), member.state().api()))
+            .flatMap(
+                member ->
+                    Stream.concat(
+                        MemberAddresses.mesh(member.state()).stream(),
+                        Stream.of(member.state().api())))
             .map(address -> NetUtil.createByteArrayFromIpAddressString(address.host()))
             .toList();
     return hosts.stream()

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.core.resources.Kind;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -22,6 +24,12 @@ class OwnAddressTest {
     private @Nullable InetAddress routed6;
     private Map<InetAddress, InetAddress> routes = Map.of();
     private List<InetAddress> all = List.of();
+    private Map<InetAddress, Kind> kinds = Map.of();
+
+    @Override
+    public Kind kindOf(InetAddress address) {
+      return kinds.getOrDefault(address, Kind.WIRED);
+    }
 
     @Override
     public @Nullable InetAddress routed(boolean ipv6) {
@@ -43,6 +51,31 @@ class OwnAddressTest {
   void countsTheAddressesOfCarriersAsPrivate() {
     assertThat(List.of("100.64.0.1", "100.127.255.1")).allMatch(OwnAddress::isPrivate);
     assertThat(List.of("100.63.0.1", "100.128.0.1")).noneMatch(OwnAddress::isPrivate);
+  }
+
+  @Test
+  void aVpnWithTheDefaultRouteAddsAnAddressAndDisplacesNone() {
+    machine.routed = address("192.168.1.9");
+    machine.all = List.of(address("127.0.0.1"), address("192.168.1.9"));
+    OwnAddress own = new OwnAddress(machine, false, List.of(), NodeRuntime.system());
+    assertThat(own.others()).isEmpty();
+
+    machine.routed = address("10.8.0.2");
+    machine.all =
+        Stream.of("10.8.0.2", "172.17.0.1", "192.168.1.30", "192.168.1.9", "fd00::9")
+            .map(OwnAddressTest::address)
+            .toList();
+    machine.kinds =
+        Map.of(
+            address("10.8.0.2"), SystemInterfaces.kindOf("corp", true),
+            address("172.17.0.1"), SystemInterfaces.kindOf("docker0", false),
+            address("192.168.1.30"), SystemInterfaces.kindOf("wlp3s0", false));
+    own.refresh(() -> changes.add(own.host()));
+
+    assertThat(changes).containsExactly("192.168.1.9");
+    assertThat(own.others()).containsExactly("192.168.1.30", "10.8.0.2");
+    assertThat(new OwnAddress(machine, true, List.of(), NodeRuntime.system()).others())
+        .containsExactly("fd00:0:0:0:0:0:0:9", "192.168.1.30", "10.8.0.2");
   }
 
   @Test

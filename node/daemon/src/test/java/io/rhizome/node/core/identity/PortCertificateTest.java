@@ -197,13 +197,15 @@ final class PortCertificateTest {
     shown.refresh();
     shown.refresh();
     assertThat(names(shown)).contains("c.example").doesNotContain("b.example");
-    assertThat(own.hostProblem("10.0.0.1").orElseThrow().text())
+    assertThat(own.hostProblem("10.0.0.1", List.of()).orElseThrow().text())
         .contains("b.example", "rhizome node certify");
     hosts.set(0, "10.0.0.1");
     assertThat(own.uncertifiedHosts()).containsExactly("10.0.0.1");
-    assertThat(own.hostProblem("10.0.0.1")).as("the stable name covers a move").isEmpty();
+    assertThat(own.hostProblem("10.0.0.1", List.of()))
+        .as("the stable name covers a move")
+        .isEmpty();
     hosts.set(0, "c.example");
-    assertThat(own.hostProblem("10.0.0.1")).isEmpty();
+    assertThat(own.hostProblem("10.0.0.1", List.of())).isEmpty();
   }
 
   @Test
