@@ -201,7 +201,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       GetOverviewRequest request, StreamObserver<GetOverviewResponse> observer) {
     MembershipView view = membership.get();
     ModelResponses.answer(
-        overview.of(view, request, ownNames.addTo(MeshListings.nodes(view, members, Map.of(), paths))),
+        overview.of(
+            view, request, ownNames.addTo(MeshListings.nodes(view, members, Map.of(), paths))),
         response -> response,
         observer);
   }
