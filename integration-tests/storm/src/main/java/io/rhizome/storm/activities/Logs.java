@@ -4,6 +4,7 @@ package io.rhizome.storm.activities;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import io.rhizome.simulator.invariants.Invariant;
 import io.rhizome.storm.jvm.Host;
 import io.rhizome.storm.stage.Activity;
 import io.rhizome.storm.stage.Stage;
@@ -51,7 +52,7 @@ public final class Logs implements Activity {
         stage
             .world()
             .violation(
-                "a fault explains each error in the log",
+                Invariant.EXPLAINED_ERRORS.text(),
                 node
                     + " "
                     + event.getLevel()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm.activities;
 
+import io.rhizome.simulator.invariants.EndedRequest;
 import io.rhizome.storm.models.Inference;
 import io.rhizome.storm.models.LinearModel;
 import io.rhizome.storm.models.LoadedVersions;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -77,33 +79,73 @@ final class RequestJudge {
 
   void judge(Inference request) {
     Reach reach = new Reach(stage, request.start());
-    Duration took = world.now().minus(request.start());
-    if (reach.wasUp(request.entry()) && took.compareTo(Inference.DEADLINE.plus(SLACK)) > 0) {
-      world.violation("a request ends by its deadline", request + " after " + took);
-    }
+    new Ended(request, reach).judge(Inference.DEADLINE.plus(SLACK), world::violation);
     if (request.succeeded()) {
-      judgeAnswer(request, reach);
-    } else if (reach.wasUp(request.entry())
-        && hadEstablishedEntry(request)
-        && Zone.allows(request.model(), request.entry())) {
-      judgeFailure(request, reach);
+      recordAnswer(request, reach);
     }
   }
 
-  private void judgeAnswer(Inference request, Reach reach) {
-    List<LinearModel> known = Objects.requireNonNull(versions.get(request.model()));
-    int version = request.version();
-    if (version < 1 || version > known.size() || !request.wasAnsweredBy(known.get(version - 1))) {
-      world.violation("no answer is wrong", request.toString());
+  /** A request that ends now. */
+  private final class Ended implements EndedRequest {
+    private final Inference request;
+    private final Reach reach;
+
+    Ended(Inference request, Reach reach) {
+      this.request = request;
+      this.reach = reach;
     }
+
+    @Override
+    public Optional<Duration> took() {
+      return reach.wasUp(request.entry())
+          ? Optional.of(world.now().minus(request.start()))
+          : Optional.empty();
+    }
+
+    @Override
+    public boolean isWrong() {
+      if (!request.succeeded()) {
+        return false;
+      }
+      List<LinearModel> known = Objects.requireNonNull(versions.get(request.model()));
+      int version = request.version();
+      return version < 1
+          || version > known.size()
+          || !request.wasAnsweredBy(known.get(version - 1));
+    }
+
+    @Override
+    public boolean leftItsZone() {
+      return request.succeeded()
+          && stage.mesh().nodes().stream()
+              .filter(
+                  node ->
+                      node.name().equals(request.holder())
+                          || node.equals(request.entry())
+                          || request.path().contains(node.name()))
+              .anyMatch(node -> !Zone.allows(request.model(), node));
+    }
+
+    @Override
+    public Optional<String> missedHolder() {
+      boolean counts =
+          !request.succeeded()
+              && reach.wasUp(request.entry())
+              && hadEstablishedEntry(request)
+              && Zone.allows(request.model(), request.entry());
+      return counts ? judgeFailure(request, reach) : Optional.empty();
+    }
+
+    @Override
+    public String toString() {
+      return request.toString();
+    }
+  }
+
+  private void recordAnswer(Inference request, Reach reach) {
     entries.putIfAbsent(request.entry(), world.now());
     for (MeshNode node : stage.mesh().nodes()) {
-      boolean served = node.name().equals(request.holder());
-      if ((served || node.equals(request.entry()) || request.path().contains(node.name()))
-          && !Zone.allows(request.model(), node)) {
-        world.violation("a request stays in its zone", request.toString());
-      }
-      if (served) {
+      if (node.name().equals(request.holder())) {
         holdersOf(request.model())
             .merge(node, new Tenure(world.now(), world.now()), Tenure::extend);
         if (!reach.wasDirect(request.entry(), node)
@@ -114,7 +156,8 @@ final class RequestJudge {
     }
   }
 
-  private void judgeFailure(Inference request, Reach reach) {
+  /** Checks the status of a failure, and returns a holder that was in reach. */
+  private Optional<String> judgeFailure(Inference request, Reach reach) {
     world.journal().note("FAILED " + request);
     int status = request.answer().status();
     boolean mayLackRelayInZone =
@@ -123,7 +166,7 @@ final class RequestJudge {
             && !stage.members().stream().allMatch(node -> reach.wasDirect(request.entry(), node));
     if (!UNAVAILABLE.contains(status) && !mayLackRelayInZone) {
       world.violation("a request fails with a true reason", request + " during " + reach);
-      return;
+      return Optional.empty();
     }
     MeshNode entry = request.entry();
     for (MeshNode node : stage.members()) {
@@ -133,13 +176,11 @@ final class RequestJudge {
           && (reach.wasDirect(entry, node)
               || reach.wasRelayed(entry, node, relay -> Zone.allows(request.model(), relay)))
           && (tenure.equals(Tenure.PINNED) || hasLoaded(node, request.model()))) {
-        world.violation(
-            "no request fails while its entry can reach a holder",
-            request + "; " + node + " was in reach during " + reach);
-        return;
+        return Optional.of(node + " during " + reach);
       }
     }
     world.reached("a request fails with no holder in reach");
+    return Optional.empty();
   }
 
   private boolean hadEstablishedEntry(Inference request) {

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.storm;
 
+import io.rhizome.simulator.invariants.EndedRequest;
+import io.rhizome.simulator.invariants.Invariant;
+import io.rhizome.simulator.invariants.PolicyHistory;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
 /**
@@ -19,7 +22,7 @@ import java.util.function.LongPredicate;
  */
 final class HistoryChecks {
   /** The default deadline of a request, and as much again for a slow machine. */
-  private static final long DEADLINE_MILLIS = 60_000;
+  private static final Duration DEADLINE = Duration.ofSeconds(60);
 
   /** The time in which a write must reach a node, which includes a detour and an election. */
   private static final long SPREAD_MILLIS = 45_000;
@@ -52,12 +55,12 @@ final class HistoryChecks {
     HistoryChecks checks = new HistoryChecks(events, lastRelease);
     checks.requests.forEach(checks::checkRequest);
     for (Event.Read read : checks.reads) {
-      checks.checkNoWriteIsLost(read);
+
       checks.checkPolicyDoesNotGoBack(read);
       checks.checkPolicyArrives(read);
     }
     checks.checkWritesSucceed(History.select(events, Event.FailedWrite.class));
-    checks.checkOneLeaderInATerm();
+    checks.checkPolicyHistory();
     checks.checkLogs();
     return checks.found;
   }
@@ -66,31 +69,76 @@ final class HistoryChecks {
     found.add(new Event.Violation(invariant, evidence.toString()));
   }
 
-  private void checkRequest(Event.Request request) {
-    long begin = request.beginMillis();
-    long end = request.endMillis();
-    if (request.outcome() == Event.Outcome.WRONG) {
-      violate("no answer is wrong", request);
+  private void checkPolicyHistory() {
+    PolicyHistory<Map<String, Integer>> history = new PolicyHistory<>(this::violate);
+    for (Event.Write write : writes) {
+      history.onAcknowledged(
+          write.toString(),
+          write.version(),
+          values -> values.getOrDefault(write.document(), 0) >= write.value());
     }
-    if (request.model().equals(Layout.PLACED_MODEL) && request.holder().equals(Layout.BEHIND_NAT)) {
-      violate("nothing is where policy forbids it", request);
-    }
-    if (lastRelease.contains(request.entry()) && timeline.hadSilentHolder(begin, end)) {
-      return;
-    }
-    if (end - begin > DEADLINE_MILLIS
-        && request.outcome() != Event.Outcome.BROKE_OFF
-        && !timeline.had(request.entry(), Impact.Effect.DOWN, begin, end)) {
-      violate("a request ends by its deadline", request);
-    }
-    if (request.outcome() == Event.Outcome.FAILED) {
-      List<String> usable =
-          holders(request).stream().filter(holder -> timeline.couldServe(holder, request)).toList();
-      if (!usable.isEmpty()) {
-        violate(
-            "no request fails while a holder is in reach", "holders " + usable + ": " + request);
+    for (Event.Read read : reads) {
+      history.onShown(read.host(), read.version(), read.values());
+      if (!read.ledTerm().isEmpty()) {
+        history.onLeader(read.ledTerm(), read.host());
       }
     }
+  }
+
+  private final class Ended implements EndedRequest {
+    private final Event.Request request;
+
+    Ended(Event.Request request) {
+      this.request = request;
+    }
+
+    @Override
+    public Optional<Duration> took() {
+      boolean excused =
+          isExcusedByItsRelease(request)
+              || request.outcome() == Event.Outcome.BROKE_OFF
+              || timeline.had(
+                  request.entry(), Impact.Effect.DOWN, request.beginMillis(), request.endMillis());
+      return excused
+          ? Optional.empty()
+          : Optional.of(Duration.ofMillis(request.endMillis() - request.beginMillis()));
+    }
+
+    @Override
+    public boolean isWrong() {
+      return request.outcome() == Event.Outcome.WRONG;
+    }
+
+    @Override
+    public boolean leftItsZone() {
+      return request.model().equals(Layout.PLACED_MODEL)
+          && request.holder().equals(Layout.BEHIND_NAT);
+    }
+
+    @Override
+    public Optional<String> missedHolder() {
+      return request.outcome() != Event.Outcome.FAILED || isExcusedByItsRelease(request)
+          ? Optional.empty()
+          : holders(request).stream()
+              .filter(holder -> timeline.couldServe(holder, request))
+              .findFirst();
+    }
+
+    @Override
+    public String toString() {
+      return request.toString();
+    }
+  }
+
+  private boolean isExcusedByItsRelease(Event.Request request) {
+    return lastRelease.contains(request.entry())
+        && timeline.hadSilentHolder(request.beginMillis(), request.endMillis());
+  }
+
+  private void checkRequest(Event.Request request) {
+    new Ended(request).judge(DEADLINE, this::violate);
+    long begin = request.beginMillis();
+    long end = request.endMillis();
     if (request.outcome() == Event.Outcome.BROKE_OFF && timeline.during(begin, end).isEmpty()) {
       violate("no stream breaks without a fault", request);
     } else if (request.outcome() == Event.Outcome.BROKE_OFF
@@ -120,16 +168,6 @@ final class HistoryChecks {
             other -> other.beginMillis() >= millis && other.endMillis() <= millis + HELD_MILLIS);
   }
 
-  private void checkNoWriteIsLost(Event.Read read) {
-    writes.stream()
-        .filter(write -> write.version() <= read.version())
-        .filter(write -> read.values().getOrDefault(write.document(), 0) < write.value())
-        .findFirst()
-        .ifPresent(
-            write ->
-                violate("no acknowledged write is lost", describe(read) + " without " + write));
-  }
-
   /** A node whose disk failed may start again from an older copy, and then catches up. */
   private void checkPolicyDoesNotGoBack(Event.Read read) {
     String host = read.host();
@@ -143,7 +181,9 @@ final class HistoryChecks {
         .findFirst()
         .ifPresent(
             earlier ->
-                violate("policy never goes back", describe(read) + " after " + describe(earlier)));
+                violate(
+                    Invariant.MONOTONIC_POLICY.text(),
+                    describe(read) + " after " + describe(earlier)));
     writes.stream()
         .filter(write -> write.host().equals(host) && !lastRelease.contains(host))
         .filter(write -> write.version() > read.version() && binds.test(write.endMillis()))
@@ -168,7 +208,7 @@ final class HistoryChecks {
             .limit(2)
             .toList();
     if (overdue.size() == 2) {
-      violate("policy arrives wherever it can", describe(read) + " long after " + overdue);
+      violate(Invariant.POLICY_ARRIVES.text(), describe(read) + " long after " + overdue);
     }
   }
 
@@ -201,25 +241,13 @@ final class HistoryChecks {
                 write.endMillis() > first.endMillis() && write.endMillis() < second.endMillis());
   }
 
-  private void checkOneLeaderInATerm() {
-    Map<String, Set<String>> leaders = new TreeMap<>();
-    for (Event.Read read : reads) {
-      if (!read.ledTerm().isEmpty()) {
-        leaders.computeIfAbsent(read.ledTerm(), term -> new TreeSet<>()).add(read.host());
-      }
-    }
-    leaders.entrySet().stream()
-        .filter(term -> term.getValue().size() > 1)
-        .forEach(term -> violate("a term has one leader", term));
-  }
-
   private void checkLogs() {
     for (Event.LoggedError error : errors) {
       long millis = error.foundMillis();
       if (!lastRelease.contains(error.host())
           && !error.line().contains(SLOW_STOP)
           && !timeline.had(error.host(), Impact.Effect.DISK, millis, millis)) {
-        violate("a node with a sound disk logs no error", error);
+        violate(Invariant.EXPLAINED_ERRORS.text(), error);
       }
     }
   }

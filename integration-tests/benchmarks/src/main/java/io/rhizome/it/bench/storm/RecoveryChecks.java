@@ -3,6 +3,7 @@ package io.rhizome.it.bench.storm;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.grpc.StatusRuntimeException;
+import io.rhizome.simulator.invariants.Invariant;
 import io.rhizome.v1.ListModelsRequest;
 import io.rhizome.v1.ModelInfo;
 import java.io.IOException;
@@ -51,7 +52,7 @@ final class RecoveryChecks {
     checks.put("each message has its result", pipeline::findFlaws);
     checks.put("each job item has its result once", jobs::findFlaws);
     checks.put("all nodes have all writes and revocations", policy::findNodesBehind);
-    checks.put("nothing is where policy forbids it", this::findForbiddenFiles);
+    checks.put(Invariant.RESIDENCY.text(), this::findForbiddenFiles);
   }
 
   /** Waits until all checks pass in one go. At the limit, records their flaws as violations. */

@@ -208,6 +208,6 @@ final class HistoryChecksTest {
     events.add(new Event.LoggedError("b1", 15_000, "cannot save"));
     events.add(new Event.LoggedError("c1", 15_000, "cannot save"));
 
-    assertThat(violated()).containsExactly("a node with a sound disk logs no error");
+    assertThat(violated()).containsExactly("a fault explains each error in the log");
   }
 }

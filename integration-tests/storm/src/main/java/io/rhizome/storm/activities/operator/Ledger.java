@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm.activities.operator;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.simulator.invariants.PolicyHistory;
+import io.rhizome.simulator.invariants.Violations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,11 +12,19 @@ import java.util.TreeMap;
 
 /** What the mesh has acknowledged to the operators, with the policy version of each change. */
 final class Ledger {
-  private final Map<String, Long> tenants = new TreeMap<>();
+  private final PolicyHistory<JsonNode> history;
   private final List<DeletedKey> deletedKeys = new ArrayList<>();
   private final TreeMap<Duration, Long> newestAt = new TreeMap<>(Map.of(Duration.ZERO, 0L));
 
   record DeletedKey(String id, String secret, long version) {}
+
+  Ledger(Violations violations) {
+    history = new PolicyHistory<>(violations);
+  }
+
+  PolicyHistory<JsonNode> history() {
+    return history;
+  }
 
   void onAcknowledged(long version, Duration now) {
     newestAt.put(now, Math.max(version, newestAt(now)));
@@ -27,15 +38,8 @@ final class Ledger {
 
   /** Records a tenant that nobody will delete. */
   void onTenantCreated(String name, long version) {
-    tenants.put(name, version);
-  }
-
-  /** Returns the tenants that a version of policy must have. */
-  List<String> tenantsIn(long version) {
-    return tenants.entrySet().stream()
-        .filter(tenant -> tenant.getValue() <= version)
-        .map(Map.Entry::getKey)
-        .toList();
+    history.onAcknowledged(
+        name, version, documents -> documents.findValuesAsText("name").contains(name));
   }
 
   void onKeyDeleted(DeletedKey key) {

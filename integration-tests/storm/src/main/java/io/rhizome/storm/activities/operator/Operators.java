@@ -31,7 +31,7 @@ public final class Operators implements Activity {
   public Operators(Stage stage) {
     this.stage = stage;
     world = stage.world();
-    Ledger ledger = new Ledger();
+    Ledger ledger = new Ledger(stage.world()::violation);
     Commands commands = new Commands(stage, ledger);
     watch = new PolicyWatch(stage, ledger, ids);
     loneRestart = new LoneRestart(ledger, watch);

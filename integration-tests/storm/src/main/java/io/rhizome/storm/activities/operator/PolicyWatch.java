@@ -3,6 +3,7 @@ package io.rhizome.storm.activities.operator;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.policy.EpochStatement;
+import io.rhizome.simulator.invariants.Invariant;
 import io.rhizome.storm.stage.Stage;
 import io.rhizome.storm.world.Mesh;
 import io.rhizome.storm.world.MeshNode;
@@ -41,8 +42,6 @@ final class PolicyWatch {
   private final Ledger ledger;
   private final NodeIds ids;
   private final Map<MeshNode, Sight> sights = new LinkedHashMap<>();
-  private final Map<List<Long>, String> leaderOfTerm = new HashMap<>();
-  private final Map<Long, JsonNode> documentsOfVersion = new HashMap<>();
 
   /** The newest version that each node has shown while its disk worked. */
   private final Map<MeshNode, Long> shown = new HashMap<>();
@@ -114,12 +113,12 @@ final class PolicyWatch {
       checkDocuments(node);
       checkKeys(node, RECENT_KEYS);
     }
-    checkLeader(node, now.status);
+    checkLeader(now.status);
     if (now.version() < ledger.newestAt(due)) {
       world.reached("a node's policy is a minute old");
       if (reachedMajority(node, due)) {
         world.violation(
-            "a change arrives wherever it can",
+            Invariant.POLICY_ARRIVES.text(),
             "%s has %s, but version %d was acknowledged %s ago; faults: %s"
                 .formatted(
                     node,
@@ -141,7 +140,7 @@ final class PolicyWatch {
     long least = restarted ? saved.getOrDefault(node, 0L) : before.version();
     if (now.version() < least && !(restarted && mayLackItsLog(node, before.time))) {
       world.violation(
-          "a node's policy never goes back",
+          Invariant.MONOTONIC_POLICY.text(),
           node + " had version " + least + ", and has " + now.status);
     }
     if (!new Paths(stage, world.now()).hadFaultyDisk(node)) {
@@ -165,15 +164,12 @@ final class PolicyWatch {
                     && outage.victims().contains(node));
   }
 
-  private void checkLeader(MeshNode node, JsonNode status) {
+  private void checkLeader(JsonNode status) {
     String leader = status.path("leader").asText();
     if (!leader.isEmpty()) {
-      // Terms begin anew with each recovery.
+
       long epoch = status.path("version").asLong() / EpochStatement.VERSIONS;
-      String known = leaderOfTerm.putIfAbsent(List.of(epoch, status.path("term").asLong()), leader);
-      if (known != null && !known.equals(leader)) {
-        world.violation("a term has one leader", known + " led, and " + node + " has " + status);
-      }
+      ledger.history().onLeader(epoch + "/" + status.path("term").asLong(), leader);
     }
   }
 
@@ -182,19 +178,9 @@ final class PolicyWatch {
     if (policy == null) {
       return;
     }
-    long version = policy.path("version").asLong();
-    JsonNode documents = policy.path("resources");
-    JsonNode known = documentsOfVersion.putIfAbsent(version, documents);
-    if (known != null && !known.equals(documents)) {
-      world.violation(
-          "a version is the same everywhere", node + " has " + policy + ", not " + known);
-    }
-    List<String> lost = new ArrayList<>(ledger.tenantsIn(version));
-    lost.removeAll(documents.findValuesAsText("name"));
-    if (!lost.isEmpty()) {
-      world.violation(
-          "no acknowledged write is lost", node + " lacks " + lost + " in version " + version);
-    }
+    ledger
+        .history()
+        .onShown(node.toString(), policy.path("version").asLong(), policy.path("resources"));
   }
 
   /** Tries the latest deleted keys that a node has heard of, in this run or an earlier one. */
