@@ -2,7 +2,6 @@
 package io.rhizome.it.bench;
 
 import io.rhizome.it.Checkout;
-import io.rhizome.it.bench.comeback.ComebackBench;
 import io.rhizome.it.bench.detection.GossipRealBench;
 import io.rhizome.it.bench.faults.FaultsBench;
 import io.rhizome.it.bench.gossip.GossipBench;
@@ -46,8 +45,8 @@ import java.util.TreeMap;
  * takes it too, with {@code --matrix FILE} and {@code --cities FILE}. {@code --seeds N} makes
  * {@code storm} play that many seeds in virtual time.
  *
- * <p>{@code all} runs each benchmark that has no whole result of the present commit, and passes its
- * options on. After full runs it does what {@code tables} does.
+ * <p>{@code all} runs each benchmark but those of the night that has no whole result of the present
+ * commit, and passes its options on. After full runs it does what {@code tables} does.
  *
  * <p>{@code tables} copies the figures of all results into {@code docs/design/benchmarks.md} and
  * the README.
@@ -56,6 +55,9 @@ public final class Bench {
   private static final String QUICK_RESULTS = "integration-tests/benchmarks/target/results";
   private static final List<String> FILE_OPTIONS = List.of("--trace", "--matrix", "--cities");
   private static final double NOTABLE_STOLEN_SHARE = 0.01;
+
+  /** The benchmarks that `.ci/nightly` runs, and that `all` leaves out because they take hours. */
+  private static final List<String> OF_THE_NIGHT = List.of("regression", "soak", "storm");
 
   private Bench() {}
 
@@ -66,9 +68,7 @@ public final class Bench {
         new StartBench(scale.quick()),
         new IdleBench(scale),
         new RestBench(scale.quick()),
-        new FetchBench(scale.quick()),
         new RegressionBench(scale),
-        new ContainerBench(scale.quick()),
         new PolicyBench(scale.quick()),
         new GossipBench(scale),
         new GossipRealBench(scale.quick()),
@@ -76,7 +76,6 @@ public final class Bench {
         new RoutingBench(scale),
         new PlacementBench(scale),
         new JobsBench(scale),
-        new ConsoleBench(scale),
         new StreamBench(scale, files.get("--trace")),
         new WanBench(scale),
         new TiersBench(scale),
@@ -86,9 +85,7 @@ public final class Bench {
         new SourcesBench(scale),
         new TelemetryBench(scale),
         new ServeBench(scale),
-        new ComebackBench(scale),
         new SoakBench(scale),
-        // A full storm takes days, so `all` runs it last.
         new StormBench(scale, seeds));
   }
 
@@ -138,7 +135,10 @@ public final class Bench {
     List<String> names = benchmarks.stream().map(Benchmark::name).toList();
     if (name.equals("all")) {
       return rows.isEmpty() && !check && !publish
-          ? runAll(names, quick, List.of(args).subList(1, args.length))
+          ? runAll(
+              names.stream().filter(each -> !OF_THE_NIGHT.contains(each)).toList(),
+              quick,
+              List.of(args).subList(1, args.length))
           : usageError("all runs whole benchmarks; omit --row, --check and --publish");
     }
     Optional<Benchmark> chosen =

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
-import static io.rhizome.it.bench.FetchBench.cpuSeconds;
+import static io.rhizome.it.bench.ModelFetch.cpuSeconds;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Digits;
@@ -74,8 +74,8 @@ enum HotPath {
             String model = Digits.MODEL + random.nextInt(Integer.MAX_VALUE);
             mesh.pushDigits(1, file, model);
             mesh.awaitHolders(model, 1);
-            FetchBench.force(file);
-            FetchBench.Fetched fetched = FetchBench.fetch(mesh, operator, model, digits);
+            ModelFetch.force(file);
+            ModelFetch.Fetched fetched = ModelFetch.fetch(mesh, operator, model, digits);
             return new Cost(fetched.seconds(), fetched.cpuSeconds());
           },
           () -> {});

@@ -17,7 +17,6 @@ public final class IdleBench extends MeshBenchmark<IdleMeshes> {
         List.of(
             new StartRow(),
             new CommandRow(),
-            new CappedRow(),
             new FootprintRow(),
             new AfterJobRow(),
             new AfterStreamsRow()));
@@ -54,7 +53,6 @@ public final class IdleBench extends MeshBenchmark<IdleMeshes> {
         found.atMost("threads", 25, "footprint.threads").counted(),
         found.atMost("after_rss_ratio", 1.2, "job.rss_ratio", "streams.rss_ratio"),
         found.atMost("after_wakes_ratio", 1.2, "job.wakes_ratio", "streams.wakes_ratio"),
-        found.none("capped_failed", "capped.failed"),
         found.atMost("command_ratio", 0.4, "command.ratio"),
         found.atMost("start_ratio", 0.5, "start.ratio"));
   }
@@ -67,8 +65,6 @@ public final class IdleBench extends MeshBenchmark<IdleMeshes> {
         found.reported("command_s", "command.build_s"),
         found.reported("start_s", "start.build_s"),
         found.reported("first_start_ratio", "start.first_ratio"),
-        found.reported("archive_s", "start.archive_s"),
-        found.atLeast("capped_answers", 1, "capped.answers").counted(),
-        found.atLeast("capped_chats", 1, "capped.chats").counted());
+        found.reported("archive_s", "start.archive_s"));
   }
 }

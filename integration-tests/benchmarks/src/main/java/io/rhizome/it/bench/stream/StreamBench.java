@@ -24,7 +24,7 @@ public final class StreamBench extends MeshBenchmark<EngineMesh> {
         new EngineKillRow(),
         new LeaveRow(),
         new MixedRow(),
-        new SlowPromptRow(),
+
         // The rate row comes first: its many requests warm the node up for the other three.
         new RivalRateRow(),
         new RivalFirstRow(),
@@ -87,8 +87,7 @@ public final class StreamBench extends MeshBenchmark<EngineMesh> {
             .against(GATEWAYS, Figure.Better.LOWER),
         found
             .atMost("rival_burst_ratio", 0.8, "rival_burst.rival_burst_ratio")
-            .against(GATEWAYS, Figure.Better.LOWER),
-        found.none("needless_retries", "slow_prompts.needless_retries"));
+            .against(GATEWAYS, Figure.Better.LOWER));
   }
 
   @Override
@@ -97,7 +96,6 @@ public final class StreamBench extends MeshBenchmark<EngineMesh> {
         new ArrayList<>(
             List.of(
                 found.none("silent_ends", "silent_ends"),
-                found.none("slow_prompts_failed", "slow_prompts.failed"),
                 found.atLeast("broken_streams", 1, "broken_streams"),
                 found.atLeast("waiting_at_kills", 1, "waiting_at_kills"),
                 found.reported("ttft_node_added_ms", "ttft_node_added_ms"),

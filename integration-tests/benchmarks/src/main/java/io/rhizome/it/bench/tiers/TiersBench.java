@@ -13,13 +13,7 @@ public final class TiersBench extends MeshBenchmark<Tiers> {
   public TiersBench(Scale scale) {
     super(
         scale,
-        List.of(
-            new LocalRow(),
-            new BurstRow(),
-            new BesideRow(),
-            new CostRow(),
-            new ZoneRow(),
-            new CutRow()));
+        List.of(new LocalRow(), new BurstRow(), new BesideRow(), new CostRow(), new CutRow()));
   }
 
   @Override
@@ -48,7 +42,6 @@ public final class TiersBench extends MeshBenchmark<Tiers> {
         findings.none("early_cloud", "burst.early_cloud"),
         findings.atMost("cost_ratio", 1.1, "cost.ratio"),
         findings.atMost("estimate_err", 0.2, "cost.estimate_err"),
-        findings.none("left_zone", "zone.items_outside", "zone.model_bytes_outside"),
         findings.none("lost", "cut.lost", "cut.duplicates"),
         findings.none("late", "cut.late"),
         findings.atMost("interactive_ratio", 1.5, "beside.ratio"));

@@ -18,7 +18,7 @@ final class IdleBenchTest {
         Map.of("rss_ratio", 0.4, "cpu_ratio", 0.1, "wakes_per_s", 12.0, "threads", 21.0));
     findings.add("job", Map.of("rss_ratio", 1.3, "wakes_ratio", 1.0));
     findings.add("streams", Map.of("rss_ratio", 1.1, "wakes_ratio", 1.4));
-    findings.add("capped", Map.of("failed", 2.0));
+
     findings.add("command", Map.of("ratio", 0.3));
     findings.add("start", Map.of("ratio", 0.6));
 
@@ -31,7 +31,6 @@ final class IdleBenchTest {
             "threads=21, at most 25",
             "after_rss_ratio=1.300, at most 1.200",
             "after_wakes_ratio=1.400, at most 1.200",
-            "capped_failed=2, at most 0",
             "command_ratio=0.300, at most 0.400",
             "start_ratio=0.600, at most 0.500");
   }

@@ -12,7 +12,9 @@ import io.rhizome.it.bench.wan.ThreeSites;
 import io.rhizome.it.wan.WanBed;
 import io.rhizome.it.wan.WanSite;
 import io.rhizome.v1.JobInfo;
+import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.JobSite;
+import io.rhizome.v1.ListJobsRequest;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Assumptions;
@@ -48,6 +50,13 @@ final class TiersIT {
         ThreeSites.require(
             "the cloud to unload the model", () -> !tiers.sitesServing(MODEL).contains(CLOUD_EU));
         assertThat(tiers.storedBytes(CLOUD_US)).isLessThanOrEqualTo(storedOutside);
+        assertThat(
+                JobServiceGrpc.newBlockingStub(tiers.node(CLOUD_US).client().channel())
+                    .withDeadlineAfter(Duration.ofMinutes(1))
+                    .listJobs(ListJobsRequest.getDefaultInstance())
+                    .getJobsList())
+            .as("the parts of jobs outside the zone")
+            .noneMatch(part -> part.getModel().equals(MODEL) && part.getItems() > 0);
       } catch (Throwable e) {
         System.out.println(tiers.logTails());
         throw e;

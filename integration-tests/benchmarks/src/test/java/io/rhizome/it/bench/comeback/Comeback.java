@@ -3,7 +3,6 @@ package io.rhizome.it.bench.comeback;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.Digits;
-import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.wan.ThreeSites;
 import io.rhizome.it.wan.WanNode;
 import java.io.IOException;
@@ -24,21 +23,17 @@ final class Comeback {
 
   private static final Duration REQUEST_LIMIT = Duration.ofSeconds(5);
 
-  private final String row;
+  private final String change;
   private final FiveNodes mesh;
-  private final Consumer<String> notes;
+  private final List<String> flaws = new ArrayList<>();
   private int stops;
-  private double worstSeconds;
-  private boolean failed;
-  private int lost;
 
   /** A stopped node, and what it has acknowledged. */
   record Stopped(WanNode node, String model, String key, String deletedKey) {}
 
-  Comeback(String row, FiveNodes mesh, Consumer<String> notes) {
-    this.row = row;
+  Comeback(String change, FiveNodes mesh) {
+    this.change = change;
     this.mesh = mesh;
-    this.notes = notes;
   }
 
   /** Has a node acknowledge a model and two changes of policy, and kills it. */
@@ -48,7 +43,7 @@ final class Comeback {
 
   /** Like {@link #stop(WanNode)}, with a step that follows the push of the node's model. */
   Stopped stop(WanNode node, Consumer<String> afterPush) throws IOException, InterruptedException {
-    String name = row + "-" + ++stops;
+    String name = change + "-" + ++stops;
     String model = "own-" + name;
     FiveNodes.operate(node, push(model));
     afterPush.accept(model);
@@ -76,12 +71,12 @@ final class Comeback {
     return model;
   }
 
-  /** Starts the node, and measures its return. */
+  /** Starts the node, and judges its return. */
   void start(Stopped stopped) throws IOException, InterruptedException {
     start(stopped, pushToPeer(stopped), List.of());
   }
 
-  /** Starts the node together with others, and measures its return. */
+  /** Starts the node together with others, and judges its return. */
   void start(Stopped stopped, String peersModel, List<WanNode> others)
       throws IOException, InterruptedException {
     WanNode node = stopped.node();
@@ -89,7 +84,7 @@ final class Comeback {
       other.process().start();
     }
     node.start();
-    long readyNanos = System.nanoTime();
+
     boolean tookDeletedKey = infer(node, stopped.model(), stopped.deletedKey()).isPresent();
     double seconds =
         ThreeSites.secondsUntil(
@@ -103,11 +98,11 @@ final class Comeback {
               + "\n"
               + node.process().logTail());
     }
-    worstSeconds = Math.max(worstSeconds, (System.nanoTime() - readyNanos) / 1e9);
-    countLoss(
+
+    checkLoss(
         tookDeletedKey || infer(node, stopped.model(), stopped.deletedKey()).isPresent(),
         "the deletion of a key");
-    countLoss(!servesItself(stopped), "its model or the new key");
+    checkLoss(!servesItself(stopped), "its model or the new key");
     for (WanNode other : others) {
       other.awaitReady();
     }
@@ -143,7 +138,8 @@ final class Comeback {
   }
 
   /**
-   * Fails the row unless the node lists a problem of its own in time. Returns the problem's remedy.
+   * Records a flaw unless the node lists a problem of its own in time. Returns the problem's
+   * remedy.
    */
   String expectProblem(WanNode node, String kind) {
     List<String> remedies = new ArrayList<>();
@@ -151,7 +147,7 @@ final class Comeback {
     return remedies.stream().findFirst().orElse("");
   }
 
-  /** Fails the row unless a problem of the node ends in time. */
+  /** Records a flaw unless a problem of the node ends in time. */
   void expectNoProblem(WanNode node, String kind) {
     expect(
         kind + " ends at " + node.name(),
@@ -171,7 +167,7 @@ final class Comeback {
         .toList();
   }
 
-  /** Fails the row unless something comes true in time. */
+  /** Records a flaw unless something comes true in time. */
   void expect(String what, Callable<Boolean> condition) {
     if (Double.isNaN(ThreeSites.secondsUntil(LIMIT, condition))) {
       fail("it is not true that " + what);
@@ -179,21 +175,16 @@ final class Comeback {
   }
 
   void fail(String why) {
-    notes.accept(why);
-    failed = true;
+    flaws.add(why);
   }
 
-  private void countLoss(boolean isLost, String what) {
+  private void checkLoss(boolean isLost, String what) {
     if (isLost) {
-      notes.accept("the node has lost " + what);
-      lost++;
+      fail("the node has lost " + what);
     }
   }
 
-  Readings readings() {
-    return new Readings()
-        .with("back_s", worstSeconds)
-        .with("failed", failed ? 1 : 0)
-        .with("lost", lost);
+  List<String> flaws() {
+    return List.copyOf(flaws);
   }
 }

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
-/** The rows in which a clock or a disk changes while a node is off. */
+/** The cases in which a clock or a disk changes while a node is off. */
 final class MachineChanges {
   private static final Pattern PRINTED_COMMAND = Pattern.compile("`rhizome ([^`]+)`");
   private static final Duration THREE_YEARS = Duration.ofDays(3 * 365 + 1);

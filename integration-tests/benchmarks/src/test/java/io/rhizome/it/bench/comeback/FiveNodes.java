@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The mesh of all rows. Each node has a clock of its own, and {@link #REMOTE} an ext4 of its own.
+ * The mesh of all cases. Each node has a clock of its own, and {@link #REMOTE} an ext4 of its own.
  */
 final class FiveNodes implements MeshRow.Workload {
   /** The host of the only node at its site, which therefore votes. */
@@ -87,7 +87,7 @@ final class FiveNodes implements MeshRow.Workload {
 
   /** Returns a running member that is none of these. */
   WanNode other(Collection<WanNode> than) {
-    // The youngest member is the last that a row retires.
+    // The youngest member is the last that a case retires.
     return members.stream()
         .filter(node -> node.process().isAlive() && !than.contains(node))
         .reduce((older, younger) -> younger)

@@ -13,7 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The rows in which the mesh or the network changes while a node is off. */
+/** The cases in which the mesh or the network changes while a node is off. */
 final class MeshChanges {
   private MeshChanges() {}
 
