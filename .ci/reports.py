@@ -69,15 +69,29 @@ def check(since: float, allowed: list[str]) -> bool:
     return passed
 
 
+def ran(since: float, classes: list[str]) -> bool:
+    """Returns true if each of these integration tests, named without its package, ran and skipped nothing."""
+    cases = list(reported_cases("failsafe", since))
+    passed = True
+    for name in classes:
+        own = [case for case in cases if case.get("classname", "").partition("$")[0].endswith("." + name)]
+        if not own or any(case.find("skipped") is not None for case in own):
+            print(f"SKIPPED, but must run: {name}")
+            passed = False
+    return passed
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("command", choices=("totals", "check"), help="sum the outcomes, or check that all tests ran")
+    parser.add_argument("command", choices=("totals", "check", "ran"), help="sum up, or check all or named tests")
     parser.add_argument("started", type=Path, help="a file that was written when the run began")
-    parser.add_argument("allowed", nargs="*", metavar="CLASS[#METHOD]", help="a class or test that may be skipped")
+    parser.add_argument("tests", nargs="*", metavar="CLASS[#METHOD]", help="check: may be skipped; ran: must have run")
     arguments = parser.parse_args()
     since = arguments.started.stat().st_mtime
     if arguments.command == "check":
-        return 0 if check(since, arguments.allowed) else 1
+        return 0 if check(since, arguments.tests) else 1
+    if arguments.command == "ran":
+        return 0 if ran(since, arguments.tests) else 1
     print("; ".join(totals(plugin, since) for plugin in PLUGINS))
     return 0
 

@@ -7,6 +7,7 @@ work=$(mktemp -d)
 touch "$work/started"
 dockerd=
 preparing=
+prepared=
 
 apt_install() {
   { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "$@"; } >"$work/apt.log" 2>&1 ||
@@ -31,9 +32,6 @@ install_packages() {
   command -v nft >/dev/null || packages+=(nftables)                     # the wide-area test bed
   command -v zip >/dev/null || packages+=(zip)                          # the archive of HomeIT
   command -v unzip >/dev/null || packages+=(unzip)                      # the archive of HomeIT
-  command -v iptables >/dev/null || packages+=(iptables)                # ContainersIT
-  command -v debootstrap >/dev/null || packages+=(debootstrap)          # the base image of ContainersIT
-  docker version >/dev/null 2>&1 || command -v dockerd >/dev/null || packages+=(docker.io)
   if [ ${#packages[@]} -gt 0 ]; then
     apt_install "${packages[@]}"
   fi
@@ -85,7 +83,10 @@ leave_nothing() {
 
 # Starts a Docker daemon of our own, unless one answers.
 start_docker() {
+  command -v iptables >/dev/null || apt_install iptables
+  command -v debootstrap >/dev/null || apt_install debootstrap # for the base image
   docker version >/dev/null 2>&1 && return
+  command -v dockerd >/dev/null || apt_install docker.io
   export DOCKER_HOST="unix://$work/docker.sock"
   dockerd --host "$DOCKER_HOST" --data-root "$work/docker" --exec-root "$work/docker-run" \
     --pidfile "$work/dockerd.pid" >"$work/dockerd.log" 2>&1 &
@@ -114,7 +115,6 @@ install_clients_and_engines() {
 
 # Installs the camera server of PipelinesIT.
 install_mediamtx() {
-  export RHIZOME_MEDIAMTX="$work/mediamtx/bin"
   if command -v micromamba >/dev/null; then
     micromamba create -y -q -p "$work/mediamtx" -c conda-forge mediamtx=1.17.1 >/dev/null
   fi
@@ -126,8 +126,10 @@ make_base_image() {
   fi
 }
 
-# Installs the stock clients, the real engines and the camera server.
-prepare_tests() {
+# Begins to install the stock clients and the real engines in the background, unless that has been done.
+begin_preparing() {
+  [ -z "$preparing$prepared" ] || return 0
+  export RHIZOME_MEDIAMTX="$work/mediamtx/bin"
   export RHIZOME_TRITON_PYTHON="$work/venv/bin/python"
   export RHIZOME_ZMQ_PYTHON="$work/venv/bin/python"
   export RHIZOME_OPENAI_PYTHON="$work/venv/bin/python"
@@ -138,14 +140,27 @@ prepare_tests() {
   install_clients_and_engines &
   preparing=$!
   set +m
+}
+
+# Installs the stock clients, the real engines and the camera server, once.
+prepare_tests() {
+  [ -z "$prepared" ] || return 0
+  begin_preparing
   install_mediamtx
   wait "$preparing"
   preparing=
+  prepared=yes
 }
 
 # run_tests PROFILE [CLASS[#METHOD]...]: fails if a test fails, or if any test but the named ones did not run.
 run_tests() {
   mvn -B -ntp "-P$1" verify && python3 .ci/reports.py check "$work/started" "${@:2}"
+}
+
+# run_at_full_length CLASS...: runs these integration tests with -Pnightly, and fails if one fails or is skipped.
+run_at_full_length() {
+  local IFS=,
+  mvn -B -ntp -Pnightly verify "-Dit.test=$*" && python3 .ci/reports.py ran "$work/started" "$@"
 }
 
 test_totals() {
