@@ -91,6 +91,9 @@
     <!-- What a plain `mvn verify` runs; the profile `full` turns on the other tests. -->
     <test.excluded.tags>slow</test.excluded.tags>
     <test.integration.classes>FirstStepsIT</test.integration.classes>
+    <!-- Of Error Prone's checks it runs NullAway alone, because the others take most of the compiler's time. -->
+    <errorprone.checks>-XepDisableAllChecks</errorprone.checks>
+    <test.only.totals>true</test.only.totals>
     <storm.seeds>2</storm.seeds>
     <storm.minutes>4</storm.minutes>
     <test.nightly>false</test.nightly>
@@ -538,7 +541,7 @@
             <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
             <arg>-Xlint:all,-processing,-classfile,-options</arg>
             <arg>-Werror</arg>
-            <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.rhizome -XepOpt:NullAway:TreatGeneratedAsUnannotated=true -XepOpt:NullAway:UnannotatedSubPackages=io.rhizome.v1,io.rhizome.mesh.v1 -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
+            <arg>-Xplugin:ErrorProne ${errorprone.checks} -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.rhizome -XepOpt:NullAway:TreatGeneratedAsUnannotated=true -XepOpt:NullAway:UnannotatedSubPackages=io.rhizome.v1,io.rhizome.mesh.v1 -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path>
@@ -563,6 +566,9 @@
           <forkCount>${test.forks}</forkCount>
           <!-- The output of each class goes to target/surefire-reports. Failures are printed. -->
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
+          <statelessTestsetInfoReporter>
+            <disable>${test.only.totals}</disable>
+          </statelessTestsetInfoReporter>
           <runOrder>alphabetical</runOrder>
           <argLine>${test.jvm.quick} ${test.jvm.flags}</argLine>
           <trimStackTrace>false</trimStackTrace>
@@ -621,12 +627,45 @@
 
   <profiles>
     <profile>
-      <!-- All tests: .ci/run. -->
+      <!-- All code checks and all tests: .ci/run. -->
       <id>full</id>
       <properties>
         <test.excluded.tags />
         <test.integration.classes>*IT</test.integration.classes>
+        <test.only.totals>false</test.only.totals>
+        <errorprone.checks>-Xep:NullAway:ERROR</errorprone.checks>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- Maven would take the classes of a quick build for up to date, and not check them. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>classes-of-quick-builds</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}</directory>
+                      <includes>
+                        <include>classes/**</include>
+                        <include>test-classes/**</include>
+                        <include>maven-status/**</include>
+                      </includes>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- All tests, with those of endurance at full length: .ci/nightly. -->
@@ -675,7 +714,7 @@
     </profile>
     <profile>
       <!-- Compiles the product and nothing else, without the code checks: for a first run, which
-           changes no code. deploy/build-if-needed uses it; `mvn verify` checks everything. -->
+           changes no code. deploy/build-if-needed uses it; `mvn -Pfull verify` checks everything. -->
       <id>product</id>
       <properties>
         <!-- Apart from the checked ones: else Maven would take these for up to date, and not check. -->

@@ -32,6 +32,8 @@ jobs:
           distribution: temurin
           java-version: ${{ matrix.java }}
           cache: maven
+      - run: mvn -B -ntp -Pfull -DskipTests verify
+        if: matrix.java == 17
       - run: mvn -B -ntp verify
       - run: deploy/install --from node/daemon/target/rhizome
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.rollout;
 
+import org.junit.jupiter.api.Tag;
 import static io.rhizome.scheduler.rollout.RolloutProgress.Phase.COMPLETED;
 import static io.rhizome.scheduler.rollout.RolloutProgress.Phase.REVERTED;
 import static io.rhizome.scheduler.rollout.RolloutProgress.Phase.RUNNING;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 
 /** The number of a repetition is its seed. */
+@Tag("slow")
 final class RolloutTest {
   private static final int SEEDS = 5;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.routers;
 
+import net.jqwik.api.Tag;
 import static io.rhizome.scheduler.Views.MILLI;
 import static io.rhizome.scheduler.Views.MODEL;
 import static io.rhizome.scheduler.Views.at;
@@ -42,6 +43,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.IntRange;
 
 /** Properties of all routers, for any view and router state. */
+@Tag("slow")
 class RoutersPropertyTest {
   private static final Routers ROUTERS =
       new Routers(ServiceLoader.load(Router.class).stream().toList());

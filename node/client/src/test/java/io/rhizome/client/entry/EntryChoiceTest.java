@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.entry;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.client.entry.EntryChoice.Disconnect;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Runs the choice in virtual time, in steps of 10 ms. */
+@Tag("slow")
 final class EntryChoiceTest {
   private static final long MILLI = 1_000_000;
   private static final Entry FAR = entry("far");

@@ -7,6 +7,7 @@ import io.rhizome.it.bench.rollups.RollupExperiments.RollupTraffic;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class RollupExperimentsTest {
   @Test
   void theP99OfARegionIsWithinTwoPercentOfTheExactOne() {
@@ -17,7 +18,6 @@ class RollupExperimentsTest {
   }
 
   @Test
-  @Tag("slow")
   void aThousandNodesAtAHundredSitesSendLessThanAKilobyteASecondEach() {
     RollupTraffic traffic = RollupExperiments.traffic(1, 100, 10, 1);
     assertThat(traffic.perNode()).isBetween(10.0, 1_000.0);

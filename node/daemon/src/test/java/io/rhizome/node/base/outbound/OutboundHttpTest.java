@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.base.outbound;
 
+import org.junit.jupiter.api.Tag;
 import static io.rhizome.node.Patience.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -155,6 +156,7 @@ class OutboundHttpTest {
   }
 
   @Test
+@Tag("slow")
   void givesUpOnASilentServer() throws Exception {
     ServerSocket silent = open(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
     HttpTarget target =

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.cluster;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
@@ -72,6 +73,7 @@ class NodeAdvertisementTest {
 
   /** Nothing listens at the old address, as if its lease had expired. */
   @Test
+@Tag("slow")
   void whenItsAddressChangesTheOthersFollowWithoutARestart() throws Exception {
     Leased machine = new Leased();
     int port = GossipMembers.freePort(NEW);

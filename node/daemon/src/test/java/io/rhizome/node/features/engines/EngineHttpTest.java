@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines;
 
+import org.junit.jupiter.api.Tag;
 import static io.rhizome.node.features.engines.ScriptedServer.STREAM_HEAD;
 import static io.rhizome.node.features.engines.ScriptedServer.answer;
 import static io.rhizome.node.features.engines.ScriptedServer.chunk;
@@ -244,6 +245,7 @@ class EngineHttpTest {
   }
 
   @Test
+@Tag("slow")
   void sendsNothingToAServerWhoseCertificateIsNotTrusted() throws Exception {
     try (Server server =
         Server.builder()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pairing;
 
+import org.junit.jupiter.api.Tag;
 import static io.rhizome.mesh.v1.PairingPurpose.CONNECT;
 import static io.rhizome.mesh.v1.PairingPurpose.JOIN;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -69,6 +70,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Both sides of the exchange, over a mesh port on loopback, with the real rules of policy. */
+@Tag("slow")
 final class PairingTest {
   private static final int MAX_BYTES = 1 << 20;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
+import org.junit.jupiter.api.Tag;
 import static io.rhizome.node.executor.ModelFixtures.await;
 import static io.rhizome.node.executor.ModelFixtures.floats;
 import static io.rhizome.node.executor.ModelFixtures.id;
@@ -55,6 +56,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Tests that large requests run in parts, with the tiny repositories in {@code resources/tasks}.
  */
+@Tag("slow")
 class LargeRequestsTest {
   private static final Path REPOSITORIES = Path.of("src", "test", "resources", "tasks");
   private static final String TOKENS = "input_ids:INT64[-1,-1] attention_mask:INT64[-1,-1]";

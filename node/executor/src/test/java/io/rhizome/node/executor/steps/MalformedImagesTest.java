@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -65,6 +66,7 @@ class MalformedImagesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"interlaced.png", "palette.png", "progressive.jpg", "rgb.jpg"})
+@Tag("slow")
   void anyDamagedByteIsRefusedOrHarmless(String name) throws Exception {
     byte[] good = Images.file(name);
     int refused = 0;

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Decodes the files of make_photos.py, and compares them with a small PNG of the same picture. */
+@Tag("slow")
 class PhotosTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "-lossless", "-alpha", "-animated", "-turned"})
@@ -36,7 +37,6 @@ class PhotosTest {
     Images.assertSameInStrips(parse(photo("photo-2mp.webp")), 4 << 20);
   }
 
-  @Tag("slow")
   @ParameterizedTest
   @ValueSource(strings = {"photo-48mp.jpg", "photo-48mp-progressive.jpg"})
   void decodesAPhotoOf48MillionPixels(String name) throws Exception {

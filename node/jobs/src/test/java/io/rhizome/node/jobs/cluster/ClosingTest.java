@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.cluster;
 
+import org.junit.jupiter.api.Tag;
 import static io.rhizome.node.jobs.cluster.StorePhase.CLOSED;
 import static io.rhizome.node.jobs.cluster.StorePhase.FROZEN;
 import static io.rhizome.node.jobs.cluster.StorePhase.OPEN;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the closing and opening of a site's store in virtual time. */
+@Tag("slow")
 final class ClosingTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);
   private static final Duration LONG = Duration.ofMinutes(20);

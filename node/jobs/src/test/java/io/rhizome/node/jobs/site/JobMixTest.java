@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.site;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Plays several jobs through one node's planning and claims, in virtual time. Each model has an
  * engine with one slot. The test takes the place of the threads that run slices.
  */
+@Tag("slow")
 final class JobMixTest {
   private static final String HOME = "home";
   private static final String STUCK = "stuck";

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.site;
 
+import org.junit.jupiter.api.Tag;
 import static io.rhizome.node.jobs.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -49,6 +50,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A site, {@code north}, whose one node gets help from {@code south}, which has one too. */
+@Tag("slow")
 final class OffloaderTest {
   private static final JobSpec SPEC =
       new JobSpec(new JobId("night-1"), "lab", "digits", 0, 0, Duration.ofHours(1));

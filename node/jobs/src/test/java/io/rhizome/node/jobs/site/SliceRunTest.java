@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.site;
 
+import org.junit.jupiter.api.Tag;
 import static io.rhizome.node.jobs.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Covers slices with large items and slices that nodes cannot run. */
+@Tag("slow")
 final class SliceRunTest {
   private static final JobSpec SPEC =
       new JobSpec(new JobId("night-1"), "lab", "digits", 0, 0, Duration.ofHours(1));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh.inbound;
 
+import org.junit.jupiter.api.Tag;
 import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** A real gRPC server on loopback. */
+@Tag("slow")
 class ConnectionLimitTest {
 
   private final EventLoops loops = NodeRuntime.system().eventLoops(1);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pipelines.sinks;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -107,6 +108,7 @@ class MqttOutletTest {
   }
 
   @Test
+@Tag("slow")
   void aBrokerThatRequiresACertificateGetsTheOneInTheSecret(@TempDir Path dir) throws Exception {
     Identity identity = Identity.generate();
     X509Certificate certificate = certifyForLoopback(identity);

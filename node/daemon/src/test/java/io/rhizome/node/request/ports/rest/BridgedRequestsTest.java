@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import org.junit.jupiter.api.Tag;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Requests of the Open Inference Protocol for the models of engines. */
 @Timeout(Patience.LIMIT_SECONDS)
+@Tag("slow")
 class BridgedRequestsTest {
   private static final String PROMPT =
       "{'name':'text_input','datatype':'BYTES','shape':[1],'data':['Hi']}";

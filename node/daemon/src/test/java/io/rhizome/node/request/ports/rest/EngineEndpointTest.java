@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import org.junit.jupiter.api.Tag;
 import static io.rhizome.node.Patience.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class EngineEndpointTest {
   private static final String CHAT = "/v1/chat/completions";
   private static final String INFER = "/v2/models/triton/infer";

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import org.junit.jupiter.api.Tag;
 import static io.rhizome.node.Patience.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** The order of the ingress's guards, and its accounts, as a client of the HTTP port sees them. */
 @Timeout(Patience.LIMIT_SECONDS)
+@Tag("slow")
 class IngressGuardsTest {
   private static final String EMBEDDINGS = "/v1/embeddings";
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.core.access.Role;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Keys and limits at the HTTP port. */
+@Tag("slow")
 class RestAccessTest {
   private static final String INFER = "/v2/models/echo/infer";
   private static final String BODY =
