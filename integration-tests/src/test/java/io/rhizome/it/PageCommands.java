@@ -26,14 +26,14 @@ final class PageCommands {
 
   /**
    * Returns the commands of the {@code sh} blocks in their order, without comments. Fails for a
-   * block that is not marked as commands or as output, because it could hide a command.
+   * block that is not marked with a known language, because it could hide a command.
    */
   static List<String> read(Path page) throws IOException {
     List<String> commands = new ArrayList<>();
     for (MatchResult block : CODE_BLOCK.matcher(Files.readString(page)).results().toList()) {
       assertThat(block.group(1))
           .as("the language of this block in %s:%n%s", page, block.group(2))
-          .isIn("sh", "text");
+          .isIn("sh", "text", "json", "yaml", "python", "java");
       if (block.group(1).equals("sh")) {
         COMMAND
             .matcher(block.group(2))

@@ -20,6 +20,8 @@ import org.awaitility.Awaitility;
  * Closing the bed kills the shell and its jobs.
  */
 final class Terminal {
+  static final Pattern STARTS_NODE = Pattern.compile("\\brhizome (up|join)\\b");
+
   private static final Duration LIMIT = Duration.ofMinutes(5);
   private static final Pattern EXIT_STATUS = Pattern.compile("\\[exit (\\d+)]");
   private static final Pattern READY = Pattern.compile("ready: node ");
@@ -35,22 +37,25 @@ final class Terminal {
     words.add("JAVA_HOME=" + System.getProperty("java.home"));
     NodeProcess.QUICK_JIT.forEach((name, value) -> words.add(name + "=" + value));
     words.addAll(List.of("bash", "--norc", "-o", "pipefail"));
-    screen = Files.createFile(home.resolve("screen.log"));
+    screen = Files.createFile(home.resolve("screen-" + host.name() + ".log"));
     shell = host.start(screen, words);
   }
 
   /**
-   * Runs a command, requires it to succeed, and returns what was printed meanwhile. A command that
-   * ends with {@code &} starts a node. Any other waits until those nodes have printed "ready:".
+   * Runs a command, requires it to succeed, and returns what was printed meanwhile. A command in
+   * the foreground first waits until the nodes in the background have printed "ready:".
    */
   String type(String command) throws IOException {
-    if (command.endsWith("&")) {
+    if (!command.endsWith("&")) {
+      awaitNodes();
+    } else if (STARTS_NODE.matcher(command).find()) {
       startedNodes++;
-    } else {
-      awaitMatches(0, READY, startedNodes);
     }
     int start = screen().length();
-    shell.getOutputStream().write((command + "\necho \"[exit $?]\"\n").getBytes(UTF_8));
+    // Without the redirection, a program that reads its input would take the lines that follow.
+    shell
+        .getOutputStream()
+        .write(("{ " + command + "\n} </dev/null\necho \"[exit $?]\"\n").getBytes(UTF_8));
     shell.getOutputStream().flush();
     awaitMatches(start, EXIT_STATUS, 1);
     String printed = screen().substring(start);
@@ -59,6 +64,10 @@ final class Terminal {
         .as("the exit status of: %s%n%s", command, screen())
         .isEqualTo("0");
     return printed;
+  }
+
+  void awaitNodes() {
+    awaitMatches(0, READY, startedNodes);
   }
 
   /** Runs a command again and again, until its output has the pattern. */

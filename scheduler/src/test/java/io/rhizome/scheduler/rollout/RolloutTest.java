@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.rollout;
 
-import org.junit.jupiter.api.Tag;
 import static io.rhizome.scheduler.rollout.RolloutProgress.Phase.COMPLETED;
 import static io.rhizome.scheduler.rollout.RolloutProgress.Phase.REVERTED;
 import static io.rhizome.scheduler.rollout.RolloutProgress.Phase.RUNNING;
@@ -14,6 +13,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.api.Tag;
 
 /** The number of a repetition is its seed. */
 @Tag("slow")

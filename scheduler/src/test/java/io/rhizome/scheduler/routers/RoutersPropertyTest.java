@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler.routers;
 
-import net.jqwik.api.Tag;
 import static io.rhizome.scheduler.Views.MILLI;
 import static io.rhizome.scheduler.Views.MODEL;
 import static io.rhizome.scheduler.Views.at;
@@ -40,6 +39,7 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
 /** Properties of all routers, for any view and router state. */

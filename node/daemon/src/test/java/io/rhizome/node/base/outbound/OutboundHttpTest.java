@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.base.outbound;
 
-import org.junit.jupiter.api.Tag;
 import static io.rhizome.node.Patience.LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -24,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -156,7 +156,7 @@ class OutboundHttpTest {
   }
 
   @Test
-@Tag("slow")
+  @Tag("slow")
   void givesUpOnASilentServer() throws Exception {
     ServerSocket silent = open(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
     HttpTarget target =

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.cluster;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
@@ -25,6 +24,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,7 +73,7 @@ class NodeAdvertisementTest {
 
   /** Nothing listens at the old address, as if its lease had expired. */
   @Test
-@Tag("slow")
+  @Tag("slow")
   void whenItsAddressChangesTheOthersFollowWithoutARestart() throws Exception {
     Leased machine = new Leased();
     int port = GossipMembers.freePort(NEW);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.engines;
 
-import org.junit.jupiter.api.Tag;
 import static io.rhizome.node.features.engines.ScriptedServer.STREAM_HEAD;
 import static io.rhizome.node.features.engines.ScriptedServer.answer;
 import static io.rhizome.node.features.engines.ScriptedServer.chunk;
@@ -28,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -245,7 +245,7 @@ class EngineHttpTest {
   }
 
   @Test
-@Tag("slow")
+  @Tag("slow")
   void sendsNothingToAServerWhoseCertificateIsNotTrusted() throws Exception {
     try (Server server =
         Server.builder()

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pairing;
 
-import org.junit.jupiter.api.Tag;
 import static io.rhizome.mesh.v1.PairingPurpose.CONNECT;
 import static io.rhizome.mesh.v1.PairingPurpose.JOIN;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -66,6 +65,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.steps;
 
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -66,7 +66,7 @@ class MalformedImagesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"interlaced.png", "palette.png", "progressive.jpg", "rgb.jpg"})
-@Tag("slow")
+  @Tag("slow")
   void anyDamagedByteIsRefusedOrHarmless(String name) throws Exception {
     byte[] good = Images.file(name);
     int refused = 0;

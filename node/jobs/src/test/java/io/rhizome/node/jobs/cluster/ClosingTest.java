@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.jobs.cluster;
 
-import org.junit.jupiter.api.Tag;
 import static io.rhizome.node.jobs.cluster.StorePhase.CLOSED;
 import static io.rhizome.node.jobs.cluster.StorePhase.FROZEN;
 import static io.rhizome.node.jobs.cluster.StorePhase.OPEN;
@@ -22,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
