@@ -61,6 +61,8 @@
     <preact.version>10.26.4</preact.version>
     <jeromq.version>0.6.0</jeromq.version>
     <htm.version>3.1.1</htm.version>
+    <markdown-it.version>14.1.0</markdown-it.version>
+    <qrcodegen.version>1.8.0</qrcodegen.version>
     <jsdiff.version>4.0.4</jsdiff.version>
     <jmdns.version>3.6.5</jmdns.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -309,6 +311,23 @@
         <groupId>org.mvnpm</groupId>
         <artifactId>diff</artifactId>
         <version>${jsdiff.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>markdown-it</artifactId>
+        <version>${markdown-it.version}</version>
+        <!-- Its file for browsers contains them. -->
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>io.nayuki</groupId>
+        <artifactId>qrcodegen</artifactId>
+        <version>${qrcodegen.version}</version>
       </dependency>
       <dependency>
         <groupId>org.zeromq</groupId>

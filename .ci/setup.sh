@@ -37,7 +37,7 @@ install_packages() {
   fi
 }
 
-# Installs Debian's Prometheus, Alertmanager, Mosquitto and Tinyproxy for the tests that start their own on
+# Installs Debian's Prometheus, Alertmanager, Mosquitto, nginx and Tinyproxy for the tests that start their own on
 # loopback. The packages' services may listen on all addresses, so they are kept from starting, now and at the next boot.
 install_servers() {
   local packages=() guard=/usr/sbin/policy-rc.d guarded=
@@ -45,6 +45,7 @@ install_servers() {
   command -v prometheus-alertmanager >/dev/null || packages+=(prometheus-alertmanager)
   [ -x /usr/sbin/mosquitto ] || packages+=(mosquitto)
   command -v tinyproxy >/dev/null || packages+=(tinyproxy)
+  [ -x /usr/sbin/nginx ] || packages+=(nginx)
   [ ${#packages[@]} -gt 0 ] || return 0
   if [ ! -e "$guard" ]; then
     printf '#!/bin/sh\nexit 101\n' >"$guard"

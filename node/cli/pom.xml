@@ -39,6 +39,10 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.nayuki</groupId>
+      <artifactId>qrcodegen</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.rhizome</groupId>
       <artifactId>rhizome-node-daemon</artifactId>
       <version>${project.version}</version>

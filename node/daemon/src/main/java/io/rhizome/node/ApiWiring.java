@@ -126,7 +126,7 @@ final class ApiWiring {
                     ? null
                     : cluster.certificates.of(config.http().certificate())),
             new PortAuthenticator(
-                policy.access, !config.http().onLoopback(), config.http().trustsLoopback()),
+                policy.access, !config.http().onLoopback(), config.http().trustsLoopback(), policy.httpCallers),
             requests.ingress,
             requests.serving,
             requests.served,

@@ -290,6 +290,7 @@ public final class Node implements AutoCloseable {
     if (problems.isEmpty()) {
       problems.addAll(cluster.certificates.problems());
       problems.addAll(policy.first.problems());
+      policy.httpCallers.problem().ifPresent(problems::add);
       problems.addAll(requests.problems());
       features.forEach(feature -> problems.addAll(feature.problems()));
     }

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node;
 
+import java.util.Locale;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.core.access.Access;
+import io.rhizome.node.core.access.LocalCallers;
+import io.rhizome.node.core.discovery.ContainerNetworks;
 import io.rhizome.node.core.cluster.EnrollmentsWriter;
 import io.rhizome.node.core.cluster.MeshKeys;
 import io.rhizome.node.core.cluster.RevocationNotice;
@@ -60,6 +63,9 @@ final class PolicyWiring {
   private static final Duration RESERVE_CHECK_PERIOD = Duration.ofSeconds(10);
 
   final Access access;
+
+  /** The callers of the HTTP port that count as programs of this machine. */
+  final LocalCallers httpCallers;
   final PolicyRouting routing;
   final FirstPolicy first;
   final VoterSearch voterSearch;
@@ -91,6 +97,11 @@ final class PolicyWiring {
         cluster.shutdown.add(
             Access.watching(
                 store(), cluster.region(), cluster.runtime::nanos, cluster.runtime::wallMillis));
+    httpCallers =
+        new LocalCallers(
+            cluster.config.http().containers() ? new ContainerNetworks(cluster.runtime::nanos) : address -> false,
+            LocalCallers.Proxied.valueOf(cluster.config.http().proxiedClients().toUpperCase(Locale.ROOT)),
+            cluster.runtime::nanos);
     routing =
         PolicyRouting.watching(
             store(),

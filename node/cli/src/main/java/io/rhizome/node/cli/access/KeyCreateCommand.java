@@ -7,6 +7,7 @@ import io.rhizome.gossip.Bytes;
 import io.rhizome.node.cli.options.Expiry;
 import io.rhizome.node.cli.output.EngineModels;
 import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.output.QrText;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.access.ApiKey;
@@ -80,11 +81,24 @@ final class KeyCreateCommand implements Callable<Integer> {
           "Authenticate with this TLS client certificate's key (gRPC) instead of a secret.")
   @Nullable Path certificate;
 
+  @Option(
+      names = "--qr",
+      description = "Also print a QR code that opens the console's chat with this key, for a phone.")
+  boolean qr;
+
   @Override
   public Integer call() throws IOException {
+    if (qr && (certificate != null || role != Role.CLIENT || policy.json)) {
+      throw new ConfigException("--qr shows the secret of a client; leave out --certificate, --role and --json");
+    }
     long end =
         expires == null ? ApiKey.NEVER : Instant.now().plus(Expiry.after(expires)).toEpochMilli();
     try (PolicyView view = policy.open()) {
+      if (qr && !view.httpUrl().startsWith("https:")) {
+        throw new ConfigException(
+            "a phone needs TLS, but the node's HTTP port is at '%s'; set its http.bind to auto, or ask another node with --node"
+                .formatted(view.httpUrl()));
+      }
       List<Change> changes = new ArrayList<>();
       ResourceKey owner = new ResourceKey("Tenant", tenant());
       if (view.find(owner).isEmpty()) {
@@ -135,6 +149,14 @@ final class KeyCreateCommand implements Callable<Integer> {
     out.println(text.text());
     PrintWriter err = spec.commandLine().getErr();
     err.println("save the key: it is not shown again. Its id, for `rhizome key rm`: " + text.id());
+    if (qr) {
+      // A browser sends nothing after the # to any server.
+      String link = view.httpUrl() + "/#/sign-in?key=" + text.text();
+      out.print(QrText.of(link));
+      out.println(link);
+      err.println("scan it with the phone; its browser warns once of the certificate, unless it trusts ca.pem");
+      return;
+    }
     // Redirected standard error may end up in a log, so omit the secret.
     printExamples(Boolean.getBoolean("rhizome.terminal") ? text.text() : "KEY", view, err);
   }
@@ -169,8 +191,7 @@ final class KeyCreateCommand implements Callable<Integer> {
       err.println("  OPENAI_BASE_URL=%s/v1 OPENAI_API_KEY=%s".formatted(url, key));
     }
     if (url.startsWith("https:")) {
-      err.println("a client that does not trust the node's certificate can go through:");
-      err.println("  RHIZOME_API_KEY=%s rhizome connect %s".formatted(key, node.get()));
+      err.println("the client must trust ca.pem; a computer that runs `rhizome connect CODE`, with a code from `rhizome pair`, needs neither");
     }
   }
 }

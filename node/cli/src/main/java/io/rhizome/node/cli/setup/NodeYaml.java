@@ -127,6 +127,8 @@ record NodeYaml(
           port: %d
           # To turn TLS off:
           # plaintext: true
+          # Clients of a reverse proxy on this machine need API keys.
+          proxiedClients: keys
           # Origins allowed by CORS; none by default.
           # corsOrigins:
           #   - https://app.example.org

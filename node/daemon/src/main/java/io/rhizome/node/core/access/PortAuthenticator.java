@@ -16,8 +16,13 @@ import org.jspecify.annotations.Nullable;
  *     loopback
  * @param trustsLoopback true if callers on loopback are treated as at a loopback port. All others
  *     then need keys, even if policy opens the ports, because nobody chose to expose this one
+ * @param local says who else counts as a caller on loopback, and who does not
  */
-public record PortAuthenticator(Access access, boolean keysByDefault, boolean trustsLoopback) {
+public record PortAuthenticator(Access access, boolean keysByDefault, boolean trustsLoopback, LocalCallers local) {
+  /** Creates the authenticator of a port that knows neither containers nor proxies. */
+  public PortAuthenticator(Access access, boolean keysByDefault, boolean trustsLoopback) {
+    this(access, keysByDefault, trustsLoopback, LocalCallers.loopback());
+  }
   /** Creates the authenticator of a port that treats all callers alike. */
   public PortAuthenticator(Access access, boolean keysByDefault) {
     this(access, keysByDefault, false);
@@ -43,13 +48,17 @@ public record PortAuthenticator(Access access, boolean keysByDefault, boolean tr
       @Nullable String shown,
       @Nullable Bytes certificate)
       throws AccessException {
-    if (!(from instanceof InetSocketAddress socket) || socket.getAddress() == null) {
+    SocketAddress peer = from instanceof ProxiedAddress through ? through.proxy() : from;
+    if (!(peer instanceof InetSocketAddress socket) || socket.getAddress() == null) {
       throw new AccessException(Reason.NOT_ALLOWED, "this port accepts only calls over TCP");
     }
     InetAddress address = socket.getAddress();
-    boolean local = trustsLoopback && address.isLoopbackAddress();
-    Caller caller = access.identify(keysByDefault && !local, address, shown, certificate);
-    if (trustsLoopback && !local && caller.role() == null) {
+    boolean here = trustsLoopback && local.includes(peer);
+    Caller caller = access.identify(keysByDefault && !here, address, shown, certificate);
+    if (caller.role() == null) {
+      local.checkKeyless(from);
+    }
+    if (trustsLoopback && !here && caller.role() == null) {
       throw new AccessException(
           Reason.NO_KEY,
           "other machines need an API key here, although policy is open; send one, or change this node's bind address from auto to 0.0.0.0");

@@ -11,6 +11,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.cors.CorsService;
+import io.rhizome.node.core.access.LocalCallers;
 import io.rhizome.node.core.access.PortAuthenticator;
 import io.rhizome.node.protocol.Reasons;
 import io.rhizome.node.request.serving.reply.ErrorCode;
@@ -59,10 +60,10 @@ public final class OriginGuard implements DecoratingHttpServiceFunction {
    * @param origins {@code http.corsOrigins}; {@code *} stands for all
    * @param loopback whether callers on loopback need no key at this port
    */
-  static void addTo(ServerBuilder server, List<String> origins, boolean loopback) {
+  static void addTo(ServerBuilder server, List<String> origins, boolean loopback, LocalCallers callers) {
     new OriginGuard(
             PageRules.ofNode(origins, loopback),
-            ctx -> loopback && PortAuthenticator.isLoopback(ctx.remoteAddress()),
+            ctx -> loopback && callers.includes(RestGuard.source(ctx)),
             RestErrors::respond)
         .decorate(server);
   }
@@ -93,15 +94,15 @@ public final class OriginGuard implements DecoratingHttpServiceFunction {
   @Override
   public HttpResponse serve(HttpService delegate, ServiceRequestContext ctx, HttpRequest request)
       throws Exception {
-    String objection = objection(request.headers(), needsNoKey.test(ctx));
+    String objection = objection(ctx, request.headers(), needsNoKey.test(ctx));
     return objection == null
         ? delegate.serve(ctx, request)
         : errors.apply(ctx, new ServingError(ErrorCode.FORBIDDEN, objection));
   }
 
-  private @Nullable String objection(RequestHeaders headers, boolean keyless) {
+  private @Nullable String objection(ServiceRequestContext ctx, RequestHeaders headers, boolean keyless) {
     String authority = headers.authority();
-    if (keyless && authority != null && !isKnownAuthority(authority)) {
+    if (keyless && authority != null && !isKnownAuthority(authority) && !PageRules.namesHostOfContainer(authority, !PortAuthenticator.isLoopback(ctx.remoteAddress()))) {
       return rules.gateway()
           ? "this endpoint is not called %s; call it by its IP address or as localhost, or pass --allow-host"
               .formatted(Excerpt.of(authority))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
+import java.net.SocketAddress;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.HttpService;
@@ -15,6 +16,7 @@ import io.rhizome.node.core.access.ClientCredentials;
 import io.rhizome.node.core.access.KeyText;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.access.PortAuthenticator;
+import io.rhizome.node.core.access.ProxiedAddress;
 import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -94,7 +96,7 @@ public final class RestGuard {
 
   /** Returns the credentials of a client that showed this key, unchecked. */
   ClientCredentials credentials(ServiceRequestContext ctx, @Nullable String key) {
-    return new ClientCredentials(authenticator, ctx.remoteAddress(), key, null);
+    return new ClientCredentials(authenticator, source(ctx), key, null);
   }
 
   /** Returns the credentials of an authorized request. */
@@ -104,19 +106,18 @@ public final class RestGuard {
 
   /** Returns whether an authorized request is that of a program on this machine, without a key. */
   public static boolean isOnThisMachine(ServiceRequestContext ctx) {
-    return caller(ctx).role() == null
-        && PortAuthenticator.isLoopback(ctx.remoteAddress())
-        && !isProxied(ctx.request().headers());
+    return caller(ctx).role() == null && PortAuthenticator.isLoopback(source(ctx));
   }
 
-  /** Returns whether a reverse proxy says that it has passed a request on. */
-  static boolean isProxied(RequestHeaders headers) {
+  /** Returns a request's source: a {@link ProxiedAddress} if a reverse proxy has passed it on. */
+  static SocketAddress source(ServiceRequestContext ctx) {
+    RequestHeaders headers = ctx.request().headers();
     for (AsciiString name : PROXY_HEADERS) {
       if (headers.contains(name)) {
-        return true;
+        return new ProxiedAddress(ctx.remoteAddress());
       }
     }
-    return false;
+    return ctx.remoteAddress();
   }
 
   /** Returns the caller of an authorized request. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest.connection;
 
+import java.util.function.Predicate;
+import java.net.SocketAddress;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -31,8 +33,8 @@ final class Http1Detector {
     awaitHandshake(pipeline);
   }
 
-  /** Watches a new connection over TLS, or in plain text if it comes from loopback. */
-  static void watchEither(ChannelPipeline pipeline) {
+  /** Watches a new connection over TLS, or in plain text if its address is {@code local}. */
+  static void watchEither(ChannelPipeline pipeline, Predicate<SocketAddress> local) {
     pipeline.addFirst(
         new ByteToMessageDecoder() {
           @Override
@@ -41,7 +43,7 @@ final class Http1Detector {
               return;
             }
             boolean secure = SslHandler.isEncrypted(in, false);
-            if (!secure && !PortAuthenticator.isLoopback(context.channel().remoteAddress())) {
+            if (!secure && !local.test(context.channel().remoteAddress())) {
               PlainTextRefusal.refuse(context, in);
               return;
             }

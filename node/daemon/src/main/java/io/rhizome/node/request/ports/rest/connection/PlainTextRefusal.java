@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest.connection;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
@@ -16,6 +18,17 @@ public final class PlainTextRefusal extends ByteToMessageDecoder {
       "HTTP/1.1 400 Bad Request\r\nContent-Type: application/json\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s"
           .formatted(BODY.length(), BODY);
 
+  private static final String REDIRECT =
+      "HTTP/1.1 307 Temporary Redirect\r\nLocation: https://%s/\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+
+  /** A browser asks for the console so. A program is not redirected: it has exposed its key. */
+  private static final Pattern BROWSER =
+      Pattern.compile(
+          "GET / HTTP/1\\.1\r\nHost: ([\\w.:\\[\\]-]{1,260})\r\n.*\\bAccept: text/html",
+          Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
+
+  private static final int MAX_HEAD_BYTES = 2 << 10;
+
   @Override
   protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
     if (Character.isUpperCase(in.getByte(in.readerIndex()))) {
@@ -28,9 +41,12 @@ public final class PlainTextRefusal extends ByteToMessageDecoder {
 
   /** Drops what the client sent, answers it, and closes the connection. */
   static void refuse(ChannelHandlerContext context, ByteBuf in) {
+    int length = Math.min(in.readableBytes(), MAX_HEAD_BYTES);
+    Matcher browser = BROWSER.matcher(in.toString(in.readerIndex(), length, StandardCharsets.US_ASCII));
+    String answer = browser.lookingAt() ? REDIRECT.formatted(browser.group(1)) : ANSWER;
     in.skipBytes(in.readableBytes());
     context
-        .writeAndFlush(Unpooled.copiedBuffer(ANSWER, StandardCharsets.US_ASCII))
+        .writeAndFlush(Unpooled.copiedBuffer(answer, StandardCharsets.US_ASCII))
         .addListener(ChannelFutureListener.CLOSE);
   }
 }

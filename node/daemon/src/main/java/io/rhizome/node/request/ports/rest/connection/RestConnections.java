@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest.connection;
 
+import java.util.function.Predicate;
+import java.net.SocketAddress;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.server.Server;
@@ -36,15 +38,15 @@ public final class RestConnections {
    * Creates a server builder for an address.
    *
    * @param tls null for plaintext
-   * @param plainOnLoopback true if callers on loopback may leave out TLS
+   * @param plainFrom accepts the callers that may leave out TLS; null if none may
    */
   public static ServerBuilder accept(
       InetSocketAddress address,
       @Nullable Supplier<PrivateKeyEntry> tls,
-      boolean plainOnLoopback,
+      @Nullable Predicate<SocketAddress> plainFrom,
       EventLoops loops) {
     ServerBuilder server =
-        tls == null ? plainText(address) : overTls(address, tls, plainOnLoopback);
+        tls == null ? plainText(address) : overTls(address, tls, plainFrom);
     server
         .workerGroup(loops.group(), false)
         .bossGroupFactory(loops::acceptor)
@@ -65,11 +67,11 @@ public final class RestConnections {
   }
 
   private static ServerBuilder overTls(
-      InetSocketAddress address, Supplier<PrivateKeyEntry> tls, boolean plainOnLoopback) {
+      InetSocketAddress address, Supplier<PrivateKeyEntry> tls, @Nullable Predicate<SocketAddress> plainFrom) {
     return Server.builder()
         .port(
             address,
-            plainOnLoopback
+            plainFrom != null
                 ? List.of(SessionProtocol.HTTPS, SessionProtocol.HTTP)
                 : List.of(SessionProtocol.HTTPS))
         .tlsProvider(
@@ -78,7 +80,7 @@ public final class RestConnections {
                 .tlsCustomizer(context -> context.protocols("TLSv1.3"))
                 .build())
         .childChannelPipelineCustomizer(
-            plainOnLoopback ? Http1Detector::watchEither : Http1Detector::watchTls);
+            plainFrom != null ? pipeline -> Http1Detector.watchEither(pipeline, plainFrom) : Http1Detector::watchTls);
   }
 
   private static TlsKeyPair keyPair(PrivateKeyEntry entry) {
