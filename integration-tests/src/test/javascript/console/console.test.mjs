@@ -250,7 +250,7 @@ test("an operator attaches an engine, pastes the lines for curl, and pauses a ma
   await sees("ftp://engine", page.getByRole("dialog").getByRole("alert"));
   await page.getByLabel("Its address").fill(spareEngine);
   await click("Attach");
-  await sees(/ready.*tiny-1b/, region("node-3").locator(".engine"));
+  await sees(/ready.*tiny:1b/, region("node-3").locator(".engine"));
 
   await page.getByLabel("Name of a new key").fill("my-app");
   await click("Make a key");
@@ -266,6 +266,33 @@ test("an operator attaches an engine, pastes the lines for curl, and pauses a ma
   page.once("dialog", (question) => question.accept());
   await click("Detach", region("node-3"));
   await region("node-3").locator(".engine").waitFor({ state: "detached" });
+});
+
+test("an answer is Markdown with its reasoning, and can neither inject markup nor load an image", async () => {
+  const content = `**bold** ${MARKUP}\n\n- [bad](javascript:alert(1))\n- ![seen](http://other.test/a)\n\n\`\`\`\n<b>\n\`\`\``;
+  const events = [{ reasoning: "First think." }, { content }].map(
+    (delta) => `data: ${JSON.stringify({ choices: [{ delta }] })}\n\n`,
+  );
+  await page.route("**/v1/chat/completions", (route) => route.fulfill({ body: events.join("") }), { times: 1 });
+  await open(proxy.url, `#/sign-in?key=${clientKey}`);
+  await chooseModel("talk");
+  assert.ok(!page.url().includes(clientKey));
+  await page.getByLabel("Message").fill("Hello");
+  await click("Send");
+  const answer = page.locator(".assistant").last();
+  await sees("bold", answer.locator("strong"));
+  await sees(MARKUP, answer);
+  assert.equal(await answer.locator("pre").innerText(), "<b>");
+  assert.deepEqual(await answer.locator("a").allInnerTexts(), ["seen"]);
+  await answer.getByText("Reasoning").click();
+  await sees("First think.", answer.locator("details[open]"));
+  await click("Delete");
+
+  // A new tab has no session storage, but still has the key of a QR code.
+  await page.evaluate(() => sessionStorage.clear());
+  await page.reload();
+  await follow("Keys");
+  await click("Forget");
 });
 
 test("a model's name stays one word in the lines for clients", async () => {

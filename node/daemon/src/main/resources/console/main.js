@@ -108,13 +108,14 @@ async function readMesh(query, onEnded) {
 
 function Console() {
   const { view, parameters } = useRoute();
-  const { operator, viewer } = useKeys();
+  const { operator, viewer, client } = useKeys();
   const [ended, setEnded] = useState();
   const mesh = useMesh((query) => readMesh(query, setEnded), view, parameters);
   const listing = { summary: true, kind: parameters.problem, limit: MAX_PROBLEMS };
   const problems = usePoll(() => read("admin/v1/problems", { query: listing }), listing, MEDIUM_POLL_MILLIS);
   const views = usePlacedViews(mesh.data, problems.data);
-  const current = viewNamed(view, mesh.data);
+  // A phone with a client's key may only chat.
+  const current = viewNamed(view || (client && mesh.error?.needsKey ? "try" : ""), mesh.data);
   useEffect(() => {
     document.title = `${current.title} · Rhizome`;
   }, [current]);

@@ -8,6 +8,7 @@ import { proposalBytes } from "./signed-bytes.js";
 const METHODS = {
   load: "rhizome.v1.AdminService/LoadModel",
   unload: "rhizome.v1.AdminService/UnloadModel",
+  remove: "rhizome.v1.AdminService/RemoveModel",
   pause: "rhizome.v1.AdminService/PauseNode",
   attach: "rhizome.v1.EngineService/AttachEngine",
   detach: "rhizome.v1.EngineService/DetachEngine",

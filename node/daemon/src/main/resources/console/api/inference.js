@@ -32,7 +32,7 @@ export async function infer(model, body) {
   return { outputs, path: parameters.rhizome_path.split(",") };
 }
 
-/** Streams a chat answer to `onText`, and returns the path. */
+/** Streams a chat's answer and reasoning to `onText`, and returns the path. */
 export async function chat(model, messages, signal, onText) {
   const response = await send("v1/chat/completions", {
     json: { model, messages, stream: true },
@@ -42,7 +42,9 @@ export async function chat(model, messages, signal, onText) {
     if (!/^data: ?\{/.test(line)) continue;
     const { error, choices } = JSON.parse(line.slice("data:".length));
     if (error) throw new Error(error.message ?? error);
-    onText(choices?.[0]?.delta?.content ?? "");
+    // Ollama has the field `reasoning`, and llama.cpp has `reasoning_content`.
+    const { content, reasoning, reasoning_content } = choices?.[0]?.delta ?? {};
+    onText(content ?? "", reasoning ?? reasoning_content ?? "");
   }
   // The header is absent if a keep-alive comment started the response before a node was chosen.
   return { path: response.headers.get("rhizome-path")?.split(",") ?? [] };

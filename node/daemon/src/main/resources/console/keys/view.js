@@ -10,7 +10,7 @@ import { link } from "../ui/route.js";
 import { Copyable, Field, Form, Problem } from "../ui/widgets.js";
 import { ApiKeys } from "./api-keys.js";
 import { signIn, signOut } from "./sign-in.js";
-import { setKey, useKeys } from "./store.js";
+import { setDeviceKey, setKey, useKeys } from "./store.js";
 
 export function ReadOnlyNotice() {
   if (isSecureContext) return null;
@@ -33,15 +33,18 @@ export function OperatorHint({ task }) {
   `;
 }
 
-/** Opens a link of `rhizome console`, and takes its secret out of the address bar. */
+/** Opens a link of `rhizome console` or of a QR code, and takes its secret out of the address bar. */
 export function SignInView({ parameters }) {
   const opening = useAction(async () => {
-    await signIn(parameters.link ?? "");
-    location.replace(link("machines"));
+    if (parameters.key) {
+      await send("v2/models", { headers: bearer(parameters.key) });
+      setDeviceKey(parameters.key);
+    } else await signIn(parameters.link ?? "");
+    location.replace(link(parameters.key ? "try" : "machines"));
   });
   useEffect(() => {
     if (isSecureContext) opening.run();
-  }, [parameters.link]);
+  }, [parameters.link, parameters.key]);
   if (isSecureContext && !opening.error)
     return html`
       <p class="empty">Signing in…</p>

@@ -10,27 +10,43 @@ import { bytes, shortTime } from "../ui/format.js";
 import { html } from "../ui/preact.js";
 import { MEDIUM_POLL_MILLIS, useAction, usePoll } from "../ui/requests.js";
 import { link } from "../ui/route.js";
-import { Field, Form, Problem, WithCode } from "../ui/widgets.js";
+import { Field, Form, Problem, Usage, WithCode } from "../ui/widgets.js";
+import { Arrivals, EngineModels, PullDialog } from "./engine-models.js";
 import { RemovalDialog } from "./removal.js";
 
 const ENGINE_TONES = { READY: "good", BUSY: "good", LOADING: "muted", UNKNOWN: "muted" };
 
-function describe({ info, site, up, report, gpus }) {
-  const memory = report?.inventory.memory_total_bytes;
+function describe({ info, site, up }) {
   return [
     info.self && "serves this page",
     site && `site ${site}`,
     info.mesh_address.replace(/:\d+$/, ""),
-    memory > 0 && `${bytes(memory)} of memory`,
-    ...gpus.map(({ name }) => name),
     !up && info.last_seen_millis > 0 && `last seen ${shortTime(info.last_seen_millis)}`,
   ]
     .filter(Boolean)
     .join(" · ");
 }
 
-const ModelBadge = ({ name, tone, title }) => html`
-  <a class="badge ${tone}" title=${title} href=${link("try", { model: name })}>${name}</a>
+function Memory({ node: { up, report, gpus } }) {
+  const { memory_total_bytes: all, memory_free_bytes: free } = report?.inventory ?? {};
+  const parts = [
+    { name: "Memory", used: all - free, total: all },
+    ...gpus.map(({ name, memory_used_bytes: used, memory_total_bytes: total }) => ({ name, used, total })),
+  ].filter(({ total }) => up && total > 0);
+  if (parts.length === 0) return null;
+  return html`
+    <div class="row muted">
+      ${parts.map(
+        ({ name, used, total }) => html`
+          <${Usage} share=${used / total} text="${name}: ${bytes(used)} of ${bytes(total)} in use" />
+        `,
+      )}
+    </div>
+  `;
+}
+
+const ModelBadge = ({ name, tone }) => html`
+  <a class="badge ${tone}" href=${link("try", { model: name })}>${name}</a>
 `;
 
 export function MachineCard({ node, mesh }) {
@@ -52,6 +68,9 @@ export function MachineCard({ node, mesh }) {
   const attach = (close) => html`
     <${AttachDialog} node=${node} onAttached=${engines.refresh} onClose=${close} />
   `;
+  const pull = (close) => html`
+    <${PullDialog} node=${node} onPulled=${engines.refresh} onClose=${close} />
+  `;
   const remove = (close) => html`
     <${RemovalDialog} node=${node} mesh=${mesh} onClose=${close} />
   `;
@@ -62,11 +81,15 @@ export function MachineCard({ node, mesh }) {
         <${Health} node=${node} />
         <small class="muted">${describe(node)}</small>
       </div>
+      <${Memory} node=${node} />
       ${engines.data?.map(
         (engine) => html`
-          <${Engine} engine=${engine} onDetach=${operator && detach} />
+          <${Engine} key=${engine.url} engine=${engine} onDetach=${operator && detach}>
+            <${EngineModels} engine=${engine} node=${node} mesh=${mesh} onChange=${engines.refresh} />
+          <//>
         `,
       )}
+      <${Arrivals} node=${node} />
       ${
         others.length > 0 &&
         html`
@@ -104,6 +127,12 @@ export function MachineCard({ node, mesh }) {
         html`
           <div class="row">
             ${
+              engines.data?.some(({ kind }) => kind === "Ollama") &&
+              html`
+                <${DialogButton} text="Add a model" show=${pull} />
+              `
+            }
+            ${
               node.up &&
               html`
                 <${DialogButton} text="Attach an engine" show=${attach} />
@@ -125,20 +154,10 @@ export function MachineCard({ node, mesh }) {
   `;
 }
 
-function Engine({ engine, onDetach }) {
+function Engine({ engine, onDetach, children }) {
   const { kind, url, state, problem, models } = engine;
   const tone = ENGINE_TONES[state] ?? "bad";
-  function badge({ name, loaded, hidden }) {
-    if (hidden)
-      return html`
-        <span class="badge muted" title=${hidden}>${name} (not offered)</span>
-      `;
-    const title = loaded ? "in memory" : "idle: loads on demand";
-    return html`
-      <${ModelBadge} name=${name} title=${title} tone=${tone !== "good" ? "muted" : loaded ? "good" : "info"} />
-    `;
-  }
-  const remedy = kind === "Ollama" ? " Run `ollama pull NAME` on that machine." : "";
+  const remedy = kind === "Ollama" ? " Add one here, or run `ollama pull NAME` on that machine." : "";
   return html`
     <div class="engine stack">
       <div class="row">
@@ -158,12 +177,7 @@ function Engine({ engine, onDetach }) {
           <p class="warn"><${WithCode} text=${problem} /></p>
         `
       }
-      ${
-        models.length > 0 &&
-        html`
-          <p class="badges">${models.map(badge)}</p>
-        `
-      }
+      ${models.length > 0 && children}
       ${
         models.length === 0 &&
         tone === "good" &&

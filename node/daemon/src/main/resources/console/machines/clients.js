@@ -59,6 +59,8 @@ export function ClientSetup() {
         ${keyed ? "Programs need an API key at this address. " : "Programs need no API key at this address. "}
         ${"On another computer, “Add a machine” gives an address that needs neither a key nor a certificate."}
       </p>
+      <h3>For a phone, this prints a QR code</h3>
+      <${Copyable} label="command for a phone" text="rhizome key create phone --qr" />
       ${
         operator &&
         html`

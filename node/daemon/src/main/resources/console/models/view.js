@@ -7,8 +7,9 @@ import { html, useState } from "../ui/preact.js";
 import { link } from "../ui/route.js";
 import { Table } from "../ui/table.js";
 import { Meter, NoModels, Problem, Search } from "../ui/widgets.js";
-import { catalogueOf, isAttached } from "./catalogue.js";
+import { catalogueOf, isAttached, isReady } from "./catalogue.js";
 import { ModelDetails } from "./details.js";
+import { factColumns, useEngineFacts } from "./engine-facts.js";
 import { PlacementCard, PlacementLinks, usePlacement } from "./placement.js";
 import { NODE_COLUMN } from "./version.js";
 
@@ -24,8 +25,8 @@ const MODEL_COLUMNS = [
   {
     title: "Model",
     common: true,
-    cell: ({ name }) => html`
-      <a href=${link("models", { model: name })}>${name}</a>
+    cell: ({ name, facts }) => html`
+      <a href=${link("models", { model: name })}>${facts[0]?.own_name ?? name}</a>
     `,
     sortBy: ({ name }) => name,
   },
@@ -38,6 +39,7 @@ const MODEL_COLUMNS = [
     sortBy: ({ state }) => state.rank,
   },
   { title: "Machines", common: true, cell: machinesOf },
+  { title: "Loaded on", common: true, cell: ({ replicas }) => machinesOf({ replicas: replicas.filter(isReady) }) || "–" },
   { title: "Current", cell: ({ current }) => current.map((version) => `v${version}`).join(", ") || "–" },
   {
     title: "Ready",
@@ -90,7 +92,11 @@ function summarise(models) {
 export function ModelsView({ mesh, parameters }) {
   const placement = usePlacement();
   const rollouts = useRollouts();
-  const models = catalogueOf(mesh.data?.nodes ?? [], placement.data, rollouts.data?.rollouts);
+  const facts = useEngineFacts(mesh.data?.nodes ?? []);
+  const models = catalogueOf(mesh.data?.nodes ?? [], placement.data, rollouts.data?.rollouts).map((model) => ({
+    ...model,
+    facts: facts.get(model.name) ?? [],
+  }));
   const selected = models.find(({ name }) => name === parameters.model);
   const show = ({ nodes }) => html`
     <${Problem} error=${!mesh.error && (placement.error ?? rollouts.error)} />
@@ -111,9 +117,10 @@ export function ModelsView({ mesh, parameters }) {
   `;
 }
 
-function searchTexts({ name, state, placements, rollout, replicas }) {
+function searchTexts({ name, facts, state, placements, rollout, replicas }) {
   return [
     name,
+    ...facts.map(({ own_name }) => own_name),
     state.text,
     rollout?.phase ?? "",
     ...placements,
@@ -128,7 +135,7 @@ function ModelList({ models, placement }) {
       <${NoModels} />
     `;
   const stored = models.some(({ replicas }) => !replicas.every(isAttached));
-  const columns = MODEL_COLUMNS.filter(({ common }) => common || stored);
+  const columns = [...MODEL_COLUMNS.filter(({ common }) => common || stored), ...factColumns(models)];
   const rows = models.filter((model) => includesText(searchTexts(model), search));
   return html`
     <section class="card">

@@ -5,6 +5,7 @@ import { chat } from "../api/inference.js";
 import { html, useEffect, useLayoutEffect, useRef, useState } from "../ui/preact.js";
 import { useAction } from "../ui/requests.js";
 import { Choice, Field, Form, Problem } from "../ui/widgets.js";
+import { Message } from "./message.js";
 import { saveChat, savedChats } from "./saved-chats.js";
 import { Trace, traced } from "./trace.js";
 
@@ -15,6 +16,7 @@ const TITLE_CHARACTERS = 40;
 const FOLLOW_PIXELS = 80;
 
 const newChat = (model) => ({ id: randomHex(8), model, messages: [] });
+const withoutReasoning = ({ role, content }) => ({ role, content });
 const titleOf = ({ messages }) => [...messages[0].content].slice(0, TITLE_CHARACTERS).join("");
 
 /** A touch keyboard has no Shift+Enter, so its Enter only begins a new line. */
@@ -44,11 +46,12 @@ export function Chat({ model, mesh }) {
     running.current = new AbortController();
     const { signal } = running.current;
     const asked = [...current.messages, { role: "user", content }];
-    const sent = asked.slice(-MAX_EARLIER_MESSAGES - 1);
-    let answer = "";
-    const answered = () => ({ ...current, messages: [...asked, { role: "assistant", content: answer }] });
-    function append(text) {
-      answer += text;
+    const sent = asked.slice(-MAX_EARLIER_MESSAGES - 1).map(withoutReasoning);
+    const answer = { role: "assistant", content: "", reasoning: "" };
+    const answered = () => ({ ...current, messages: [...asked, { ...answer }] });
+    function append(text, reasoning = "") {
+      answer.content += text;
+      answer.reasoning += reasoning;
       setCurrent(answered());
     }
     append("");
@@ -60,8 +63,9 @@ export function Chat({ model, mesh }) {
       throw error;
     } finally {
       // A message without an answer returns to the field, so that it can be sent again.
-      if (!answer) form.elements.content.value ||= content;
-      keep(answer ? answered() : current);
+      const began = answer.content || answer.reasoning;
+      if (!began) form.elements.content.value ||= content;
+      keep(began ? answered() : current);
     }
   });
 
@@ -132,8 +136,8 @@ function Log({ messages, busy }) {
   return html`
     <div class="stack" role="log" aria-busy=${busy} ref=${log} onScroll=${onScroll}>
       ${messages.map(
-        ({ role, content }) => html`
-          <p class=${role}>${content || "…"}</p>
+        (message) => html`
+          <${Message} ...${message} />
         `,
       )}
     </div>

@@ -68,7 +68,7 @@ export function Trace({ trace, mesh }) {
             <${DecisionChart} explanation=${explanation} mesh=${mesh} />
           `
         : html`
-            <${Problem} error=${explainError} />
+            <${Problem} error=${!explainError.needsKey && explainError} />
           `
     }
   `;

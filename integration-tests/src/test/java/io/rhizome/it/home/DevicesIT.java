@@ -1,24 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.home;
 
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
-import org.awaitility.Awaitility;
-import org.junit.jupiter.api.BeforeAll;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.rhizome.it.Checkout;
-import java.time.Duration;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.regex.Matcher;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
+import io.rhizome.it.engine.MockEngine;
 import io.rhizome.it.wan.WanBed;
 import io.rhizome.it.wan.WanLink;
 import io.rhizome.it.wan.WanSite;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.rhizome.it.engine.MockEngine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A phone, a container and the manual's nginx reach a node that {@code rhizome up} has founded. */
 final class DevicesIT {
@@ -42,7 +43,11 @@ final class DevicesIT {
     // Slow tokens show whether a proxy collects them.
     engine = MockEngine.start("models=talk", "stepMillis=500");
     desktop.host().offer(11434, engine.port());
-    shell(desktop, "ip link add docker0 type bridge; ip addr add " + BRIDGE + "/16 dev docker0; ip link set docker0 up");
+    shell(
+        desktop,
+        "ip link add docker0 type bridge; ip addr add "
+            + BRIDGE
+            + "/16 dev docker0; ip link set docker0 up");
     desktop.type("rhizome up --set http.containers=true").read("(rhizome join \\S+)");
     Awaitility.await()
         .atMost(LIMIT)
@@ -59,26 +64,31 @@ final class DevicesIT {
     }
   }
 
-  private static String shell(HomeMachine machine, String line) throws IOException, InterruptedException {
+  private static String shell(HomeMachine machine, String line)
+      throws IOException, InterruptedException {
     return machine.run("PATH=" + System.getenv("PATH") + ":/usr/sbin", "sh", "-c", line).out();
   }
 
-  private static String status(HomeMachine machine, String arguments) throws IOException, InterruptedException {
-    return shell(machine, "curl -sk -o /dev/null -w '%{http_code} %{redirect_url}' " + arguments).strip();
+  private static String status(HomeMachine machine, String arguments)
+      throws IOException, InterruptedException {
+    return shell(machine, "curl -sk -o /dev/null -w '%{http_code} %{redirect_url}' " + arguments)
+        .strip();
   }
 
   @Test
   void aContainerNeedsNeitherTlsNorAKeyButTheLanDoes() throws Exception {
     String fromBridge = "--interface " + BRIDGE + " http://" + BRIDGE + ":8000/v1/models";
     assertThat(status(desktop, fromBridge)).isEqualTo("200");
-    assertThat(status(desktop, fromBridge + " -H 'Host: host.docker.internal:8000'")).isEqualTo("200");
+    assertThat(status(desktop, fromBridge + " -H 'Host: host.docker.internal:8000'"))
+        .isEqualTo("200");
     assertThat(status(desktop, fromBridge + " -H 'Host: rebound.example'")).isEqualTo("403");
     assertThat(status(desktop, fromBridge + " -H 'X-Real-IP: 192.0.2.1'")).isEqualTo("401");
 
     String lan = desktop.host().address() + ":8000/";
     assertThat(status(phone, "http://" + lan + "v1/models")).isEqualTo("400");
     assertThat(status(phone, "https://" + lan + "v1/models")).isEqualTo("401");
-    assertThat(status(phone, "-H 'Accept: text/html' http://" + lan)).isEqualTo("307 https://" + lan);
+    assertThat(status(phone, "-H 'Accept: text/html' http://" + lan))
+        .isEqualTo("307 https://" + lan);
   }
 
   @Test
@@ -93,10 +103,13 @@ final class DevicesIT {
     startNginx();
     String proxy = "https://" + desktop.host().address() + "/v1/";
     Awaitility.await().atMost(LIMIT).until(() -> status(phone, proxy + "models").equals("401"));
-    String chat = "{\"model\":\"talk\",\"stream\":true,\"max_tokens\":1000,\"messages\":[{\"role\":\"user\",\"content\":\"Hi\"}]}";
+    String chat =
+        "{\"model\":\"talk\",\"stream\":true,\"max_tokens\":1000,\"messages\":[{\"role\":\"user\",\"content\":\"Hi\"}]}";
     String stream = "curl -skN" + key + proxy + "chat/completions -d '" + chat + "'";
     // The first read of an unbuffered stream has one or two events. nginx would hold back 4 kB.
-    assertThat(shell(phone, stream + " | dd bs=64k count=1")).startsWith("data: ").hasSizeLessThan(3_000);
+    assertThat(shell(phone, stream + " | dd bs=64k count=1"))
+        .startsWith("data: ")
+        .hasSizeLessThan(3_000);
   }
 
   private static void startNginx() throws IOException, InterruptedException {
@@ -108,7 +121,9 @@ final class DevicesIT {
         home.resolve("nginx.conf"),
         "daemon off; master_process off; pid nginx.pid; events {} http { access_log off; %s }"
             .formatted(block.group(1).replace("/etc/ssl", home.toString())));
-    shell(desktop, "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=ai -keyout ai.key -out ai.pem");
+    shell(
+        desktop,
+        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=ai -keyout ai.key -out ai.pem");
     desktop.type("/usr/sbin/nginx -e stderr -p " + home + " -c nginx.conf");
   }
 }

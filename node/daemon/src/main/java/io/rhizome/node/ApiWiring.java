@@ -126,7 +126,10 @@ final class ApiWiring {
                     ? null
                     : cluster.certificates.of(config.http().certificate())),
             new PortAuthenticator(
-                policy.access, !config.http().onLoopback(), config.http().trustsLoopback(), policy.httpCallers),
+                policy.access,
+                !config.http().onLoopback(),
+                config.http().trustsLoopback(),
+                policy.httpCallers),
             requests.ingress,
             requests.serving,
             requests.served,

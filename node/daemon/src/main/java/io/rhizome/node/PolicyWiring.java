@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node;
 
-import java.util.Locale;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.transport.GossipLoop;
@@ -9,13 +8,13 @@ import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.base.storage.NodeSealing;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.access.LocalCallers;
-import io.rhizome.node.core.discovery.ContainerNetworks;
 import io.rhizome.node.core.cluster.EnrollmentsWriter;
 import io.rhizome.node.core.cluster.MeshKeys;
 import io.rhizome.node.core.cluster.RevocationNotice;
 import io.rhizome.node.core.cluster.join.AddressCalls;
 import io.rhizome.node.core.cluster.join.MeshKeySeeker;
 import io.rhizome.node.core.cluster.join.VoterSearch;
+import io.rhizome.node.core.discovery.ContainerNetworks;
 import io.rhizome.node.core.identity.enrollment.FirstPolicy;
 import io.rhizome.node.core.identity.enrollment.Founding;
 import io.rhizome.node.core.identity.enrollment.MeshRules;
@@ -51,6 +50,7 @@ import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -66,6 +66,7 @@ final class PolicyWiring {
 
   /** The callers of the HTTP port that count as programs of this machine. */
   final LocalCallers httpCallers;
+
   final PolicyRouting routing;
   final FirstPolicy first;
   final VoterSearch voterSearch;
@@ -99,8 +100,11 @@ final class PolicyWiring {
                 store(), cluster.region(), cluster.runtime::nanos, cluster.runtime::wallMillis));
     httpCallers =
         new LocalCallers(
-            cluster.config.http().containers() ? new ContainerNetworks(cluster.runtime::nanos) : address -> false,
-            LocalCallers.Proxied.valueOf(cluster.config.http().proxiedClients().toUpperCase(Locale.ROOT)),
+            cluster.config.http().containers()
+                ? new ContainerNetworks(cluster.runtime::nanos)
+                : address -> false,
+            LocalCallers.Proxied.valueOf(
+                cluster.config.http().proxiedClients().toUpperCase(Locale.ROOT)),
             cluster.runtime::nanos);
     routing =
         PolicyRouting.watching(

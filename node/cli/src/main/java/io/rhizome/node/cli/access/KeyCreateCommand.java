@@ -83,13 +83,15 @@ final class KeyCreateCommand implements Callable<Integer> {
 
   @Option(
       names = "--qr",
-      description = "Also print a QR code that opens the console's chat with this key, for a phone.")
+      description =
+          "Also print a QR code that opens the console's chat with this key, for a phone.")
   boolean qr;
 
   @Override
   public Integer call() throws IOException {
     if (qr && (certificate != null || role != Role.CLIENT || policy.json)) {
-      throw new ConfigException("--qr shows the secret of a client; leave out --certificate, --role and --json");
+      throw new ConfigException(
+          "--qr shows the secret of a client; leave out --certificate, --role and --json");
     }
     long end =
         expires == null ? ApiKey.NEVER : Instant.now().plus(Expiry.after(expires)).toEpochMilli();
@@ -154,7 +156,8 @@ final class KeyCreateCommand implements Callable<Integer> {
       String link = view.httpUrl() + "/#/sign-in?key=" + text.text();
       out.print(QrText.of(link));
       out.println(link);
-      err.println("scan it with the phone; its browser warns once of the certificate, unless it trusts ca.pem");
+      err.println(
+          "scan it with the phone; its browser warns once of the certificate, unless it trusts ca.pem");
       return;
     }
     // Redirected standard error may end up in a log, so omit the secret.
@@ -191,7 +194,8 @@ final class KeyCreateCommand implements Callable<Integer> {
       err.println("  OPENAI_BASE_URL=%s/v1 OPENAI_API_KEY=%s".formatted(url, key));
     }
     if (url.startsWith("https:")) {
-      err.println("the client must trust ca.pem; a computer that runs `rhizome connect CODE`, with a code from `rhizome pair`, needs neither");
+      err.println(
+          "the client must trust ca.pem; a computer that runs `rhizome connect CODE`, with a code from `rhizome pair`, needs neither");
     }
   }
 }

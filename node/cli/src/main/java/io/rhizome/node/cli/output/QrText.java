@@ -24,7 +24,8 @@ public final class QrText {
     for (int y = -MARGIN; y < code.size + MARGIN; y += 2) {
       lines.append(COLOURS);
       for (int x = -MARGIN; x < code.size + MARGIN; x++) {
-        lines.append(BLOCKS.charAt((code.getModule(x, y) ? 2 : 0) + (code.getModule(x, y + 1) ? 1 : 0)));
+        lines.append(
+            BLOCKS.charAt((code.getModule(x, y) ? 2 : 0) + (code.getModule(x, y + 1) ? 1 : 0)));
       }
       lines.append(RESET).append('\n');
     }

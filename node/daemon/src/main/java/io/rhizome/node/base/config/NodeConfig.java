@@ -200,7 +200,8 @@ public record NodeConfig(
    * @param certificate the certificate of the port; null for the node's own
    * @param corsOrigins {@code http.corsOrigins}; origins whose pages may call it from a browser
    *     ({@code https://app.example}, or {@code *} for all); empty for none
-   * @param containers {@code http.containers}; whether this machine's containers count as its programs
+   * @param containers {@code http.containers}; whether this machine's containers count as its
+   *     programs
    * @param proxiedClients {@code http.proxiedClients}: warn, keys or open
    */
   public record Http(
@@ -209,7 +210,9 @@ public record NodeConfig(
       boolean plaintext,
       boolean trustsLoopback,
       @Nullable PemFiles certificate,
-      List<String> corsOrigins, boolean containers, String proxiedClients) {
+      List<String> corsOrigins,
+      boolean containers,
+      String proxiedClients) {
     public Http {
       corsOrigins = List.copyOf(corsOrigins);
     }
@@ -518,7 +521,8 @@ public record NodeConfig(
   private static boolean containers(Settings settings) {
     boolean wanted = settings.flag("http.containers", false);
     if (wanted && !isAuto(settings, "http")) {
-      settings.problem("http.containers", "'http.containers' needs 'http.bind: auto'; set that too");
+      settings.problem(
+          "http.containers", "'http.containers' needs 'http.bind: auto'; set that too");
     }
     return wanted;
   }

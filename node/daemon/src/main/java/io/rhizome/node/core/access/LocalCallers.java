@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.access;
 
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
-import java.util.concurrent.TimeUnit;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Decides which callers of a port count as programs of this machine. Thread-safe. */
 public final class LocalCallers {

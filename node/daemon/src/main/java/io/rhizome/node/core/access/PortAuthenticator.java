@@ -18,11 +18,13 @@ import org.jspecify.annotations.Nullable;
  *     then need keys, even if policy opens the ports, because nobody chose to expose this one
  * @param local says who else counts as a caller on loopback, and who does not
  */
-public record PortAuthenticator(Access access, boolean keysByDefault, boolean trustsLoopback, LocalCallers local) {
+public record PortAuthenticator(
+    Access access, boolean keysByDefault, boolean trustsLoopback, LocalCallers local) {
   /** Creates the authenticator of a port that knows neither containers nor proxies. */
   public PortAuthenticator(Access access, boolean keysByDefault, boolean trustsLoopback) {
     this(access, keysByDefault, trustsLoopback, LocalCallers.loopback());
   }
+
   /** Creates the authenticator of a port that treats all callers alike. */
   public PortAuthenticator(Access access, boolean keysByDefault) {
     this(access, keysByDefault, false);

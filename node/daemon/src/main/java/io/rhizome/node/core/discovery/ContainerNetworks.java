@@ -3,14 +3,14 @@ package io.rhizome.node.core.discovery;
 
 import java.math.BigInteger;
 import java.net.InetAddress;
-import java.util.List;
-import java.util.function.LongSupplier;
-import java.util.regex.Pattern;
-import java.util.concurrent.TimeUnit;
 import java.net.InterfaceAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 
 /**
  * Recognizes the addresses of this machine's containers, by the bridges that Docker and Podman
@@ -19,7 +19,8 @@ import java.util.function.Predicate;
  */
 public final class ContainerNetworks implements Predicate<InetAddress> {
   /** Other names, such as {@code br0} and {@code br-lan}, may be bridges to the LAN. */
-  private static final Pattern BRIDGE = Pattern.compile("docker0|br-[0-9a-f]{12}|(cni-)?podman\\d+");
+  private static final Pattern BRIDGE =
+      Pattern.compile("docker0|br-[0-9a-f]{12}|(cni-)?podman\\d+");
 
   /** Compose creates a bridge just before its containers call. */
   private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(2);

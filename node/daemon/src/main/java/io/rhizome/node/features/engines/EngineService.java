@@ -116,6 +116,10 @@ public final class EngineService extends EngineServiceGrpc.EngineServiceImplBase
               .setLoaded(model.model().loaded())
               .setContextTokens(model.model().contextTokens())
               .setTokensPerSecond(model.tokensPerSecond())
+              .setSizeBytes(model.footprint().sizeBytes())
+              .setQuantization(model.footprint().quantization())
+              .setMemoryBytes(model.footprint().memoryBytes())
+              .setGpuBytes(model.footprint().gpuBytes())
               .setHidden(model.hidden()));
     }
     return message.build();

@@ -33,5 +33,10 @@ public record EngineStatus(
    * @param hidden why the node does not offer it to the mesh; empty if it does
    * @param tokensPerSecond the remembered speed of its answers; 0 if none was timed
    */
-  public record Model(String name, EngineModel model, String hidden, double tokensPerSecond) {}
+  public record Model(
+      String name,
+      EngineModel model,
+      String hidden,
+      double tokensPerSecond,
+      ModelFootprint footprint) {}
 }

@@ -42,7 +42,8 @@ final class EngineStatuses {
                         model,
                         advertiser.hidden(
                             engine, advertiser.residency(engine, name, model, members), members),
-                        engine.forecaster.tokensPerSecond(model))));
+                        engine.forecaster.tokensPerSecond(model),
+                        ModelFootprint.of(report.details().get(model.ownName())))));
     return new EngineStatus(
         engine.settings.address().toString(),
         report.kind() == null ? "" : report.kind().toString(),

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.access;
 
-import java.net.InetSocketAddress;
-import java.util.List;
-import io.netty.util.NetUtil;
-import org.junit.jupiter.api.Test;
-import java.util.concurrent.TimeUnit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.netty.util.NetUtil;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
 class LocalCallersTest {
   private static final InetSocketAddress LOOPBACK = address("127.0.0.1");
   private static final InetSocketAddress CONTAINER = address("172.17.0.2");
@@ -30,7 +32,8 @@ class LocalCallersTest {
       callers.checkKeyless(local);
       assertThat(callers.includes(local)).isTrue();
       assertThat(callers.includes(new ProxiedAddress(local))).isFalse();
-      assertThatThrownBy(() -> callers.checkKeyless(new ProxiedAddress(local))).hasMessageContaining("needs an API key");
+      assertThatThrownBy(() -> callers.checkKeyless(new ProxiedAddress(local)))
+          .hasMessageContaining("needs an API key");
     }
     assertThat(callers.includes(LAN)).isFalse();
   }

@@ -49,6 +49,8 @@ final class ConsoleFiles {
           "/lib/hooks.js",
               library("org.webjars.npm", "webjars", "preact", "hooks/dist/hooks.umd.js"),
           "/lib/htm.js", library("org.mvnpm", "_static", "htm", "dist/htm.umd.js"),
+          "/lib/markdown.js",
+              library("org.webjars.npm", "webjars", "markdown-it", "dist/markdown-it.min.js"),
           "/lib/diff.js", library("org.mvnpm", "_static", "diff", "dist/diff.min.js"));
 
   /** The files that were requested. Absent files get no entry, so the jars bound the size. */

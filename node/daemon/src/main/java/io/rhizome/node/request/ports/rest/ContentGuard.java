@@ -48,7 +48,9 @@ public final class ContentGuard implements DecoratingHttpServiceFunction {
     }
     // These override a service's headers, and also apply to the error for an exception.
     ctx.mutateAdditionalResponseHeaders(headers -> headers.set(HEADERS));
-    return delegate.serve(ctx, request).mapHeaders(headers -> StreamHeaders.unbuffered(withPassiveType(headers)));
+    return delegate
+        .serve(ctx, request)
+        .mapHeaders(headers -> StreamHeaders.unbuffered(withPassiveType(headers)));
   }
 
   private static ResponseHeaders withPassiveType(ResponseHeaders headers) {

@@ -102,7 +102,7 @@ public final class OriginGuard implements DecoratingHttpServiceFunction {
 
   private @Nullable String objection(ServiceRequestContext ctx, RequestHeaders headers, boolean keyless) {
     String authority = headers.authority();
-    if (keyless && authority != null && !isKnownAuthority(authority) && !PageRules.namesHostOfContainer(authority, !PortAuthenticator.isLoopback(ctx.remoteAddress()))) {
+    if (keyless && authority != null && !isKnownAuthority(authority) && !rules.namesHostOfContainer(authority, !PortAuthenticator.isLoopback(ctx.remoteAddress()))) {
       return rules.gateway()
           ? "this endpoint is not called %s; call it by its IP address or as localhost, or pass --allow-host"
               .formatted(Excerpt.of(authority))

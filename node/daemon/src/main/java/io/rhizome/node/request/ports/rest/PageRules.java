@@ -69,11 +69,11 @@ public record PageRules(
    * Returns whether a container calls its host so: by a reserved name, or from a bridge by an
    * address. No page can rebind either.
    */
-  static boolean namesHostOfContainer(String authority, boolean fromBridge) {
+  boolean namesHostOfContainer(String authority, boolean fromBridge) {
     String host = withoutPort(authority);
-    return host.equals("host.docker.internal")
+    return !gateway && (host.equals("host.docker.internal")
         || host.equals("host.containers.internal")
-        || (fromBridge && NetUtil.createInetAddressFromIpAddressString(host) != null);
+        || (fromBridge && NetUtil.createInetAddressFromIpAddressString(host) != null));
   }
 
   private static boolean isLoopback(String host) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
-import java.net.SocketAddress;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.server.HttpService;
@@ -21,6 +20,7 @@ import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.text.InputException;
+import java.net.SocketAddress;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.LongSupplier;
@@ -104,9 +104,13 @@ public final class RestGuard {
     return Objects.requireNonNull(ctx.attr(CREDENTIALS), "a guard comes first");
   }
 
-  /** Returns whether an authorized request is that of a program on this machine, without a key. */
+  /**
+   * Returns whether an authorized request is that of a program on this machine, without a key. Only
+   * a port that trusts loopback can tell, because no other keeps out the pages in a browser here.
+   */
   public static boolean isOnThisMachine(ServiceRequestContext ctx) {
-    return caller(ctx).role() == null && PortAuthenticator.isLoopback(source(ctx));
+    PortAuthenticator port = credentials(ctx).port();
+    return (port.trustsLoopback() || !port.keysByDefault()) && caller(ctx).role() == null && PortAuthenticator.isLoopback(source(ctx));
   }
 
   /** Returns a request's source: a {@link ProxiedAddress} if a reverse proxy has passed it on. */

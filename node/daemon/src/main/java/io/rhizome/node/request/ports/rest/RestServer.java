@@ -117,8 +117,7 @@ public final class RestServer implements AutoCloseable {
       throws IOException {
     SizeLimit limit = new SizeLimit(settings.maxBytes(), "request.maxBytes");
     RestErrors errors = new RestErrors(limit);
-    ServerBuilder builder =
-        base(address, settings, authenticator, loops).errorHandler(errors);
+    ServerBuilder builder = base(address, settings, authenticator, loops).errorHandler(errors);
     RestGuard guard = new RestGuard(authenticator, proofs, loops.runtime()::nanos);
     InferEndpoint.Dependencies parts =
         new InferEndpoint.Dependencies(
@@ -183,7 +182,8 @@ public final class RestServer implements AutoCloseable {
     OriginGuard.addTo(
         builder,
         settings.corsOrigins(),
-        PortAuthenticator.isLoopback(address) || authenticator.trustsLoopback(), authenticator.local());
+        PortAuthenticator.isLoopback(address) || authenticator.trustsLoopback(),
+        authenticator.local());
     AtomicBoolean draining = new AtomicBoolean();
     builder.decorator(
         (delegate, ctx, request) ->
@@ -199,7 +199,8 @@ public final class RestServer implements AutoCloseable {
 
   private static ServerBuilder base(
       InetSocketAddress address, Settings settings, PortAuthenticator port, EventLoops loops) {
-    return RestConnections.accept(address, settings.tls(), port.trustsLoopback() ? port.local()::includes : null, loops)
+    return RestConnections.accept(
+            address, settings.tls(), port.trustsLoopback() ? port.local()::includes : null, loops)
         .disableServerHeader()
         // Body readers enforce their own limits with a readable error. Above this hard limit the
         // connection is closed.

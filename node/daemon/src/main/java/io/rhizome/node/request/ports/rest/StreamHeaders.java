@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
-import io.netty.util.AsciiString;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.ResponseHeaders;
+import io.netty.util.AsciiString;
+
 /** Tells reverse proxies to pass a stream on as it comes. nginx otherwise holds it back. */
 final class StreamHeaders {
   private static final AsciiString BUFFERING = AsciiString.cached("x-accel-buffering");

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest.connection;
 
-import java.util.function.Predicate;
-import java.net.SocketAddress;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -13,8 +11,9 @@ import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.logging.LoggingHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
-import io.rhizome.node.core.access.PortAuthenticator;
+import java.net.SocketAddress;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Puts an {@link Http1Handler} behind the codec of each connection that speaks HTTP/1. Armeria

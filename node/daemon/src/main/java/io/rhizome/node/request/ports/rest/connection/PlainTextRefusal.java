@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest.connection;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
@@ -10,6 +8,8 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Tells a client that speaks plain HTTP to a port with TLS what to do. First in the pipeline. */
 public final class PlainTextRefusal extends ByteToMessageDecoder {
@@ -42,7 +42,8 @@ public final class PlainTextRefusal extends ByteToMessageDecoder {
   /** Drops what the client sent, answers it, and closes the connection. */
   static void refuse(ChannelHandlerContext context, ByteBuf in) {
     int length = Math.min(in.readableBytes(), MAX_HEAD_BYTES);
-    Matcher browser = BROWSER.matcher(in.toString(in.readerIndex(), length, StandardCharsets.US_ASCII));
+    Matcher browser =
+        BROWSER.matcher(in.toString(in.readerIndex(), length, StandardCharsets.US_ASCII));
     String answer = browser.lookingAt() ? REDIRECT.formatted(browser.group(1)) : ANSWER;
     in.skipBytes(in.readableBytes());
     context

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest.connection;
 
-import java.util.function.Predicate;
-import java.net.SocketAddress;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.server.Server;
@@ -11,10 +9,12 @@ import com.linecorp.armeria.server.ServerTlsConfig;
 import io.netty.channel.ChannelOption;
 import io.rhizome.node.base.runtime.EventLoops;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.security.KeyStore.PrivateKeyEntry;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +45,7 @@ public final class RestConnections {
       @Nullable Supplier<PrivateKeyEntry> tls,
       @Nullable Predicate<SocketAddress> plainFrom,
       EventLoops loops) {
-    ServerBuilder server =
-        tls == null ? plainText(address) : overTls(address, tls, plainFrom);
+    ServerBuilder server = tls == null ? plainText(address) : overTls(address, tls, plainFrom);
     server
         .workerGroup(loops.group(), false)
         .bossGroupFactory(loops::acceptor)
@@ -67,7 +66,9 @@ public final class RestConnections {
   }
 
   private static ServerBuilder overTls(
-      InetSocketAddress address, Supplier<PrivateKeyEntry> tls, @Nullable Predicate<SocketAddress> plainFrom) {
+      InetSocketAddress address,
+      Supplier<PrivateKeyEntry> tls,
+      @Nullable Predicate<SocketAddress> plainFrom) {
     return Server.builder()
         .port(
             address,
@@ -80,7 +81,9 @@ public final class RestConnections {
                 .tlsCustomizer(context -> context.protocols("TLSv1.3"))
                 .build())
         .childChannelPipelineCustomizer(
-            plainFrom != null ? pipeline -> Http1Detector.watchEither(pipeline, plainFrom) : Http1Detector::watchTls);
+            plainFrom != null
+                ? pipeline -> Http1Detector.watchEither(pipeline, plainFrom)
+                : Http1Detector::watchTls);
   }
 
   private static TlsKeyPair keyPair(PrivateKeyEntry entry) {
