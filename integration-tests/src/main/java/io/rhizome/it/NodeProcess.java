@@ -90,13 +90,17 @@ public final class NodeProcess {
     environment.put(variable, value);
   }
 
-  /** Sets the launcher for subsequent starts, to run another release. Leaves the settings as an earlier release writes them, because that refuses the newer key. */
+  /**
+   * Sets the launcher for subsequent starts, to run another release. Leaves the settings as an
+   * earlier release writes them, because that refuses the newer key.
+   */
   public void useLauncher(Path launcher) {
     this.launcher = launcher;
     Path settings = directory.resolve("rhizome.yaml");
     try {
       if (Files.exists(settings)) {
-        Files.writeString(settings, Files.readString(settings).replace("  proxiedClients: keys\n", ""));
+        Files.writeString(
+            settings, Files.readString(settings).replace("  proxiedClients: keys\n", ""));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

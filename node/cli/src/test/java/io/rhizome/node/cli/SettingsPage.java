@@ -81,8 +81,12 @@ final class SettingsPage {
               "http.corsOrigins",
               "allowed browser origins, such as `https://app.example` or `*`; a loopback port"
                   + " also allows local origins and desktop apps, and rejects all others"),
-          Map.entry("http.containers", "lets this machine's [containers](access.md#containers) call without TLS and without a key"),
-          Map.entry("http.proxiedClients", "for clients of a [reverse proxy](access.md#behind-a-reverse-proxy) on this machine: `keys` asks them for API keys, `open` does not, and `warn` does not but reports a problem"),
+          Map.entry(
+              "http.containers",
+              "lets this machine's [containers](access.md#containers) call without TLS and without a key"),
+          Map.entry(
+              "http.proxiedClients",
+              "for clients of a [reverse proxy](access.md#behind-a-reverse-proxy) on this machine: `keys` asks them for API keys, `open` does not, and `warn` does not but reports a problem"),
           Map.entry("http.key", "that certificate's private key; if unset, it is in the same file"),
           Map.entry(
               "http.plaintext",

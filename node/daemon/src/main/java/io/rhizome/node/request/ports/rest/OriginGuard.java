@@ -60,7 +60,8 @@ public final class OriginGuard implements DecoratingHttpServiceFunction {
    * @param origins {@code http.corsOrigins}; {@code *} stands for all
    * @param loopback whether callers on loopback need no key at this port
    */
-  static void addTo(ServerBuilder server, List<String> origins, boolean loopback, LocalCallers callers) {
+  static void addTo(
+      ServerBuilder server, List<String> origins, boolean loopback, LocalCallers callers) {
     new OriginGuard(
             PageRules.ofNode(origins, loopback),
             ctx -> loopback && callers.includes(RestGuard.source(ctx)),
@@ -100,9 +101,14 @@ public final class OriginGuard implements DecoratingHttpServiceFunction {
         : errors.apply(ctx, new ServingError(ErrorCode.FORBIDDEN, objection));
   }
 
-  private @Nullable String objection(ServiceRequestContext ctx, RequestHeaders headers, boolean keyless) {
+  private @Nullable String objection(
+      ServiceRequestContext ctx, RequestHeaders headers, boolean keyless) {
     String authority = headers.authority();
-    if (keyless && authority != null && !isKnownAuthority(authority) && !rules.namesHostOfContainer(authority, !PortAuthenticator.isLoopback(ctx.remoteAddress()))) {
+    if (keyless
+        && authority != null
+        && !isKnownAuthority(authority)
+        && !rules.namesHostOfContainer(
+            authority, !PortAuthenticator.isLoopback(ctx.remoteAddress()))) {
       return rules.gateway()
           ? "this endpoint is not called %s; call it by its IP address or as localhost, or pass --allow-host"
               .formatted(Excerpt.of(authority))

@@ -71,9 +71,10 @@ public record PageRules(
    */
   boolean namesHostOfContainer(String authority, boolean fromBridge) {
     String host = withoutPort(authority);
-    return !gateway && (host.equals("host.docker.internal")
-        || host.equals("host.containers.internal")
-        || (fromBridge && NetUtil.createInetAddressFromIpAddressString(host) != null));
+    return !gateway
+        && (host.equals("host.docker.internal")
+            || host.equals("host.containers.internal")
+            || (fromBridge && NetUtil.createInetAddressFromIpAddressString(host) != null));
   }
 
   private static boolean isLoopback(String host) {

@@ -110,7 +110,9 @@ public final class RestGuard {
    */
   public static boolean isOnThisMachine(ServiceRequestContext ctx) {
     PortAuthenticator port = credentials(ctx).port();
-    return (port.trustsLoopback() || !port.keysByDefault()) && caller(ctx).role() == null && PortAuthenticator.isLoopback(source(ctx));
+    return (port.trustsLoopback() || !port.keysByDefault())
+        && caller(ctx).role() == null
+        && PortAuthenticator.isLoopback(source(ctx));
   }
 
   /** Returns a request's source: a {@link ProxiedAddress} if a reverse proxy has passed it on. */
