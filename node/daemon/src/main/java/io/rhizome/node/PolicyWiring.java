@@ -226,7 +226,9 @@ final class PolicyWiring {
             cluster.membership,
             cluster.enrolled,
             new VoterLinks(
-                cluster.channels.links()::isMetered, cluster.channels.links()::dialsOutOnly),
+                cluster.channels.links()::isMetered,
+                cluster.channels.links()::dialsOutOnly,
+                cluster.channels.links()::prices),
             cluster.runtime),
         blocking);
   }

@@ -18,9 +18,9 @@ import java.util.function.Predicate;
 /**
  * The reporting side of the placement protocol, which every node runs.
  *
- * <p>Each round the agent reports each shard to the first living node in the shard's rendezvous
- * order, and hands the intents in the answer to {@link IntentRunner}. It keeps one state for each
- * owner:
+ * <p>Each round the agent reports each shard to the first living node of the best {@linkplain
+ * PlacementView#dutyRank rank} in the shard's rendezvous order, and hands the intents in the answer
+ * to {@link IntentRunner}. It keeps one state for each owner:
  *
  * <pre>
  * state    event                                 next state
@@ -176,7 +176,9 @@ public final class PlacementAgent {
     // All models share a power budget, so a single owner has to spend it.
     boolean singleOwner = hasPowerBudget(membership);
     for (int shard = 0; shard < Shards.COUNT; shard++) {
-      Comparator<NodeId> order = Shards.succession(singleOwner ? 0 : shard);
+      Comparator<NodeId> order =
+          Comparator.comparingInt(view::dutyRank)
+              .thenComparing(Shards.succession(singleOwner ? 0 : shard));
       NodeId owner = Collections.min(living, order);
       recipients.put(owner, recipients.getOrDefault(owner, Shards.NONE).with(shard));
       if (rounds % PlacementTiming.PROBE_ROUNDS == 0) {

@@ -20,6 +20,14 @@ public interface PlacementView extends SiteNetwork {
     return false;
   }
 
+  /**
+   * A node owns a shard only if no node with a lower rank answers. All nodes must give the same
+   * rank.
+   */
+  default int dutyRank(NodeId node) {
+    return 0;
+  }
+
   /** False for a model that cannot be copied because it belongs to an attached engine. */
   boolean hasFiles(Residency advertised);
 }

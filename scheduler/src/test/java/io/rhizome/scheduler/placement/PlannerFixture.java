@@ -44,6 +44,7 @@ final class PlannerFixture implements PlacementView {
     boolean reporting = true;
     boolean draining;
     boolean metered;
+    int dutyRank;
     Member.Status status = Member.Status.ALIVE;
 
     Machine(String name) {
@@ -169,6 +170,11 @@ final class PlannerFixture implements PlacementView {
   @Override
   public boolean isMetered(NodeId peer) {
     return node(peer).metered;
+  }
+
+  @Override
+  public int dutyRank(NodeId node) {
+    return node(node).dutyRank;
   }
 
   @Override

@@ -5,10 +5,13 @@ import static io.rhizome.scheduler.placement.PlannerFixture.MODEL;
 import static io.rhizome.scheduler.placement.PlannerFixture.PROFILE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.placement.Replica.State;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
@@ -94,5 +97,26 @@ class SiteQuotaTest {
 
     assertThat(mesh.step(onEachShip(2, 9))).hasSize(4_000);
     assertThat(mesh.step(onEachShip(2, 9))).isEmpty();
+  }
+
+  @Test
+  void aShipReportsOnlyToTheOfficeWhileThatLives() {
+    addNodes("h2 a1 a2 b1 b2 c1 c2 d1 d2");
+    mesh.nodes().forEach(node -> node.dutyRank = isShip(node.labels) ? 2 : 0);
+    List<String> owners = new ArrayList<>();
+    PlacementAgent agent =
+        new PlacementAgent(
+            mesh,
+            model -> Optional.of(onEachShip(2, 9)),
+            call -> owners.add(mesh.node(call.owner()).name),
+            new IntentRunner(mesh.node("a1")));
+
+    agent.onRound(0);
+    assertThat(owners).isNotEmpty().isSubsetOf("h1", "h2");
+
+    List.of("h1", "h2").forEach(name -> mesh.node(name).status = Member.Status.DEAD);
+    owners.clear();
+    agent.onRound(1);
+    assertThat(owners).isNotEmpty().doesNotContain("h1", "h2");
   }
 }

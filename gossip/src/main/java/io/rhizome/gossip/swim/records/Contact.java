@@ -53,6 +53,6 @@ public record Contact(
   }
 
   public Relaying relaying() {
-    return new Relaying(relaysConnections(), relays);
+    return new Relaying(relaysConnections(), relays, knowsLeaves());
   }
 }

@@ -16,15 +16,17 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
  * Names the two owners of each site and region, by rendezvous hashing among the present nodes. All
  * nodes with the same view name the same owners, and each side of a partition has its own.
  *
- * <p>A region's owners are nodes of the region. Those that other sites can dial come first, then
- * those at the sites with the fewest metered links. The second is at another site than the first if
- * that site is as suitable. Immutable.
+ * <p>A region's owners are its well-connected nodes. If it has fewer than two, those of other
+ * regions take over; only a region of one site that is no leaf still sums itself. Otherwise nodes
+ * that other sites can dial come first, then those at the sites with the fewest metered links. The
+ * second is at another site than the first if that site is as suitable. Immutable.
  */
 public final class ReportOwners {
   /** The rank of a node among the owners of a site or region. */
@@ -34,7 +36,23 @@ public final class ReportOwners {
     NONE
   }
 
+  /**
+   * The sites of a fleet.
+   *
+   * @param agreed false while nodes of release 0.4 choose owners without regard to these tests
+   * @param priced tests whether a site lies behind a price or a cap
+   * @param leaf tests whether a site is one of many priced ones, which do not follow each other
+   */
+  public record Fleet(boolean agreed, Predicate<String> priced, Predicate<String> leaf) {
+    static final Fleet NONE = new Fleet(false, site -> false, site -> false);
+  }
+
   private static final int OWNERS = 2;
+
+  /**
+   * The sites to which metered links are counted, so that the work does not grow with their square.
+   */
+  private static final int MAX_COUNTED_SITES = 64;
 
   private final Map<NodeId, ReportingNode> nodes = new HashMap<>();
   private final SortedMap<String, List<ReportingNode>> sites = new TreeMap<>();
@@ -45,14 +63,32 @@ public final class ReportOwners {
   private final Map<String, List<ReportingNode>> keepersByRegion = new ConcurrentHashMap<>();
   private final Map<String, Long> meteredLinks = new ConcurrentHashMap<>();
   private final BiPredicate<String, String> metered;
+  private final Fleet fleet;
+  private final List<ReportingNode> wellConnected;
+
+  /** Creates the owners of one view by the rules of release 0.4. */
+  public ReportOwners(Collection<ReportingNode> admitted, BiPredicate<String, String> metered) {
+    this(admitted, metered, Fleet.NONE);
+  }
 
   /**
    * Creates the owners of one view.
    *
    * @param metered tests whether the link between two sites is priced, capped or thin
    */
-  public ReportOwners(Collection<ReportingNode> admitted, BiPredicate<String, String> metered) {
+  public ReportOwners(
+      Collection<ReportingNode> admitted, BiPredicate<String, String> metered, Fleet fleet) {
     this.metered = metered;
+    this.fleet = fleet;
+    wellConnected =
+        admitted.stream()
+            .filter(
+                node ->
+                    fleet.agreed()
+                        && node.answers()
+                        && !node.dialsOutOnly()
+                        && !fleet.priced().test(node.site()))
+            .toList();
     for (ReportingNode node : admitted) {
       nodes.put(node.id(), node);
       sites.computeIfAbsent(node.site(), site -> new ArrayList<>()).add(node);
@@ -95,9 +131,40 @@ public final class ReportOwners {
     return !site.equals(other) && metered.test(site, other);
   }
 
-  /** True if a site has a metered link to most others. */
-  public boolean isRemote(String site) {
-    return 2 * meteredLinks(site) > sites.size();
+  public boolean isLeaf(String site) {
+    return fleet.leaf().test(site);
+  }
+
+  /** The regions, other than its own, in whose order a node is among the first so many. */
+  public List<String> regionsHelpedBy(ReportingNode node, int first) {
+    return !wellConnected.contains(node)
+        ? List.of()
+        : regions.keySet().stream()
+            .filter(region -> !region.equals(regionOf(node.site())) && needsHelp(region))
+            .filter(region -> regionOrder(region).stream().limit(first).anyMatch(node::equals))
+            .toList();
+  }
+
+  /** True if well-connected nodes of other regions join those of a region as its owners. */
+  private boolean needsHelp(String region) {
+    List<String> own = sitesIn(region);
+    return !wellConnected.isEmpty()
+        && (own.size() > 1 || own.stream().anyMatch(this::isLeaf))
+        && own.stream()
+            .anyMatch(
+                site ->
+                    fleet.priced().test(site)
+                        || answering(site).anyMatch(ReportingNode::dialsOutOnly))
+        && own.stream()
+                .flatMap(this::answering)
+                .filter(node -> rankOf(node) == 0)
+                .limit(OWNERS)
+                .count()
+            < OWNERS;
+  }
+
+  private int rankOf(ReportingNode node) {
+    return fleet.agreed() && fleet.priced().test(node.site()) ? 2 : node.dialsOutOnly() ? 1 : 0;
   }
 
   /** The owners of a site, the first one first; fewer than two if fewer nodes answer. */
@@ -145,11 +212,11 @@ public final class ReportOwners {
 
   private List<ReportingNode> chooseKeepers(String region) {
     List<ReportingNode> keepers = new ArrayList<>(ofRegion(region));
-    if (sitesIn(region).size() == 1) {
-      List<String> outside =
-          sites.keySet().stream().filter(site -> !regionOf(site).equals(region)).toList();
-      outside.stream()
-          .flatMap(this::answering)
+    if (sitesIn(region).size() == 1 && !needsHelp(region)) {
+      Predicate<ReportingNode> isOutside = node -> !regionOf(node.site()).equals(region);
+      boolean enough = wellConnected.stream().filter(isOutside).limit(OWNERS).count() == OWNERS;
+      (enough ? wellConnected.stream() : sites.keySet().stream().flatMap(this::answering))
+          .filter(isOutside)
           .sorted(bySuitability().thenComparing(byHash("outside " + region)))
           .limit(Math.max(1, OWNERS - keepers.size()))
           .forEach(keepers::add);
@@ -158,9 +225,18 @@ public final class ReportOwners {
   }
 
   private List<ReportingNode> orderRegion(String region) {
-    Comparator<ReportingNode> bySuitability = bySuitability();
+    Comparator<ReportingNode> bySuitability =
+        Comparator.comparingInt(this::rankOf)
+            .thenComparing(node -> !regionOf(node.site()).equals(region))
+            .thenComparing(bySuitability());
     List<ReportingNode> order =
         new ArrayList<>(sitesIn(region).stream().flatMap(this::answering).toList());
+    if (needsHelp(region)) {
+      order.removeIf(node -> isLeaf(node.site()));
+      wellConnected.stream()
+          .filter(node -> !regionOf(node.site()).equals(region))
+          .forEach(order::add);
+    }
     order.sort(bySuitability.thenComparing(byHash("region " + region)));
     for (int i = 1; i < order.size(); i++) {
       if (!order.get(i).site().equals(order.get(0).site())) {
@@ -175,7 +251,7 @@ public final class ReportOwners {
 
   /** The smaller site counts as the one behind the links if two have as many metered links. */
   private Comparator<ReportingNode> bySuitability() {
-    return Comparator.comparing(ReportingNode::dialsOutOnly)
+    return Comparator.comparingInt(this::rankOf)
         .thenComparingLong(node -> meteredLinks(node.site()))
         .thenComparingInt(
             node -> meteredLinks(node.site()) == 0 ? 0 : -nodesAt(node.site()).size());
@@ -183,7 +259,13 @@ public final class ReportOwners {
 
   private long meteredLinks(String site) {
     return meteredLinks.computeIfAbsent(
-        site, same -> sites.keySet().stream().filter(other -> isMetered(site, other)).count());
+        site,
+        same ->
+            sites.keySet().stream()
+                .filter(other -> !fleet.agreed() || !isLeaf(other))
+                .limit(fleet.agreed() ? MAX_COUNTED_SITES : sites.size())
+                .filter(other -> isMetered(site, other))
+                .count());
   }
 
   private Stream<ReportingNode> answering(String site) {

@@ -61,6 +61,9 @@ final class AlertRounds {
   /** The bound of a receiver's queue, which holds some 10,000 notices. */
   private static final long QUEUE_BYTES = 4L << 20;
 
+  /** The nodes of other regions that check the rules of a region without owners of its own. */
+  private static final int HELPERS = 2;
+
   /** A site's problems count as known if it has reported within this time. */
   private static final long PROBLEM_WINDOW_MILLIS = 300_000;
 
@@ -81,9 +84,7 @@ final class AlertRounds {
       Executor deliveries,
       LongSupplier wallMillis) {}
 
-  /**
-   * A further event waits only if fewer than this many do. No more alerts than that can be open.
-   */
+  /** A further event waits only if fewer than this many do. */
   private static final int MAX_EVENTS = 1_000;
 
   /** The alert that an event raises or prolongs. */
@@ -187,12 +188,18 @@ final class AlertRounds {
     SitePresence presence = new SitePresence(view);
     ReportingNode node = view.node(self).orElse(null);
     String region = node == null ? "" : view.regionOf(node.site());
+    // A former owner follows its open alerts to their end.
+    List<String> helped =
+        node == null
+            ? List.of()
+            : view.regionsHelpedBy(node, alerts.isEmpty() ? HELPERS : Integer.MAX_VALUE);
+    List<String> sites =
+        Stream.concat(Stream.of(region), helped.stream())
+            .flatMap(each -> view.sitesIn(each).stream())
+            .toList();
     AlertFindings findings =
         new AlertFindings(
-            policy,
-            site -> site.isEmpty() ? region : view.regionOf(site),
-            view.sitesIn(region),
-            presence::hides);
+            policy, site -> site.isEmpty() ? region : view.regionOf(site), sites, presence::hides);
     for (EventKey key : List.copyOf(events.keySet())) {
       findings.addEvent(key.rule(), Objects.requireNonNull(events.remove(key)), now);
     }
@@ -200,29 +207,56 @@ final class AlertRounds {
     Map<Problem, Long> own = ports.problems().get();
     if (node == null
         || (alerts.isEmpty()
+            && helped.isEmpty()
             && !deliveryLog.hasDebts(policy)
             && view.rankInRegion(self, region) == ReportOwners.Rank.NONE)) {
       return findings;
     }
-    ReportAnswer reported =
-        cache.get(ReportedProblems.query().setRegion(region).build(), PROBLEM_WINDOW_MILLIS, now);
-    findings.addReportingSites(reported);
+
     own.forEach(
         (problem, heldMillis) ->
             findings.addProblem(
                 new Observation(problem, Observation.Source.OWN_VIEW, now, heldMillis)));
+    // A leaf reads its own disk. The summary of its region lies across its metered link.
+    ReportQuery.Builder home =
+        view.isLeaf(node.site()) && view.rankInRegion(self, region) == ReportOwners.Rank.NONE
+            ? ReportQuery.newBuilder().setSite(node.site())
+            : ReportQuery.newBuilder().setRegion(region);
+    addReported(findings, home.build(), policy, presence, node.name(), now);
+    for (String other : helped) {
+      addReported(
+          findings,
+          ReportQuery.newBuilder().setRegion(other).build(),
+          policy,
+          presence,
+          node.name(),
+          now);
+    }
+    return findings;
+  }
+
+  /** Adds what the reports of one region or site show. */
+  private void addReported(
+      AlertFindings findings,
+      ReportQuery scope,
+      AlertPolicy policy,
+      SitePresence presence,
+      String name,
+      long now) {
+    ReportAnswer reported =
+        cache.get(ReportedProblems.query().mergeFrom(scope).build(), PROBLEM_WINDOW_MILLIS, now);
+    findings.addReportingSites(reported);
     Stream.concat(
-            ReportedProblems.newest(reported, node.name()).stream(),
-            ReportedProblems.ended(reported, node.name()).stream())
+            ReportedProblems.newest(reported, name).stream(),
+            ReportedProblems.ended(reported, name).stream())
         .filter(seen -> !presence.isSymptom(seen.problem()))
         .forEach(findings::addProblem);
-    ReportQuery measured = ReportQuery.newBuilder().setRegion(region).setBySite(true).build();
+    ReportQuery measured = scope.toBuilder().setBySite(true).build();
     for (AlertRule rule : policy.rules()) {
       if (rule.isEnabled() && rule.windowMillis() > 0) {
         findings.addMeasured(rule, cache.get(measured, rule.windowMillis(), now), now);
       }
     }
-    return findings;
   }
 
   /** Opens the outboxes of new receivers, and forgets those of deleted ones. */

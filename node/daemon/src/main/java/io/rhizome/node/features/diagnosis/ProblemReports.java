@@ -31,10 +31,13 @@ final class ProblemReports {
   /** The same if a region's summary has to cross a metered link. */
   private static final Duration METERED_REUSE = Duration.ofMinutes(10);
 
-  /** The most sites that one listing asks, or whose summary it fetches across a metered link. */
+  /** The most sites that one listing asks. */
   static final int MAX_SITES = 32;
 
   private static final ReportAnswer LATE = lacking("no answer in time");
+
+  private static final ReportAnswer OTHER_LEAVES =
+      lacking("this site does not follow the other priced sites; ask a node outside of them");
 
   private final MeshReports reports;
   private final String ownSite;
@@ -86,6 +89,9 @@ final class ProblemReports {
         near.stream().filter(site -> near.size() <= MAX_SITES || site.equals(ownSite)).toList();
     CompletableFuture<ReportAnswer> all =
         summaryForListing(owners).thenApply(answer -> without(asked, answer));
+    if (owners.isLeaf(ownSite)) {
+      all = all.thenApply(answer -> answer.toBuilder().mergeFrom(OTHER_LEAVES).build());
+    }
     for (String site : asked) {
       all =
           all.thenCombine(
@@ -104,10 +110,7 @@ final class ProblemReports {
                     keepers.isEmpty()
                         || keepers.stream()
                             .anyMatch(keeper -> !owners.isMetered(ownSite, keeper.site())));
-    if (!free && owners.sites().size() > MAX_SITES && owners.isRemote(ownSite)) {
-      return CompletableFuture.completedFuture(
-          lacking("they lie beyond this site's metered link; ask a node there, or name a site"));
-    }
+
     return summary(free ? REUSE : METERED_REUSE);
   }
 

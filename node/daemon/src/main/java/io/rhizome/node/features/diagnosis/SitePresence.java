@@ -53,14 +53,26 @@ public final class SitePresence {
     }
   }
 
+  /**
+   * Leaves are often away, so a side that has the whole core and one of them still has its link.
+   */
+  private boolean hasLinkToLeaves() {
+    return present.stream().anyMatch(owners::isLeaf) && absent.stream().allMatch(owners::isLeaf);
+  }
+
   private boolean isMinority() {
-    return !present.isEmpty() && present.size() < absent.size();
+    if (present.isEmpty() || absent.isEmpty() || hasLinkToLeaves()) {
+      return false;
+    }
+    return present.size() < absent.size()
+        || (present.size() == 1 && owners.isLeaf(present.first()));
   }
 
   /** True if this side takes itself for the one that has lost its link. */
   public boolean isCutOff() {
     return isMinority()
         || (!absent.isEmpty()
+            && !hasLinkToLeaves()
             && present.size() == absent.size()
             && 2 * absentNodes.size() >= nodes);
   }

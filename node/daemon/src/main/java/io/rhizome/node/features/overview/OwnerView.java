@@ -6,6 +6,8 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Relaying;
 import io.rhizome.node.core.members.KnownMember;
+import io.rhizome.node.core.mesh.DutyRanks;
+import io.rhizome.node.core.mesh.link.SitePrices;
 import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
@@ -20,12 +22,14 @@ final class OwnerView implements Supplier<ReportOwners> {
   private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final OverviewContext node;
+  private final DutyRanks duties;
   private volatile @Nullable Latest latest;
 
   private record Latest(long version, long madeNanos, ReportOwners owners) {}
 
   OwnerView(OverviewContext node) {
     this.node = node;
+    duties = new DutyRanks(node.links(), node.membership());
   }
 
   /** The local node, which is known before policy has admitted it. */
@@ -43,8 +47,15 @@ final class OwnerView implements Supplier<ReportOwners> {
         || known.version() != view.version()
         || now - known.madeNanos() > MAX_AGE_NANOS) {
       List<ReportingNode> nodes =
-          node.members().all().stream().map(member -> describe(member, view)).toList();
-      known = new Latest(view.version(), now, new ReportOwners(nodes, node.links()::isMetered));
+          node.members().all().stream()
+              .filter(member -> !duties.isOutOfSight(member.id()))
+              .map(member -> describe(member, view))
+              .toList();
+      SitePrices prices = node.links().prices();
+      ReportOwners.Fleet fleet =
+          new ReportOwners.Fleet(duties.areAgreed(), prices::isPricedSite, prices::isLeaf);
+      known =
+          new Latest(view.version(), now, new ReportOwners(nodes, node.links()::isMetered, fleet));
       latest = known;
     }
     return known.owners();

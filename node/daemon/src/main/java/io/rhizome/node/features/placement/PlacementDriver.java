@@ -13,7 +13,6 @@ import io.rhizome.scheduler.placement.NodeReport;
 import io.rhizome.scheduler.placement.PlacementAgent;
 import io.rhizome.scheduler.placement.PlacementNode;
 import io.rhizome.scheduler.placement.PlacementTiming;
-import io.rhizome.scheduler.placement.PlacementView;
 import io.rhizome.scheduler.placement.ReportTerm;
 import io.rhizome.scheduler.placement.ShardOwner;
 import io.rhizome.scheduler.placement.Shards;
@@ -37,7 +36,7 @@ public final class PlacementDriver implements AutoCloseable {
   /** The longest wait for a peer's report. A call may last minutes while its link is busy. */
   private static final Duration SURVEY_LIMIT = Duration.ofSeconds(15);
 
-  private final PlacementView view;
+  private final PlacementFacts view;
   private final LivePlacementPolicy policy;
   private final LocalReplicas replicas;
   private final PlacementPeers peers;
@@ -55,7 +54,7 @@ public final class PlacementDriver implements AutoCloseable {
 
   /** Creates a driver that does nothing before {@link #start}. */
   PlacementDriver(
-      PlacementView view,
+      PlacementFacts view,
       LivePlacementPolicy policy,
       LocalReplicas replicas,
       PlacementPeers peers,
@@ -119,6 +118,11 @@ public final class PlacementDriver implements AutoCloseable {
   /** Answers a report. Fails if this node does not plan, so that the next node takes over. */
   CompletableFuture<ShardOwner.Answer> onReport(
       NodeId from, Shards shards, NodeReport report, ReportTerm term) {
+    if (view.isOutOfSight(from)) {
+      // Only release 0.4 reports to another leaf.
+      return CompletableFuture.failedFuture(
+          new IllegalStateException("this node plans for no other leaf"));
+    }
     return thread.isRunning() && policy.isEnforcing()
         ? thread.submit(
             () -> {

@@ -7,6 +7,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.coordinate.RttEstimate;
 import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.mesh.DutyRanks;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.core.models.loading.StoreRoom;
@@ -35,6 +36,7 @@ public final class PlacementFacts implements PlacementView {
   private final SiteAccounts sites;
   private final LocalInventory inventory;
   private final LinkProfiles links;
+  private final DutyRanks duties;
   private final int workers;
 
   /** Creates the facts of a node that runs so many requests at once. */
@@ -56,6 +58,7 @@ public final class PlacementFacts implements PlacementView {
     this.sites = sites;
     this.inventory = inventory;
     this.links = links;
+    duties = new DutyRanks(links, membership);
     this.workers = workers;
   }
 
@@ -111,6 +114,16 @@ public final class PlacementFacts implements PlacementView {
   @Override
   public boolean isMetered(NodeId peer) {
     return links.to(peer).isMetered();
+  }
+
+  @Override
+  public int dutyRank(NodeId node) {
+    return duties.areAgreed() ? duties.of(node) : DutyRanks.WELL_CONNECTED;
+  }
+
+  /** See {@link DutyRanks#isOutOfSight}. */
+  boolean isOutOfSight(NodeId node) {
+    return duties.isOutOfSight(node);
   }
 
   @Override

@@ -19,6 +19,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -149,8 +150,9 @@ final class VoterPlanner {
       // The leader has retired itself, and must learn that this is committed.
       return change(new Step.Retire(self));
     }
-    List<Candidate> nodes = candidates(voters, wanted);
-    Optional<NodeId> leaver = voters.stream().filter(leaving::contains).sorted().findFirst();
+    Predicate<NodeId> unfit = unfitToVote();
+    List<Candidate> nodes = candidates(voters, wanted, unfit);
+    Optional<NodeId> leaver = voters.stream().filter(unfit).sorted().findFirst();
     if (leaver.isPresent()) {
       return handOver(leaver.get(), voters, nodes);
     }
@@ -192,13 +194,40 @@ final class VoterPlanner {
     return change(new Step.Retire(leaver));
   }
 
-  private List<Candidate> candidates(Collection<NodeId> voters, int wanted) {
+  /**
+   * Tests whether a node hands over its vote, and gets none. The leaves of a fleet do not follow
+   * each other and pay for every byte, so even a single other node is the better set of voters.
+   */
+  private Predicate<NodeId> unfitToVote() {
+    Predicate<NodeId> atLeaf = id -> links.prices().get().isLeaf(site(id));
     long now = nanoTime.getAsLong();
-    Set<String> home = links.homeSites(sites(usableSince.keySet()), sites(voters), wanted);
+    boolean hasCore =
+        usableSince.entrySet().stream()
+            .anyMatch(
+                node ->
+                    !atLeaf.test(node.getKey())
+                        && !leaving.contains(node.getKey())
+                        && now - node.getValue() >= STABLE_NANOS);
+    return id -> leaving.contains(id) || (hasCore && atLeaf.test(id));
+  }
+
+  private List<Candidate> candidates(
+      Collection<NodeId> voters, int wanted, Predicate<NodeId> unfit) {
+    long now = nanoTime.getAsLong();
+    List<NodeId> able =
+        usableSince.keySet().stream()
+            .filter(id -> leaving.contains(id) || !unfit.test(id))
+            .toList();
+    Set<String> home =
+        links.homeSites(
+            sites(able),
+            sites(able.stream().filter(id -> links.isWellConnected(id, site(id))).toList()),
+            sites(voters),
+            wanted);
     List<Candidate> nodes = new ArrayList<>();
     usableSince.forEach(
         (id, since) -> nodes.add(new Candidate(id, site(id), now - since, handicap(id, home))));
-    nodes.removeIf(node -> leaving.contains(node.id()));
+    nodes.removeIf(node -> unfit.test(node.id()));
     return nodes;
   }
 

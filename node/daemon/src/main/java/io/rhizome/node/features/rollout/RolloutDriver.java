@@ -42,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +56,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RolloutDriver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RolloutDriver.class);
-  private static final int MAX_ROLLOUTS = 256;
+  static final int MAX_ROLLOUTS = 256;
   private static final Duration METERED_SAMPLES_PERIOD = Duration.ofSeconds(15);
   private static final Duration METERED_HEARTBEAT = Duration.ofHours(1);
 
@@ -76,12 +77,14 @@ public final class RolloutDriver implements AutoCloseable {
    * The components that rollouts depend on.
    *
    * @param enrolled the number of nodes in the mesh, living or not
+   * @param remote tests whether a node is behind a NAT or a priced link
    * @param history the retained changes of policy
    * @param obstacles gives the reason why this node must not load a model
    */
   public record Dependencies(
       Supplier<MembershipView> membership,
       IntSupplier enrolled,
+      Predicate<NodeId> remote,
       Supplier<List<PolicyRecord>> history,
       Models models,
       Function<String, Optional<Obstacle>> obstacles,
@@ -117,13 +120,21 @@ public final class RolloutDriver implements AutoCloseable {
     return fetches.addTo(status, latestViews);
   }
 
-  RolloutState exchange(RolloutState theirs) {
+  /**
+   * Answers a peer. A remote one gets no samples: they are most of the bytes, and this node pools
+   * them.
+   */
+  RolloutState exchange(NodeId caller, RolloutState theirs) {
     LiveRollout rollout = published.get(theirs.getModel());
     if (rollout == null) {
       return RolloutState.getDefaultInstance();
     }
     rollout.receive(theirs);
-    return rollout.publishedState();
+    boolean brief =
+        ports.remote().test(caller) && !ports.remote().test(ports.membership().get().self());
+    return brief
+        ? rollout.publishedState().toBuilder().clearSamples().build()
+        : rollout.publishedState();
   }
 
   private void onPolicyChange(PolicySnapshot policy) {
@@ -144,7 +155,9 @@ public final class RolloutDriver implements AutoCloseable {
     }
     MembershipView members = ports.membership().get();
     if (members.member(members.self()).isPresent()) {
-      runRound(new RolloutViews(members, ports.enrolled().getAsInt(), rollouts.keySet()));
+      runRound(
+          new RolloutViews(
+              members, ports.enrolled().getAsInt(), rollouts.keySet(), ports.remote()));
     }
   }
 

@@ -4,6 +4,7 @@ package io.rhizome.node.features.rollout;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.fleet.FleetNode;
+import io.rhizome.node.core.mesh.DutyRanks;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.gossip.RareUpdates;
 import io.rhizome.node.features.Feature;
@@ -19,6 +20,7 @@ public final class RolloutFeature implements Feature {
 
   public RolloutFeature(RolloutContext node, PlacementFeature placement) {
     this.node = node;
+    DutyRanks duties = new DutyRanks(node.links(), node.membership());
     driver =
         node.shutdown()
             .add(
@@ -27,6 +29,7 @@ public final class RolloutFeature implements Feature {
                     new RolloutDriver.Dependencies(
                         node.membership(),
                         () -> node.enrolled().current().nodes().size(),
+                        id -> duties.of(id) != DutyRanks.WELL_CONNECTED,
                         () -> node.policy().image().records(),
                         node.models(),
                         placement::obstacleToLoad,

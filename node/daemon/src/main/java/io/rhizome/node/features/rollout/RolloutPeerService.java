@@ -7,6 +7,7 @@ import io.rhizome.mesh.v1.GetRolloutFetchRequest;
 import io.rhizome.mesh.v1.RolloutFetch;
 import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
 import io.rhizome.mesh.v1.RolloutState;
+import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.PeerCalls;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +29,7 @@ public final class RolloutPeerService extends RolloutPeerServiceGrpc.RolloutPeer
 
   @Override
   public void exchange(RolloutState request, StreamObserver<RolloutState> observer) {
-    observer.onNext(driver.exchange(request));
+    observer.onNext(driver.exchange(CallingPeer.KEY.get(), request));
     observer.onCompleted();
   }
 

@@ -11,17 +11,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Builds the views of rollouts from one snapshot of membership. */
 final class RolloutViews {
   private final NodeId self;
   private final int enrolled;
+  private final Set<NodeId> remote;
   private final List<Indexed> living;
 
   private record Indexed(Member member, Map<String, List<Residency>> copies) {}
 
-  RolloutViews(MembershipView members, int enrolled, Set<String> models) {
+  RolloutViews(
+      MembershipView members, int enrolled, Set<String> models, Predicate<NodeId> isRemote) {
+    remote = members.members().keySet().stream().filter(isRemote).collect(Collectors.toSet());
     this.self = members.self();
     this.enrolled = enrolled;
     living =
@@ -46,7 +50,8 @@ final class RolloutViews {
         hosts.stream().filter(host -> host.id().equals(self)).findFirst().orElseThrow(),
         hosts,
         enrolled,
-        retained);
+        retained,
+        remote::contains);
   }
 
   private static Host host(Member member, List<Residency> copies) {

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class SitePresenceTest {
@@ -39,5 +41,34 @@ final class SitePresenceTest {
   void theRemedyOfAnAbsentSiteIsACompleteCommand() {
     assertThat(ship("us").problems())
         .anyMatch(problem -> problem.remedy().endsWith("`rhizome node retire b`"));
+  }
+
+  private static List<String> fleetProblems(List<String> present, List<String> absent) {
+    List<ReportingNode> nodes =
+        Stream.concat(present.stream(), absent.stream())
+            .map(
+                site ->
+                    new ReportingNode(
+                        NodeId.ofPublicKey(site.getBytes(StandardCharsets.UTF_8)),
+                        site,
+                        site,
+                        "",
+                        present.contains(site),
+                        true,
+                        false))
+            .toList();
+    ReportOwners.Fleet fleet =
+        new ReportOwners.Fleet(true, site -> !site.equals("hq"), site -> !site.equals("hq"));
+    return new SitePresence(new ReportOwners(nodes, (site, other) -> true, fleet))
+        .problems().stream().map(problem -> problem.kind() + " " + problem.subject()).toList();
+  }
+
+  @Test
+  void anOfficeIsCutOffOnlyOnceNoLeafIsLeftAndALeafBlamesItsOwnLink() {
+    assertThat(fleetProblems(List.of("hq", "a"), List.of("b", "c", "d")))
+        .containsExactly("site-absent b", "site-absent c", "site-absent d");
+    assertThat(fleetProblems(List.of("hq"), List.of("a", "b", "c", "d")))
+        .containsExactly("site-cut-off hq");
+    assertThat(fleetProblems(List.of("a"), List.of("hq"))).containsExactly("site-cut-off a");
   }
 }

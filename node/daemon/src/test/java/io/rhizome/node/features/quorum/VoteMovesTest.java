@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
+import io.rhizome.node.core.mesh.link.SitePrices;
 import io.rhizome.node.features.quorum.VoterPlanner.Step;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
@@ -49,6 +50,8 @@ class VoteMovesTest {
   private final Set<String> deaf = new TreeSet<>();
   private final Set<String> meteredSites = new TreeSet<>();
 
+  private final Set<String> leaves = new TreeSet<>();
+
   private String leader = "";
   private int wanted = 3;
   private int changes;
@@ -71,13 +74,40 @@ class VoteMovesTest {
               new VoterLinks(
                   (site, other) ->
                       !site.equals(other)
-                          && (meteredSites.contains(site) || meteredSites.contains(other)),
-                  node -> behindNat.contains(names.get(node)));
+                          && (meteredSites.contains(site)
+                              || meteredSites.contains(other)
+                              || isOfficeLink(site, other)),
+                  node -> behindNat.contains(names.get(node)),
+                  this::prices);
           planners.put(
               name, new VoterPlanner(id, enrolled, links, ofMinutes(1).toNanos(), () -> nowNanos));
         });
     voters.addAll(List.of(voting.split(" ", -1)));
     leader = voting.substring(0, 2);
+  }
+
+  /** The links of the site h are thin, and those between the other sites seem free. */
+  private static boolean isOfficeLink(String site, String other) {
+    return site.equals("h") || other.equals("h");
+  }
+
+  private SitePrices prices() {
+    return new SitePrices() {
+      @Override
+      public boolean isPriced(String site, String other) {
+        return isLeaf(site) || isLeaf(other);
+      }
+
+      @Override
+      public boolean isPricedSite(String site) {
+        return isLeaf(site);
+      }
+
+      @Override
+      public boolean isLeaf(String site) {
+        return leaves.contains(site);
+      }
+    };
   }
 
   private static String site(String node) {
@@ -129,7 +159,7 @@ class VoteMovesTest {
     voters.remove(names.get(node));
     changes++;
     if (step instanceof Step.Retire) {
-      assertThat(voters).hasSizeGreaterThanOrEqualTo(Math.min(wanted, 3));
+      assertThat(voters).hasSizeGreaterThanOrEqualTo(leaves.isEmpty() ? Math.min(wanted, 3) : 1);
       assertThat(reachableFrom(leader)).containsAll(voters);
     }
   }
@@ -272,5 +302,32 @@ class VoteMovesTest {
     pass(ofMinutes(70));
 
     assertThat(votingSites()).isEqualTo("abc");
+  }
+
+  @Test
+  void votesReturnToTheOfficeFromManyShipsBehindNats() throws IOException {
+    behindNat.addAll(List.of("a1", "b1", "c1", "d1", "e1"));
+    start("h1 h2 h3 a1 b1 c1 d1 e1", "a1 b1 c1");
+
+    pass(ofMinutes(15));
+
+    assertThat(votingSites()).isEqualTo("hhh");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"h1", "h1 h2", "h1 h2 h3"})
+  void leavesHandTheirVotesToAnOfficeOfAnySizeAndNeverTakeThemBack(String office)
+      throws IOException {
+    leaves.addAll(List.of("a", "b", "c", "d"));
+    meteredSites.addAll(leaves);
+    start(office + " a1 a2 a3 a4 b1 c1 d1", "a1 b1 c1");
+    pass(ofMinutes(2));
+    assertThat(voters).containsExactly(office.split(" ", -1));
+    int settled = changes;
+
+    outage("h", ofMinutes(10));
+    pass(ofHours(1));
+
+    assertThat(changes).isEqualTo(settled);
   }
 }

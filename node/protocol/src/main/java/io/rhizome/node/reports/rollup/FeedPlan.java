@@ -66,9 +66,12 @@ final class FeedPlan {
                       new Key(node, site),
                       siteOwners.contains(node) ? Role.CO_OWNER : Role.HANDOVER));
     }
+    List<String> helped = owners.regionsHelpedBy(self, FORMER_OWNERS);
     for (String region : owners.regions()) {
       boolean mayKeep =
-          region.equals(owners.regionOf(self.site())) || owners.sitesIn(region).size() == 1;
+          region.equals(owners.regionOf(self.site()))
+              || owners.sitesIn(region).size() == 1
+              || helped.contains(region);
       if (mayKeep && owners.keepersOf(region).contains(self)) {
         owners.sitesIn(region).stream()
             .filter(site -> !(ownsSite && site.equals(self.site())))

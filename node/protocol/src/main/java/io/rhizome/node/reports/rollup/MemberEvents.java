@@ -113,7 +113,7 @@ public final class MemberEvents {
 
   private List<Observed> judge(String ownSite, long nowMillis, ReportOwners owners) {
     List<Observed> events = new ArrayList<>();
-    SortedSet<String> lostSites = lostSites(ownSite, nowMillis);
+    SortedSet<String> lostSites = lostSites(ownSite, nowMillis, owners);
     for (Change change : changes) {
       ReportingNode node = change.node();
       if (change.turn() == Turn.DIED && lostSites.contains(node.site())) {
@@ -136,7 +136,7 @@ public final class MemberEvents {
   }
 
   /** The other sites that died lately, if they are several and had most nodes; otherwise none. */
-  private SortedSet<String> lostSites(String ownSite, long nowMillis) {
+  private SortedSet<String> lostSites(String ownSite, long nowMillis, ReportOwners owners) {
     List<String> sites =
         away.values().stream()
             .filter(
@@ -147,7 +147,13 @@ public final class MemberEvents {
             .toList();
     SortedSet<String> distinct = new TreeSet<>(sites);
     boolean inMinority = !ownSite.isEmpty() && sites.size() > present.size() && distinct.size() > 1;
-    return inMinority ? distinct : new TreeSet<>();
+    // A leaf follows only the few sites of the core, so it is cut off once it has lost those.
+    boolean loneLeaf =
+        owners.isLeaf(ownSite)
+            && present.stream()
+                .flatMap(node -> owners.node(node).stream())
+                .allMatch(node -> node.site().equals(ownSite));
+    return inMinority || loneLeaf ? distinct : new TreeSet<>();
   }
 
   private void addChange(List<Observed> events, Change change, ReportOwners owners) {

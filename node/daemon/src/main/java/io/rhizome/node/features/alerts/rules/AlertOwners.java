@@ -68,13 +68,22 @@ public final class AlertOwners {
     return Stream.concat(ids(order(alert), 0), formerOwners(alert)).distinct();
   }
 
-  /** The other heirs of the alerts of a node's region; none unless the node is one too. */
+  /**
+   * The other heirs of the alerts of a node's region and of those that it helps; none unless the
+   * node is one too.
+   */
   public Stream<NodeId> otherHeirs(NodeId node) {
     return reports.node(node).stream()
-        .map(found -> AlertInfo.newBuilder().setRegion(reports.regionOf(found.site())).build())
+        .flatMap(
+            found ->
+                Stream.concat(
+                    Stream.of(reports.regionOf(found.site())),
+                    reports.regionsHelpedBy(found, 2 * OWNERS).stream()))
+        .map(region -> AlertInfo.newBuilder().setRegion(region).build())
         .filter(alert -> heirs(alert).anyMatch(node::equals))
         .flatMap(this::heirs)
-        .filter(heir -> !heir.equals(node));
+        .filter(heir -> !heir.equals(node))
+        .distinct();
   }
 
   /** True if a node is admitted and in reach. */
