@@ -143,7 +143,9 @@ public final class ApplyWarnings {
 
   private static Stream<String> site(String name, JsonNode spec, Fleet fleet) {
     return Stream.concat(
-        fleet.unknownSite("name", name),
+        spec.has("sites")
+            ? fleet.unknownSites("spec.sites", spec.path("sites").asText())
+            : fleet.unknownSite("name", name),
         spec.path("links").findValuesAsText("to").stream()
             .flatMap(
                 to ->

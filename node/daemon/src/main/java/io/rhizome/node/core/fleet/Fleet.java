@@ -7,6 +7,7 @@ import io.rhizome.node.base.text.Glob;
 import io.rhizome.node.base.text.Names;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.Places;
+import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.RouteRules;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The nodes and models of a mesh under one set of documents. Immutable. */
@@ -43,7 +45,11 @@ final class Fleet {
             specs
                 .computeIfAbsent(Kind.parse(key.kind()), any -> new TreeMap<>())
                 .put(key.name(), spec));
-    specs(Kind.SITE).forEach((name, spec) -> sites.put(name, Places.ofSite(name, spec)));
+    SitePatterns.match(
+            specs(Kind.SITE),
+            spec -> spec.path("sites").asText(),
+            () -> nodes.stream().map(FleetNode::site).collect(Collectors.toSet()))
+        .forEach((name, spec) -> sites.put(name, Places.ofSite(name, spec)));
     for (JsonNode route : specs(Kind.ROUTE).values()) {
       if (!route.has("tenants") && !Places.rulesOf(route).equals(RouteRules.NONE)) {
         restrictions.add(

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.core.resources.ResourceRules;
+import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -49,7 +50,7 @@ record RolloutDocument(
         WaveSites.of(
             resource.key().name(),
             spec.path("waves"),
-            () -> WaveSites.admittedUpTo(resource.version(), policy));
+            () -> SitePatterns.admittedSites(policy, resource.version()));
     CanaryAnalysis analysis =
         new CanaryAnalysis(
             nanos(spec.path("duration").asText("5m")),

@@ -3,9 +3,6 @@ package io.rhizome.node.features.rollout;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.base.text.Glob;
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.core.resources.CanonicalJson;
-import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.scheduler.Rendezvous;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,7 +13,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * Finds the sites of a rollout's waves. All nodes find the same, because only the sites that were
@@ -74,16 +70,5 @@ record WaveSites(List<Set<String>> waves, Set<Integer> selected) {
             Comparator.comparingLong((String site) -> Rendezvous.key(model + "/" + site))
                 .thenComparing(Comparator.naturalOrder()))
         .toList();
-  }
-
-  /** The sites with a node that was admitted up to a version of policy. */
-  static Set<String> admittedUpTo(long version, PolicySnapshot policy) {
-    return policy.resources().values().stream()
-        .filter(
-            node ->
-                node.key().kind().equals(EnrollmentKind.NODE.text()) && node.version() <= version)
-        .map(node -> CanonicalJson.read(node.body()).at("/labels/site").asText())
-        .filter(site -> !site.isEmpty())
-        .collect(Collectors.toSet());
   }
 }

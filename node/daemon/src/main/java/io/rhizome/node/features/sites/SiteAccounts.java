@@ -13,6 +13,7 @@ import io.rhizome.node.core.mesh.link.BackgroundTraffic;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
 import io.rhizome.node.core.mesh.link.SitePrices;
 import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.policy.ParsedResources;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
@@ -75,11 +76,13 @@ public final class SiteAccounts implements SitePrices {
     this.budget = new SiteBudget(self);
     ParsedResources<SiteTerms.Site> sites =
         new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse);
-    this.terms = new SiteTerms(sites.of(policy.snapshot()));
+    this.terms = new SiteTerms(sites.of(SitePatterns.expand(policy.snapshot())));
     this.usage = restoreMonth();
     var unused =
         PolicyWatcher.ofKinds(
-            policy, Kind.SITE.text()::equals, now -> terms = new SiteTerms(sites.of(now)));
+            policy,
+            SitePatterns::dependsOn,
+            now -> terms = new SiteTerms(sites.of(SitePatterns.expand(now))));
   }
 
   private MonthlyUsage restoreMonth() {

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.node.core.mesh.link.SitePrices;
 import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.policy.ParsedResources;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
@@ -74,7 +75,8 @@ public final class SiteTerms implements SitePrices {
 
   /** Reads the sites of a policy version. */
   public static SiteTerms of(PolicySnapshot policy) {
-    return new SiteTerms(new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse).of(policy));
+    return new SiteTerms(
+        new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse).of(SitePatterns.expand(policy)));
   }
 
   /**

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.gossip.Member;
 import io.rhizome.node.core.resources.Places;
+import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.policy.ParsedResources;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
@@ -27,7 +28,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -89,7 +89,11 @@ public final class PolicyRouting implements Routing {
   public static PolicyRouting watching(
       PolicyStore store, Routers routers, Supplier<LocalTime> timeOfDay) {
     PolicyRouting routing = new PolicyRouting(routers, timeOfDay);
-    var unused = PolicyWatcher.ofKinds(store, Set.of(ROUTE, SITE)::contains, routing::applyPolicy);
+    var unused =
+        PolicyWatcher.ofKinds(
+            store,
+            kind -> kind.equals(ROUTE) || SitePatterns.dependsOn(kind),
+            routing::applyPolicy);
     return routing;
   }
 
@@ -110,7 +114,7 @@ public final class PolicyRouting implements Routing {
         Comparator.comparingInt((Routed routed) -> routed.route().specificity())
             .reversed()
             .thenComparing(routed -> routed.route().name()));
-    Map<String, Site> sites = parsedSites.of(policy);
+    Map<String, Site> sites = parsedSites.of(SitePatterns.expand(policy));
     List<Router> own = routes.stream().filter(Routed::own).map(Routed::router).toList();
     rules = new Rules(List.copyOf(routes), sites, with(byDefault, own), with(engineDefault, own));
   }
