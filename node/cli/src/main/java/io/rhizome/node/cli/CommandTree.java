@@ -9,6 +9,7 @@ import io.rhizome.node.cli.access.ReplaceKeyCommand;
 import io.rhizome.node.cli.access.RetireCommand;
 import io.rhizome.node.cli.access.RevokeCommand;
 import io.rhizome.node.cli.access.RotateKeyCommand;
+import io.rhizome.node.cli.access.SiteCommand;
 import io.rhizome.node.cli.access.TokenCommand;
 import io.rhizome.node.cli.alert.AlertCommand;
 import io.rhizome.node.cli.connect.ConnectCommand;
@@ -87,6 +88,7 @@ final class CommandTree {
           InferCommand.class,
           ConnectCommand.class,
           NodeCommand.class,
+          SiteCommand.class,
           ApplyCommand.class,
           KeyCommand.class,
           TokenCommand.class,

@@ -38,6 +38,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -95,6 +96,11 @@ public final class CertifyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
+    return certify(spec.commandLine().getOut());
+  }
+
+  /** Issues the certificates, and lists them on {@code out}. */
+  int certify(PrintWriter out) throws IOException {
     if (due && (newAuthority || !hosts.isEmpty() || !names.isEmpty())) {
       throw new ConfigException(
           "--due finds the nodes and hosts itself; omit NODE, --host and --new-authority");
@@ -110,6 +116,9 @@ public final class CertifyCommand implements Callable<Integer> {
                   .flatMap(id -> view.find(EnrollmentKind.NODE.key(id)).stream())
                   .toList()
               : chosen(view, up);
+      Set<String> ids = chosen.stream().map(node -> node.key().name()).collect(Collectors.toSet());
+      DeliveredCertificates.prune(
+          view, policy.node, up.stream().filter(node -> !ids.contains(node.getNodeId())).toList());
       MeshAuthority authority = MeshAuthority.loadOrCreate(directory);
       List<Change> changes = new ArrayList<>();
       SortedMap<String, Set<String>> certified = new TreeMap<>();
@@ -125,7 +134,7 @@ public final class CertifyCommand implements Callable<Integer> {
       for (int i = 0; i < changes.size(); i += MAX_AT_ONCE) {
         view.propose(changes.subList(i, Math.min(changes.size(), i + MAX_AT_ONCE)));
       }
-      print(certified, directory.resolve(MeshAuthority.CERTIFICATE_FILE));
+      print(out, certified, directory.resolve(MeshAuthority.CERTIFICATE_FILE));
       return 0;
     }
   }
@@ -191,8 +200,7 @@ public final class CertifyCommand implements Callable<Integer> {
     }
   }
 
-  private void print(SortedMap<String, Set<String>> certified, Path authority) {
-    PrintWriter out = spec.commandLine().getOut();
+  private void print(PrintWriter out, SortedMap<String, Set<String>> certified, Path authority) {
     if (policy.json) {
       ObjectNode made = Json.MAPPER.createObjectNode().put("authority", authority.toString());
       made.set("certified", Json.MAPPER.valueToTree(certified));

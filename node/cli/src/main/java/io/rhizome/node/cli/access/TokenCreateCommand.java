@@ -9,6 +9,7 @@ import io.rhizome.mesh.v1.Claim;
 import io.rhizome.mesh.v1.JoinSeed;
 import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.node.cli.options.Expiry;
+import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
@@ -80,7 +81,9 @@ final class TokenCreateCommand implements Callable<Integer> {
     }
     try (PolicyView view = policy.open();
         NodeClient client = policy.node.connect()) {
-      TokenSeeds seeds = TokenSeeds.choose(client.nodes());
+      TokenSeeds seeds =
+          TokenSeeds.choose(
+              withoutOtherPrivateSites(client.nodes(), claims.getOrDefault("site", List.of())));
       JoinToken.Builder token =
           JoinToken.newBuilder()
               .setMesh(view.mesh())
@@ -96,6 +99,22 @@ final class TokenCreateCommand implements Callable<Integer> {
       seeds.limit().ifPresent(limit -> spec.commandLine().getErr().println("note: " + limit));
     }
     return 0;
+  }
+
+  /**
+   * Leaves out the nodes of other sites that only dial out, which the new node would keep calling
+   * in vain.
+   */
+  private static List<NodeInfo> withoutOtherPrivateSites(List<NodeInfo> nodes, List<String> sites) {
+    List<NodeInfo> useful =
+        nodes.stream()
+            .filter(
+                node ->
+                    NodeChoice.isUp(node)
+                        && (node.getRelaysCount() == 0
+                            || sites.contains(node.getLabelsOrDefault("site", ""))))
+            .toList();
+    return sites.isEmpty() || useful.isEmpty() ? nodes : useful;
   }
 
   private void print(String id, Instant until, String text) {

@@ -88,9 +88,11 @@ public final class PortCertificates {
 
   /** Adds the names of the node's own certificate to a status, if a port shows it. */
   public StatusResponse describe(StatusResponse status) {
+    StatusResponse.Builder described = status.toBuilder();
+    ownSource.issuedSerial().ifPresent(described::setCertificateSerial);
     return own == null
-        ? status
-        : status.toBuilder()
+        ? described.build()
+        : described
             .setStableName(ownSource.stableName().orElse(""))
             .addAllUncertifiedHosts(
                 ownSource.uncertifiedHosts().stream()

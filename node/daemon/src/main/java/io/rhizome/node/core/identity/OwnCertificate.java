@@ -98,6 +98,12 @@ public final class OwnCertificate implements PortCertificate.Source {
     return issued != null;
   }
 
+  /** The serial number of the certificate that the CA issued, in hexadecimal. */
+  public Optional<String> issuedSerial() {
+    return Optional.ofNullable(issued)
+        .map(certificate -> certificate.getSerialNumber().toString(16));
+  }
+
   /** The node's hosts that the CA's certificate does not name. */
   public List<String> uncertifiedHosts() {
     X509Certificate certificate = issued;

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.access;
+
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.cli.options.NodeAnswer;
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.keys.HostNames;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyLimits;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.StatusRequest;
+import io.rhizome.v1.StatusResponse;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+/**
+ * Deletes from policy the certificates that their nodes have installed. Policy only carries them
+ * there, and 3,000 would fill it. A mesh of up to {@link #KEPT} nodes keeps them all.
+ */
+final class DeliveredCertificates {
+  /** So many certificates take a sixth of policy's bytes. */
+  static final int KEPT = 512;
+
+  private DeliveredCertificates() {}
+
+  /**
+   * Asks the nodes of the oldest certificates above the limit, and deletes those that have arrived.
+   */
+  static void prune(PolicyView view, NodeOption entry, List<NodeInfo> up) {
+    Map<NodeInfo, Resource> surplus = surplus(view.snapshot(), up, KEPT);
+    List<Change> deletions = new ArrayList<>();
+    for (NodeAnswer<StatusResponse> answer :
+        NodeAnswer.askEach(
+            entry,
+            List.copyOf(surplus.keySet()),
+            (client, node) -> client.admin().status(StatusRequest.getDefaultInstance()))) {
+      Resource issued = Objects.requireNonNull(surplus.get(answer.node()));
+      StatusResponse status = answer.value();
+      if (status != null && isInstalled(issued, status)) {
+        deletions.add(Change.delete(issued.key(), issued.version()));
+      }
+    }
+    for (int i = 0; i < deletions.size(); i += PolicyLimits.MAX_CHANGES) {
+      view.propose(deletions.subList(i, Math.min(deletions.size(), i + PolicyLimits.MAX_CHANGES)));
+    }
+  }
+
+  /**
+   * The oldest certificates above a limit, among those that {@code --due} could issue again as they
+   * are.
+   */
+  static Map<NodeInfo, Resource> surplus(PolicySnapshot policy, List<NodeInfo> up, int kept) {
+    Collection<Resource> all = policy.list(NodeCertificate.KIND).values();
+    Map<String, NodeInfo> nodes =
+        up.stream().collect(Collectors.toMap(NodeInfo::getNodeId, node -> node));
+    Map<NodeInfo, Resource> surplus = new LinkedHashMap<>();
+    for (Resource issued :
+        all.stream().sorted(Comparator.comparingLong(Resource::version)).toList()) {
+      NodeInfo node = nodes.get(issued.key().name());
+      if (surplus.size() < all.size() - kept
+          && node != null
+          && namesOnlyItsAddresses(issued, node)) {
+        surplus.put(node, issued);
+      }
+    }
+    return surplus;
+  }
+
+  private static boolean namesOnlyItsAddresses(Resource issued, NodeInfo node) {
+    List<String> advertised =
+        List.of(
+            Endpoint.parse(node.getApiAddress()).host(),
+            Endpoint.parse(node.getMeshAddress()).host());
+    return advertised.containsAll(
+        HostNames.hostsIn(decode(issued), NodeId.parse(node.getNodeId())));
+  }
+
+  /** A node with a full disk has its certificate only in memory. */
+  static boolean isInstalled(Resource issued, StatusResponse status) {
+    return status.getCertificateSerial().equals(decode(issued).getSerialNumber().toString(16))
+        && status.getProblemsList().stream()
+            .noneMatch(problem -> problem.getKind().equals(ProblemKind.DISK_FULL.label()));
+  }
+
+  private static X509Certificate decode(Resource issued) {
+    return NodeCertificate.parse(NodeId.parse(issued.key().name()), issued.body()).decode();
+  }
+}

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.access;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.client.calls.NodeClient;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.cli.options.Expiry;
+import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.policy.PolicyOption;
+import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.core.identity.enrollment.TokenBody;
+import io.rhizome.node.core.resources.CanonicalJson;
+import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.core.resources.SitePatterns;
+import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyLimits;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.text.ConfigException;
+import io.rhizome.v1.ListNodesRequest;
+import io.rhizome.v1.NodeInfo;
+import io.rhizome.v1.NodeQuery;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome site add}: takes a new site from its token to its certificates. */
+@Command(
+    name = "add",
+    description = {
+      "Print a token for the machines of a new site, wait until they have joined, and certify them.",
+      "Stop it at any time: the token stays valid, and the same command goes on from there."
+    })
+final class SiteAddCommand implements Callable<Integer> {
+  private static final Duration POLL_PERIOD = Duration.ofSeconds(3);
+
+  @Spec CommandSpec spec = CommandSpec.create();
+
+  @Mixin PolicyOption policy = new PolicyOption();
+
+  @Parameters(paramLabel = "SITE", description = "The site's name, such as ship-7.")
+  String site = "";
+
+  @Option(
+      names = "--nodes",
+      defaultValue = "1",
+      paramLabel = "N",
+      description = "The number of the site's machines (default: ${DEFAULT-VALUE}).")
+  int nodes;
+
+  @Option(
+      names = "--expires",
+      defaultValue = "7d",
+      paramLabel = "DURATION",
+      description = "The token's lifetime (default: ${DEFAULT-VALUE}).")
+  String expires = "7d";
+
+  @Option(names = "--no-wait", description = "Certify the nodes that are up, and end.")
+  boolean noWait;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (nodes < 1 || site.contains(",")) {
+      throw new ConfigException(
+          "give one site and --nodes from 1, not '%s' and %d".formatted(site, nodes));
+    }
+    PrintWriter err = spec.commandLine().getErr();
+    Instant until = offerToken(err);
+    if (!Files.exists(policy.node.operator.file().resolveSibling(MeshAuthority.KEY_FILE))) {
+      err.println(
+          "no ca.key lies beside the operator key, so run this again where it does to certify the nodes");
+      return 0;
+    }
+    Set<String> certified = new HashSet<>();
+    while (certifyNewNodes(certified, err) < nodes) {
+      if (noWait) {
+        err.println(
+            "%d of %d nodes are certified; run this again when the others are up"
+                .formatted(certified.size(), nodes));
+        return 0;
+      }
+      if (Instant.now().isAfter(until)) {
+        throw new ConfigException(
+            "only %d of %d nodes of site %s came up in time; run this again"
+                .formatted(certified.size(), nodes, site));
+      }
+      Thread.sleep(POLL_PERIOD.toMillis());
+    }
+    deleteSpentTokens();
+    err.println("site %s is ready, with %d node(s)".formatted(site, certified.size()));
+    return 0;
+  }
+
+  /**
+   * Prints a token unless an earlier one admits the missing nodes. Returns the time to wait until.
+   */
+  private Instant offerToken(PrintWriter err) throws IOException {
+    TokenCreateCommand token = new TokenCreateCommand();
+    try (PolicyView view = policy.open()) {
+      long joined =
+          view.snapshot().list(EnrollmentKind.NODE.text()).values().stream()
+              .filter(
+                  node ->
+                      site.equals(EntryBody.parse(node.key(), node.body()).labels().get("site")))
+              .count();
+      token.uses = (int) (nodes - joined);
+      for (Map.Entry<Resource, TokenBody> earlier : tokens(view).entrySet()) {
+        if (token.uses > 0 && !isSpent(earlier.getValue())) {
+          err.println(
+              "token %s still admits %d node(s); if it is lost: rhizome token rm %1$s"
+                  .formatted(earlier.getKey().key().name(), earlier.getValue().uses()));
+          token.uses -= earlier.getValue().uses();
+        }
+      }
+      token.labels = labels(view.snapshot(), err);
+    }
+    if (token.uses > 0) {
+      token.spec = spec;
+      token.policy = policy;
+      token.expires = expires;
+      token.call();
+      spec.commandLine().getOut().flush();
+    }
+    return Instant.now().plus(Expiry.after(expires));
+  }
+
+  /** The site's name, and the region of the document that describes it. */
+  private Map<String, String> labels(PolicySnapshot snapshot, PrintWriter err) {
+    Map<String, JsonNode> specs = new TreeMap<>();
+    snapshot
+        .list(Kind.SITE.text())
+        .forEach((key, document) -> specs.put(key.name(), CanonicalJson.read(document.body())));
+    JsonNode described =
+        SitePatterns.match(specs, each -> each.path("sites").asText(), () -> Set.of(site))
+            .get(site);
+    if (described == null) {
+      err.println(
+          "warning: no Site document describes %s, so its link counts as free".formatted(site));
+      return Map.of("site", site);
+    }
+    String region = described.path("region").asText();
+    return region.matches("[A-Za-z0-9][A-Za-z0-9._-]*")
+        ? Map.of("site", site, "region", region)
+        : Map.of("site", site);
+  }
+
+  /**
+   * Certifies the site's nodes that are up and have no certificate. Returns the number that have
+   * one.
+   */
+  private int certifyNewNodes(Set<String> certified, PrintWriter err) throws IOException {
+    List<NodeInfo> members;
+    try (NodeClient client = policy.node.connect()) {
+      members =
+          client
+              .admin()
+              .listNodes(
+                  ListNodesRequest.newBuilder()
+                      .setPage(NodeQuery.newBuilder().setFilter("site=" + site))
+                      .build())
+              .getNodesList()
+              .stream()
+              .filter(
+                  node ->
+                      node.getLabelsOrDefault("site", "").equals(site)
+                          && NodeChoice.isUp(node)
+                          && !certified.contains(node.getNodeId()))
+              .toList();
+    }
+    if (members.isEmpty()) {
+      return certified.size();
+    }
+    CertifyCommand certify = new CertifyCommand();
+    try (PolicyView view = policy.open()) {
+      certify.names =
+          members.stream()
+              .map(NodeInfo::getNodeId)
+              .filter(id -> view.find(NodeCertificate.key(NodeId.parse(id))).isEmpty())
+              .toList();
+    }
+    if (!certify.names.isEmpty()) {
+      certify.spec = spec;
+      certify.policy = policy;
+      certify.certify(err);
+    }
+    members.forEach(node -> certified.add(node.getNodeId()));
+    return certified.size();
+  }
+
+  private void deleteSpentTokens() throws IOException {
+    try (PolicyView view = policy.open()) {
+      List<Change> deletions =
+          tokens(view).entrySet().stream()
+              .filter(token -> isSpent(token.getValue()))
+              .map(token -> Change.delete(token.getKey().key(), token.getKey().version()))
+              .limit(PolicyLimits.MAX_CHANGES)
+              .toList();
+      if (!deletions.isEmpty()) {
+        view.propose(deletions);
+      }
+    }
+  }
+
+  /** The tokens for this site alone. */
+  private Map<Resource, TokenBody> tokens(PolicyView view) {
+    Map<Resource, TokenBody> tokens = new LinkedHashMap<>();
+    view.snapshot()
+        .list(EnrollmentKind.TOKEN.text())
+        .forEach((key, token) -> tokens.put(token, TokenBody.parse(key, token.body())));
+    tokens.values().removeIf(token -> !List.of(site).equals(token.labels().get("site")));
+    return tokens;
+  }
+
+  private static boolean isSpent(TokenBody token) {
+    return token.uses() == 0 || token.expiresMillis() < Instant.now().toEpochMilli();
+  }
+}
