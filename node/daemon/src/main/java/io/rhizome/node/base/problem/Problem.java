@@ -48,7 +48,11 @@ public record Problem(
   public boolean isSeenByAll() {
     return kind.startsWith("site-")
         || kind.startsWith("rollout-")
-        || Stream.of(ProblemKind.NODE_ABSENT, ProblemKind.MODEL_DOWN, ProblemKind.MODEL_SHORT)
+        || Stream.of(
+                ProblemKind.NODE_ABSENT,
+                ProblemKind.MODEL_DOWN,
+                ProblemKind.MODEL_SHORT,
+                ProblemKind.LIMIT_NEAR)
             .anyMatch(this::is);
   }
 

@@ -70,6 +70,12 @@ public enum ProblemKind {
       Severity.WARNING,
       "in the last hour, a client without an API key came through a [reverse proxy](access.md#behind-a-reverse-proxy) on the node's machine"),
   POWER_UNKNOWN(Severity.INFO, "the site has a power budget, and the node no sensor"),
+  LIMIT_NEAR(
+      Severity.WARNING,
+      "the mesh has used 80% of a [limit of size](fleet.md#limits); critical from 95%"),
+  RELAY_FULL(
+      Severity.WARNING,
+      "the node relays 80% of the connections that [it may](fleet.md#limits); critical from 95%"),
   POLICY_OLD(Severity.WARNING, "the confirmation of the node's policy is two minutes late"),
   POLICY_INCOMPLETE(
       Severity.WARNING, "the node refuses requests, because it has no complete policy yet"),

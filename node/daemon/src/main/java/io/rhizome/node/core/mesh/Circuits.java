@@ -28,6 +28,9 @@ public final class Circuits {
 
   private static final int MAX = 2_048;
 
+  /** One circuit for each lane. */
+  private static final int PER_MEMBER = 3;
+
   /** The time for both ends to connect, beyond the round trips of their links. */
   private static final Duration CONNECT_TIME = Duration.ofSeconds(5);
 
@@ -120,14 +123,17 @@ public final class Circuits {
   }
 
   private synchronized void reserve(Circuit circuit) throws StatusException {
-    if (open.size() >= MAX) {
-      throw full("it relays %d connections already".formatted(MAX));
+    int most = limit();
+    if (open.size() >= most) {
+      throw full("it relays %d connections already".formatted(most));
     }
+    // A node that sums a region calls every site.
+    int mostPerNode = Math.max(MAX_PER_NODE, links.memberCount());
     for (Party party : circuit.parties) {
-      if (!party.node().equals(self) && counts.getOrDefault(party.node(), 0) >= MAX_PER_NODE) {
+      if (!party.node().equals(self) && counts.getOrDefault(party.node(), 0) >= mostPerNode) {
         throw full(
             "it relays %d connections of node %s already"
-                .formatted(MAX_PER_NODE, party.node().shortName()));
+                .formatted(mostPerNode, party.node().shortName()));
       }
     }
     open.add(circuit);
@@ -135,6 +141,11 @@ public final class Circuits {
       counts.merge(party.node(), 1, Integer::sum);
       unclaimed.put(party.ticket(), party.end());
     }
+  }
+
+  /** The most circuits in all. A larger mesh has a higher limit. */
+  public int limit() {
+    return Math.max(MAX, PER_MEMBER * links.memberCount());
   }
 
   private static StatusException full(String why) {

@@ -108,6 +108,11 @@ public final class LinkProfiles {
         rttNanos == 0 ? LinkProfile.UNMEASURED.rttVariationNanos() : measured.rttVariationNanos());
   }
 
+  /** The number of members that this node knows. */
+  int memberCount() {
+    return membership.get().members().size();
+  }
+
   /** True if other sites reach a member only through relays. The member may be this node. */
   public boolean dialsOutOnly(NodeId node) {
     Member member = membership.get().members().get(node);

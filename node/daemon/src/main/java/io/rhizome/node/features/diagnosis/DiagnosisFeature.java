@@ -31,6 +31,7 @@ public final class DiagnosisFeature implements Feature {
   private final SitesFeature sites;
   private final MeshReports reports;
   private final ProblemReports reported;
+  private final MeshLimits limits = new MeshLimits();
   private final ProblemService service = new ProblemService(this::listMesh);
 
   public DiagnosisFeature(DiagnosisContext node, SitesFeature sites, OverviewFeature overview) {
@@ -112,6 +113,7 @@ public final class DiagnosisFeature implements Feature {
   @Override
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(presence().problems());
+    problems.addAll(limits.problems(node.policy().snapshot()));
     NodeInventory machine = sites.inventory().get();
     NodeChecks.disk(machine.getDiskFreeBytes(), machine.getDiskTotalBytes(), node.state().failure())
         .ifPresent(problems::add);

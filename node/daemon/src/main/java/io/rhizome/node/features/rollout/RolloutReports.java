@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.base.events.EventSink;
+import io.rhizome.node.base.problem.GrowthLimit;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.problem.Severity;
@@ -23,6 +24,13 @@ final class RolloutReports {
   private static final String UNAPPROVED = "unapproved";
   private static final String COMPLETED = "completed";
   private static final String REVERTED = "reverted";
+
+  private static final GrowthLimit LIMIT =
+      new GrowthLimit(
+          ProblemKind.LIMIT_NEAR,
+          "rollouts",
+          RolloutDriver.MAX_ROLLOUTS,
+          "delete finished ones with `rhizome rollout rm MODEL`");
 
   private final EventSink events;
   private volatile List<RolloutInfo> rollouts = List.of();
@@ -70,6 +78,7 @@ final class RolloutReports {
 
   List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
+    LIMIT.check("rollouts", rollouts.size()).ifPresent(problems::add);
     for (RolloutInfo rollout : rollouts) {
       String model = rollout.getModel();
       if (phaseOf(rollout).equals(UNAPPROVED)) {

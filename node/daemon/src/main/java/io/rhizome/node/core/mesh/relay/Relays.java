@@ -307,8 +307,13 @@ public final class Relays implements AutoCloseable {
                 });
   }
 
+  /** The most circuits that this node relays. */
+  public int circuitLimit() {
+    return circuits.limit();
+  }
+
   /** The number of circuits that this node relays. */
-  int circuits() {
+  public int circuits() {
     return circuits.size();
   }
 

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.mesh.v1.FollowPolicyRequest;
 import io.rhizome.mesh.v1.FollowPolicyResponse;
 import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
@@ -21,7 +22,7 @@ import java.util.function.Function;
 
 /** Streams policy to followers and accepts their proposals, while this node is a voter. */
 public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedServiceImplBase {
-  private static final int MAX_FOLLOWERS = 4_096;
+  private static final int MAX_FOLLOWERS = GossipConfig.defaults().maxMembers();
   private static final long REPEAT_MILLIS = 1_000;
 
   private final NodeId self;

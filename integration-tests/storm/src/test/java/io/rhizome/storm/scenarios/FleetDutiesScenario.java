@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.scenarios;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.storm.world.Scenario;
+import io.rhizome.storm.world.World;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The fleet guide with the office h and the ships a to d. The ships hold votes at first, because no
+ * document prices their links. The ship d is added by command, and c misses a rollout.
+ */
+final class FleetDutiesScenario implements Scenario {
+  private static final List<Integer> OFFICE = List.of(1, 2, 3);
+  private static final int SHIP_C = 7;
+
+  private static final String FLEET =
+      """
+      kind: Site
+      name: h
+      spec: {tier: core, region: land}
+      ---
+      kind: Site
+      name: ships
+      spec: {sites: "*", tier: edge, region: sea, uplink: {pricePerGb: 8, monthlyCapGb: 100}}
+      ---
+      kind: Placement
+      name: on-board
+      spec: {model: "*", nodes: tier = "edge", replicas: {min: 2, per: site}}
+      """;
+
+  private static final String REQUEST =
+      """
+      {"inputs": [{"name": "x", "datatype": "FP32", "shape": [1], "data": [1]}]}
+      """;
+
+  @Override
+  public void play(World world) throws Exception {
+    try (ScriptedMesh mesh = ScriptedMesh.found(world, "h", "h", "h", "a", "a", "b", "c")) {
+      mesh.start();
+      moveAllVotesToShips(mesh);
+      mesh.apply(1, FLEET);
+      addShip(mesh);
+      mesh.eventually(() -> assertThat(mesh.voters()).isEqualTo(OFFICE));
+      mesh.pushBuiltIn(1, "timer", "m", "--param", "service_millis=1");
+      mesh.eventually(
+          () -> assertThat(mesh.copies(1, "m", 1, "READY")).containsExactly(1, 4, 5, 6, 7, 8));
+      theOfficeHearsOfAShipsProblemWithoutAskingIt(mesh);
+      aRolloutByShareCatchesUpWithAShipThatWasAway(mesh);
+    }
+  }
+
+  private static void moveAllVotesToShips(ScriptedMesh mesh) throws Exception {
+    for (int node : OFFICE) {
+      mesh.stop(node);
+      mesh.awaitVoters(3);
+    }
+    mesh.restart(OFFICE);
+    mesh.eventually(() -> assertThat(mesh.voters()).hasSize(3).doesNotContainAnyElementsOf(OFFICE));
+  }
+
+  private static void addShip(ScriptedMesh mesh) throws Exception {
+    mesh.join("d", mesh.operate(1, "site", "add", "d", "--no-wait").out().strip());
+    assertThat(mesh.operate(1, "site", "add", "d").out()).isEmpty();
+    assertThat(mesh.operate(1, "token", "ls").out()).doesNotContain("site=d");
+    mesh.awaitOutput(1, "certificate_serial", "status", "--on", "node-8", "--json");
+  }
+
+  private static void theOfficeHearsOfAShipsProblemWithoutAskingIt(ScriptedMesh mesh)
+      throws Exception {
+    mesh.operate(1, "node", "pause", "--on", "node-5");
+    mesh.awaitOutput(1, "node-5 .*paused", "status", "--site", "a");
+    mesh.world().pass(Duration.ofMinutes(3));
+    mesh.awaitOutput(2, "node-5 .*paused", "status");
+    assertThat(mesh.admin(4, "problems").findValuesAsText("kind")).containsExactly("node-paused");
+    mesh.operate(1, "node", "resume", "--on", "node-5");
+  }
+
+  private static void aRolloutByShareCatchesUpWithAShipThatWasAway(ScriptedMesh mesh)
+      throws Exception {
+    mesh.stop(SHIP_C);
+    mesh.awaitOutput(1, "NODES ALIVE\\nc +away +0 of 1", "site", "ls");
+    mesh.operate(
+        1,
+        "rollout",
+        "start",
+        "m",
+        "--wave",
+        "60%",
+        "--percent",
+        "50",
+        "--duration",
+        "1s",
+        "--min-requests",
+        "10",
+        "--compare",
+        "none");
+    mesh.pushBuiltIn(1, "timer", "m", "--param", "service_millis=0.5");
+    mesh.eventually(
+        () -> {
+          for (int node : List.of(1, 4, 6, 8)) {
+            for (int i = 0; i < 4; i++) {
+              ScriptedMesh.succeeded(mesh.infer(node, "m", REQUEST, ScriptedMesh.LIMIT));
+            }
+          }
+          assertThat(mesh.admin(1, "rollouts").at("/rollouts/0/phase").asText())
+              .isEqualTo("COMPLETED");
+        });
+    assertThat(mesh.admin(1, "rollouts").at("/rollouts/0/waves/0/sites")).hasSize(3);
+    mesh.restart(SHIP_C);
+    mesh.eventually(
+        () -> assertThat(mesh.copies(1, "m", 2, "READY")).containsExactly(1, 4, 5, 6, 7, 8));
+  }
+}

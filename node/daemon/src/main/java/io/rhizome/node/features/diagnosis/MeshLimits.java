@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.diagnosis;
+
+import io.rhizome.gossip.swim.port.GossipConfig;
+import io.rhizome.node.base.problem.GrowthLimit;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.policy.PolicyLimits;
+import io.rhizome.node.policy.PolicySnapshot;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Checks the limits of size that follow from policy, which every node has. Thread-safe. */
+final class MeshLimits {
+  private static final String TIDY =
+      "delete spent tokens, keys and documents; `rhizome node certify --due` deletes delivered certificates";
+
+  private static final GrowthLimit NODES =
+      new GrowthLimit(
+          ProblemKind.LIMIT_NEAR,
+          "nodes",
+          GossipConfig.defaults().maxMembers(),
+          "retire the nodes that are gone, or found a second mesh; further nodes are not seen");
+  private static final GrowthLimit RESOURCES =
+      new GrowthLimit(
+          ProblemKind.LIMIT_NEAR, "resources of policy", PolicyLimits.MAX_RESOURCES, TIDY);
+  private static final GrowthLimit BYTES =
+      new GrowthLimit(
+          ProblemKind.LIMIT_NEAR, "bytes of policy", PolicyLimits.MAX_STATE_BYTES, TIDY);
+
+  private long checkedVersion = -1;
+  private List<Problem> problems = List.of();
+
+  synchronized List<Problem> problems(PolicySnapshot policy) {
+    if (policy.version() != checkedVersion) {
+      checkedVersion = policy.version();
+      long bytes =
+          policy.resources().values().stream()
+              .mapToLong(resource -> resource.body().getBytes(StandardCharsets.UTF_8).length)
+              .sum();
+      problems =
+          Stream.of(
+                  NODES.check("nodes", policy.list(EnrollmentKind.NODE.text()).size()),
+                  RESOURCES.check("policy-resources", policy.resources().size()),
+                  BYTES.check("policy-bytes", bytes))
+              .flatMap(Optional::stream)
+              .toList();
+    }
+    return problems;
+  }
+}
