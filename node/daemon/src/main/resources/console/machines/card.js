@@ -8,7 +8,7 @@ import { isAttached } from "../models/catalogue.js";
 import { Dialog, DialogButton } from "../ui/dialog.js";
 import { bytes, shortTime } from "../ui/format.js";
 import { html } from "../ui/preact.js";
-import { MEDIUM_POLL_MILLIS, useAction, usePoll } from "../ui/requests.js";
+import { MEDIUM_POLL_MILLIS, METERED_POLL_MILLIS, useAction, usePoll } from "../ui/requests.js";
 import { link } from "../ui/route.js";
 import { Field, Form, Problem, Usage, WithCode } from "../ui/widgets.js";
 import { Arrivals, EngineModels, PullDialog } from "./engine-models.js";
@@ -54,7 +54,7 @@ export function MachineCard({ node, mesh }) {
   const engines = usePoll(
     async () => (node.up ? (await read(`admin/v1/nodes/${node.id}/engines`)).engines : null),
     node.up,
-    MEDIUM_POLL_MILLIS,
+    node.metered ? METERED_POLL_MILLIS : MEDIUM_POLL_MILLIS,
   );
   const action = useAction(async (name, json) => {
     await command(name, node.id, json);

@@ -9,6 +9,9 @@ const POLL_MILLIS = 2000;
 export const MEDIUM_POLL_MILLIS = 5000;
 export const SLOW_POLL_MILLIS = 15_000;
 
+/** The period for calls that cross a metered link. */
+export const METERED_POLL_MILLIS = 600_000;
+
 /**
  * Calls `load` repeatedly while the tab is visible, and returns `{data, receivedAt, error, refresh}`. The last data
  * survives a failure. A refused key stops the polling, because nodes throttle addresses that repeat invalid keys. A change of
