@@ -124,6 +124,8 @@ final class SeedContact {
     List<Endpoint> chosen = attempt.seeds();
     if (table.sites().wasEverMetered()) {
       boolean turn = tree.isRoot() || random.nextInt(table.usableCount()) == 0;
+      chosen = new ArrayList<>(chosen);
+      Collections.shuffle(chosen, random); // Or the seeds would keep the leads from being tried.
       chosen = first(chosen, turn ? MAX_METERED_SEEDS_AT_ONCE : 0);
     }
     if (attempt.nobodyAnswered()) {

@@ -155,11 +155,15 @@ final class ClusterWiring {
     blocking = runtime.blockingPool(shutdown, "rhizome-blocking");
     shutdown.add(new StateUpkeep(state, loops.timers(), blocking));
     proofs = new OperatorProofs(id, enrolled, runtime::nanos);
-    membership = new Membership(id, enrolled);
+    membership = new Membership(id, enrolled, runtime::nanos);
     sightingsFile = new SightingsFile(state);
-    Sightings sightings = new Sightings(membership, enrolled::isNode, runtime::wallMillis);
+    Sightings sightings =
+        new Sightings(
+            membership,
+            node -> enrolled.isNode(node) && !membership.far().isUnknown(node),
+            runtime::wallMillis);
     sightings.restore(sightingsFile.load());
-    members = new KnownMembers(sightings, enrolled::current);
+    members = new KnownMembers(sightings, enrolled::current, membership.far());
     peerAddresses = new PeerAddresses(id, sightings::current, enrolled::isNode);
     traffic = new LinkTraffic(siteOf(id), this::siteOf);
     channels =

@@ -31,6 +31,7 @@ import io.rhizome.node.features.batch.JobsFeature;
 import io.rhizome.node.features.conflicts.ConflictsFeature;
 import io.rhizome.node.features.console.ConsoleFeature;
 import io.rhizome.node.features.diagnosis.DiagnosisFeature;
+import io.rhizome.node.features.directory.DirectoryFeature;
 import io.rhizome.node.features.drift.DriftFeature;
 import io.rhizome.node.features.engines.EngineStatus;
 import io.rhizome.node.features.engines.EnginesFeature;
@@ -46,6 +47,7 @@ import io.rhizome.node.features.quorum.PolicyFeature;
 import io.rhizome.node.features.recall.FrozenPolicy;
 import io.rhizome.node.features.recall.MembersFeature;
 import io.rhizome.node.features.rollout.RolloutFeature;
+import io.rhizome.node.features.sites.SiteTerms;
 import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.features.transfer.ModelsFeature;
 import io.rhizome.node.features.trust.TrustFeature;
@@ -138,6 +140,8 @@ public final class Node implements AutoCloseable {
                 cluster.tls,
                 cluster.enrolled,
                 cluster.channels.links()));
+    // Gossip must know the prices from its first packet on. SitesFeature follows their changes.
+    cluster.channels.links().setPriced(SiteTerms.of(policy.store().snapshot()));
     gossip = cluster.startGossip(streams);
     requests = new ServingWiring(cluster, policy, models, gossip, features);
     addFeatures(sharedParts());
@@ -179,6 +183,7 @@ public final class Node implements AutoCloseable {
     PolicyFeature quorum = add(policy.feature());
     add(new MembersFeature(node, cluster.sightingsFile));
     SitesFeature sites = add(new SitesFeature(node));
+    cluster.peerAddresses.setFurther(add(new DirectoryFeature(node))::leads);
     add(new ModelsFeature(node, sites));
     add(new ConflictsFeature(node));
     add(new EnginesFeature(node, requests.engines));

@@ -30,6 +30,7 @@ import io.rhizome.node.features.batch.JobsContext;
 import io.rhizome.node.features.conflicts.ConflictsContext;
 import io.rhizome.node.features.console.ConsoleContext;
 import io.rhizome.node.features.diagnosis.DiagnosisContext;
+import io.rhizome.node.features.directory.DirectoryContext;
 import io.rhizome.node.features.drift.DriftContext;
 import io.rhizome.node.features.engines.EnginesContext;
 import io.rhizome.node.features.entries.EntriesContext;
@@ -113,6 +114,7 @@ record SharedParts(
         ConflictsContext,
         ConsoleContext,
         DiagnosisContext,
+        DirectoryContext,
         DriftContext,
         EnginesContext,
         EntriesContext,

@@ -10,6 +10,7 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.members.FarMembers;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -17,24 +18,37 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The gossip membership, restricted to admitted nodes. Labels from a node's enrollment override the
- * labels that it advertises. Empty until gossip starts. Thread-safe.
+ * labels that it advertises. At a leaf, it includes the {@link FarMembers} that were fetched. Empty
+ * until gossip starts. Thread-safe.
  */
 public final class Membership implements Supplier<MembershipView> {
   private final MembershipView emptyView;
   private final PolicyEnrolledMembers enrolled;
+  private final FarMembers far;
   private volatile @Nullable GossipLoop gossip;
   private volatile @Nullable Latest latest;
 
-  private record Latest(long gossiped, long enrolled, MembershipView view) {}
+  private record Latest(long gossiped, long enrolled, long fetched, MembershipView view) {}
 
-  public Membership(NodeId self, PolicyEnrolledMembers enrolled) {
+  public Membership(NodeId self, PolicyEnrolledMembers enrolled, LongSupplier nanoClock) {
     this.emptyView = new MembershipView(self, 0, new TreeMap<>());
     this.enrolled = enrolled;
+    this.far = new FarMembers(this::gossiped, nanoClock);
+  }
+
+  private MembershipView gossiped() {
+    GossipLoop running = gossip;
+    return running == null ? emptyView : running.view();
+  }
+
+  public FarMembers far() {
+    return far;
   }
 
   public void attachGossip(GossipLoop started) {
@@ -46,6 +60,7 @@ public final class Membership implements Supplier<MembershipView> {
     GossipLoop running = gossip;
     if (running != null) {
       running.probeNow(id);
+      far.doubt(id);
     }
   }
 
@@ -62,6 +77,7 @@ public final class Membership implements Supplier<MembershipView> {
     Objects.requireNonNull(gossip, "gossip has not started")
         .onChange(view -> listener.accept(get()));
     enrolled.onChange(enrollments -> listener.accept(get()));
+    far.onChange(() -> listener.accept(get()));
   }
 
   @Override
@@ -72,16 +88,31 @@ public final class Membership implements Supplier<MembershipView> {
     }
     MembershipView gossiped = running.view();
     Enrollments now = enrolled.current();
+    FarMembers.Fetched fetched = far.fetched();
     Latest known = latest;
     if (known != null
         && known.gossiped() == gossiped.version()
-        && known.enrolled() == now.policy().version()) {
+        && known.enrolled() == now.policy().version()
+        && known.fetched() == fetched.version()) {
       return known.view();
     }
     Latest made =
-        new Latest(gossiped.version(), now.policy().version(), admittedOnly(gossiped, now));
+        new Latest(
+            gossiped.version(),
+            now.policy().version(),
+            fetched.version(),
+            admittedOnly(withFetched(gossiped, fetched), now));
     latest = made;
     return made.view();
+  }
+
+  private static MembershipView withFetched(MembershipView gossiped, FarMembers.Fetched fetched) {
+    if (fetched.version() == 0) {
+      return gossiped;
+    }
+    SortedMap<NodeId, Member> members = new TreeMap<>(fetched.members());
+    members.putAll(gossiped.members());
+    return new MembershipView(gossiped.self(), gossiped.version() + fetched.version(), members);
   }
 
   /** The gossip and policy versions only increase, so their sum identifies the view. */

@@ -42,6 +42,7 @@ public final class PeerAddresses {
   /** The oldest announcement comes first. */
   private final Map<NodeId, Endpoint> announced = new LinkedHashMap<>();
 
+  private volatile Supplier<List<Endpoint>> further = List::of;
   private OptionalLong searchedNanos = OptionalLong.empty();
 
   public PeerAddresses(
@@ -76,10 +77,18 @@ public final class PeerAddresses {
                 && MemberAddresses.mesh(last.state()).contains(announced)));
   }
 
+  /** Sets a source of a few further addresses, which are given at each call. It must not block. */
+  public void setFurther(Supplier<List<Endpoint>> source) {
+    further = source;
+  }
+
   /** Returns a source that gives a few addresses at each call, and all of them in turn. */
   public Supplier<List<Endpoint>> inTurn() {
     AtomicInteger calls = new AtomicInteger();
-    return () -> next(calls.getAndIncrement());
+    return () ->
+        Stream.concat(next(calls.getAndIncrement()).stream(), further.get().stream())
+            .distinct()
+            .toList();
   }
 
   private synchronized List<Endpoint> next(int turn) {

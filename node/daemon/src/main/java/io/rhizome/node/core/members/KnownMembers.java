@@ -8,14 +8,20 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Lists every admitted node, present or absent. Thread-safe; does not block. */
+/**
+ * Lists every admitted node, present or absent. A leaf lists the nodes of other leaves only after
+ * {@link FarMembers#findAll}. Thread-safe; does not block.
+ */
 public final class KnownMembers {
   private final Sightings sightings;
   private final Supplier<Enrollments> enrollments;
+  private final FarMembers far;
 
-  public KnownMembers(Sightings sightings, Supplier<Enrollments> enrollments) {
+  public KnownMembers(Sightings sightings, Supplier<Enrollments> enrollments, FarMembers far) {
+    this.far = far;
     this.sightings = sightings;
     this.enrollments = enrollments;
   }
@@ -23,9 +29,7 @@ public final class KnownMembers {
   /** All admitted nodes, this one included, ordered by id. */
   public List<KnownMember> all() {
     SortedMap<NodeId, Sighting> seen = sightings.current();
-    return enrollments.get().nodes().stream()
-        .map(entry -> describe(entry, seen.get(entry.id())))
-        .toList();
+    return listed().map(entry -> describe(entry, seen.get(entry.id()))).toList();
   }
 
   /** The admitted nodes that are away, ordered by id. */
@@ -41,7 +45,7 @@ public final class KnownMembers {
   /** Counts the admitted nodes with that status. */
   public long count(Presence status) {
     SortedMap<NodeId, Sighting> seen = sightings.current();
-    return enrollments.get().nodes().stream()
+    return listed()
         .map(entry -> seen.get(entry.id()))
         .filter(last -> status == (last == null ? Presence.ABSENT : last.presence()))
         .count();
@@ -50,6 +54,14 @@ public final class KnownMembers {
   /** The details of the members that have been seen. */
   public Sightings sightings() {
     return sightings;
+  }
+
+  public FarMembers far() {
+    return far;
+  }
+
+  private Stream<Roster.Entry> listed() {
+    return enrollments.get().nodes().stream().filter(entry -> !far.isUnlisted(entry.id()));
   }
 
   private static KnownMember describe(Roster.Entry entry, @Nullable Sighting last) {

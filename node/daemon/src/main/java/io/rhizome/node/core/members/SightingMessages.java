@@ -44,7 +44,8 @@ public final class SightingMessages {
     return list.getMembersList().stream().map(SightingMessages::fromMessage).toList();
   }
 
-  private static Sighting fromMessage(NodeInfo info) {
+  /** Decodes a member; throws {@link IllegalArgumentException} if a field is malformed. */
+  public static Sighting fromMessage(NodeInfo info) {
     NodeState state =
         new NodeState(
             Endpoint.parse(info.getMeshAddress()),

@@ -80,6 +80,13 @@ public final class ManifestResolver {
    * @param version the version counter; 0 for the newest
    */
   public CompletableFuture<Manifest> find(String name, long version) {
+    CompletableFuture<Void> far = missing.far().findModel(name, version);
+    return far.isDone()
+        ? findInView(name, version)
+        : far.thenCompose(found -> findInView(name, version));
+  }
+
+  private CompletableFuture<Manifest> findInView(String name, long version) {
     NavigableMap<ModelVersion, List<NodeId>> served = held(name, version, true);
     Optional<ReadyModel> here = models.ready(name, version);
     if (here.isPresent()

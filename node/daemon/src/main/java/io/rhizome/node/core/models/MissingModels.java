@@ -8,6 +8,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.members.FarMembers;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.core.models.support.ModelException.Code;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -39,6 +40,7 @@ public final class MissingModels {
   private final Supplier<MembershipView> membership;
   private final AbsentHolders absent;
   private volatile Set<Named> named = Set.of();
+  private volatile FarMembers far = FarMembers.none();
   private volatile UnaryOperator<String> shownName = UnaryOperator.identity();
 
   private record Named(String model, long version) {}
@@ -46,6 +48,15 @@ public final class MissingModels {
   public MissingModels(Supplier<MembershipView> membership, AbsentHolders absent) {
     this.membership = membership;
     this.absent = absent;
+  }
+
+  public void setFarMembers(FarMembers members) {
+    far = members;
+  }
+
+  /** Finds the holders that a leaf does not follow. Ask it before taking a model for missing. */
+  public FarMembers far() {
+    return far;
   }
 
   public AbsentHolders absent() {

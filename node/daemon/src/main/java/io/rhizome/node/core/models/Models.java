@@ -4,6 +4,7 @@ package io.rhizome.node.core.models;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.members.FarMembers;
 import io.rhizome.node.core.models.download.ModelDownloads;
 import io.rhizome.node.core.models.download.ModelFetcher;
 import io.rhizome.node.core.models.download.ModelPorts;
@@ -441,6 +442,24 @@ public final class Models implements ReadyModels, AutoCloseable {
   /** Sets the rules that later transfers follow. */
   public void setTransferRules(TransferRules rules) {
     peers.setRules(rules);
+  }
+
+  /** Lets a leaf fetch from the holders at other leaves, and give files to them. */
+  public void setFarMembers(FarMembers far) {
+    peers.setFarMembers(far);
+  }
+
+  /**
+   * At a leaf, looks for a version at the other leaves if this node has another and nobody near has
+   * it.
+   */
+  public void findFarHolders(String name, long version) {
+    if (peers.far().mayExist()
+        && !inventory.numbers(name, 0).isEmpty()
+        && fetcher.advertised(name, version).isEmpty()
+        && inventory.numbers(name, version).isEmpty()) {
+      var unused = peers.far().findModel(name, version);
+    }
   }
 
   /** The number of further versions that the store takes. */

@@ -159,6 +159,25 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   @Override
   public void listNodes(ListNodesRequest request, StreamObserver<ListNodesResponse> observer) {
+    afterFindingAll(observer, () -> listKnownNodes(request, observer));
+  }
+
+  /** A leaf fetches the members of other leaves first, so that an operator's list is complete. */
+  private void afterFindingAll(StreamObserver<?> observer, Runnable answer) {
+    var unused =
+        members
+            .far()
+            .findAll()
+            .thenRun(answer)
+            .exceptionally(
+                defect -> {
+                  observer.onError(defect);
+                  return null;
+                });
+  }
+
+  private void listKnownNodes(
+      ListNodesRequest request, StreamObserver<ListNodesResponse> observer) {
     MembershipView view = membership.get();
     List<NodeId> peers =
         !request.getWithLoad()
@@ -198,6 +217,16 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   @Override
   public void getOverview(
+      GetOverviewRequest request, StreamObserver<GetOverviewResponse> observer) {
+    if (request.hasPage()) {
+      // A console asks every few seconds, so it shows what this node follows.
+      getKnownOverview(request, observer);
+    } else {
+      afterFindingAll(observer, () -> getKnownOverview(request, observer));
+    }
+  }
+
+  private void getKnownOverview(
       GetOverviewRequest request, StreamObserver<GetOverviewResponse> observer) {
     MembershipView view = membership.get();
     ModelResponses.answer(
@@ -241,6 +270,10 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   @Override
   public void listModels(ListModelsRequest request, StreamObserver<ListModelsResponse> observer) {
+    afterFindingAll(observer, () -> listKnownModels(observer));
+  }
+
+  private void listKnownModels(StreamObserver<ListModelsResponse> observer) {
     observer.onNext(ownNames.addTo(MeshListings.models(members)));
     observer.onCompleted();
   }

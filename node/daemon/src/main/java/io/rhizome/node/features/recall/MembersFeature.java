@@ -42,6 +42,11 @@ public final class MembersFeature implements Feature {
                         SightingServiceGrpc.getRecallMethod(),
                         request,
                         PeerCalls.within(CALL_TIMEOUT)));
+    inquiry.skip(
+        peer -> {
+          String site = node.links().traffic().siteOf(peer);
+          return node.links().prices().isLeaf(site) && !site.equals(node.links().traffic().site());
+        });
     node.shutdown().add(() -> file.save(sightings.current().values(), node.runtime().wallMillis()));
   }
 

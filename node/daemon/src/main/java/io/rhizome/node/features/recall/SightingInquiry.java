@@ -37,6 +37,7 @@ final class SightingInquiry {
   private final NodeId self;
   private final KnownMembers members;
   private final Predicate<NodeId> metered;
+  private Predicate<NodeId> uninformed = peer -> false;
   private final BiFunction<NodeId, RecallRequest, CompletableFuture<SightingList>> call;
   private final SlowingSchedule schedule = new SlowingSchedule();
   private final Set<NodeId> asked = new HashSet<>();
@@ -51,6 +52,11 @@ final class SightingInquiry {
     this.members = members;
     this.metered = metered;
     this.call = call;
+  }
+
+  /** Leaves out the peers that cannot know more than this node. */
+  void skip(Predicate<NodeId> peers) {
+    uninformed = peers;
   }
 
   void tick(long nowNanos) {
@@ -85,6 +91,7 @@ final class SightingInquiry {
     List<NodeId> peers =
         members.all().stream()
             .filter(member -> member.present() && !member.id().equals(self))
+            .filter(member -> !uninformed.test(member.id()))
             .map(KnownMember::id)
             .toList();
     asked.retainAll(new HashSet<>(peers));

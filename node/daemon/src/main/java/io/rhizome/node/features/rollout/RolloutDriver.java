@@ -253,6 +253,9 @@ public final class RolloutDriver implements AutoCloseable {
 
   private void execute(Decided decided) {
     LiveRollout rollout = decided.rollout();
+    if (!rollout.publishedState().getPhase().equals(RolloutProgress.Phase.REVERTED.name())) {
+      ports.models().findFarHolders(rollout.id.model(), rollout.split().to());
+    }
     Operation operation = decided.effects().operation();
     if (operation != null) {
       var unused =

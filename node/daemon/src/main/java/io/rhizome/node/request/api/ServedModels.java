@@ -4,6 +4,7 @@ package io.rhizome.node.request.api;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.members.FarMembers;
 import io.rhizome.node.core.models.ManifestResolver;
 import io.rhizome.node.core.models.store.ReadyModels;
 import io.rhizome.node.core.models.support.ModelException;
@@ -86,6 +87,18 @@ public final class ServedModels {
     this.membership = membership;
     this.counters = counters;
     this.serverVersion = serverVersion;
+  }
+
+  /** The holders at other leaves, which the other methods know only after they were found. */
+  public FarMembers far() {
+    return manifests.missing().far();
+  }
+
+  /** Finds the far holders of the model that a name stands for, if it needs any. Never fails. */
+  public CompletableFuture<Void> findFarHolders(String name, String version)
+      throws MalformedException {
+    Target wanted = described(name, version);
+    return far().findModel(wanted.model(), wanted.version());
   }
 
   /** Returns the resolver of model names and aliases. */

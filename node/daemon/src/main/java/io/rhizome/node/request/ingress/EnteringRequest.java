@@ -136,6 +136,15 @@ final class EnteringRequest {
     }
   }
 
+  /** At a leaf, makes the next step wait for the holders of a model that only other leaves have. */
+  void findFarHolders(RequestSteps steps) {
+    CompletableFuture<Void> found =
+        parts.served().far().findModel(target.model(), target.version());
+    if (!found.isDone()) {
+      steps.await(found, none -> {});
+    }
+  }
+
   CompletableFuture<Boolean> takesTensors() {
     return parts.served().takesTensors(target.model(), target.version());
   }

@@ -54,6 +54,7 @@ final class StreamIngress {
         request::resolve,
         this::requireTokens,
         request::admit,
+        () -> request.findFarHolders(steps),
         this::findProtocol,
         this::parse,
         this::send);

@@ -66,6 +66,7 @@ final class TensorIngress {
         request::identify,
         request::resolve,
         request::admit,
+        this::findFarHolders,
         this::findModel,
         this::encode,
         this::findProtocol,
@@ -77,6 +78,12 @@ final class TensorIngress {
   /** A conversion reads the tensors too, which the body's own parser may have skipped. */
   private boolean parsesMuch() {
     return body.isLarge() || (!takesTensors && message.length > ParserThreads.SMALL_BYTES);
+  }
+
+  private void findFarHolders() {
+    if (!composed.containsKey(request.target().model())) {
+      request.findFarHolders(steps);
+    }
   }
 
   /** Finds the pipeline that the name stands for, and the metadata that the body needs. */

@@ -18,6 +18,7 @@ import io.rhizome.node.core.engines.ModelOrigin;
 import io.rhizome.node.core.engines.Weights;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.members.FarMembers;
 import io.rhizome.node.core.members.KnownMember;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.members.Presence;
@@ -58,7 +59,7 @@ class AbsentMembersTest {
     final SortedMap<NodeId, Member> gossip = new TreeMap<>();
     final Sightings sightings =
         new Sightings(this::view, node -> enrolled.isNode(node), () -> nowMillis);
-    final KnownMembers members = new KnownMembers(sightings, () -> enrolled);
+    final KnownMembers members = new KnownMembers(sightings, () -> enrolled, FarMembers.none());
     final SightingsFile file;
 
     Observer(int index) {
@@ -264,7 +265,6 @@ class AbsentMembersTest {
         .extracting(Problem::kind)
         .containsExactly("node-absent");
   }
-
 
   private static KnownMember withoutSite(KnownMember node) {
     SortedMap<String, String> labels = new TreeMap<>(node.labels());

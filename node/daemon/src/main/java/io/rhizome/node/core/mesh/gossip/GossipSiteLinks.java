@@ -22,4 +22,9 @@ public final class GossipSiteLinks implements SiteLinks {
   public boolean isMetered(NodeId peer) {
     return links.to(peer).isMetered();
   }
+
+  @Override
+  public boolean isLeaf(String site) {
+    return links.prices().isLeaf(site);
+  }
 }

@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.rhizome.mesh.v1.AcquaintanceServiceGrpc;
 import io.rhizome.mesh.v1.ActivityServiceGrpc;
 import io.rhizome.mesh.v1.AlertPeerServiceGrpc;
+import io.rhizome.mesh.v1.DirectoryServiceGrpc;
 import io.rhizome.mesh.v1.DriftPeerServiceGrpc;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.mesh.v1.GossipServiceGrpc;
@@ -61,7 +62,10 @@ public final class BackgroundTraffic {
   /** A kind of background traffic, with the services or methods that belong to it. */
   @SuppressWarnings("ImmutableEnumChecker") // The lists are unmodifiable.
   public enum Kind {
-    GOSSIP(GossipServiceGrpc.SERVICE_NAME, SightingServiceGrpc.SERVICE_NAME),
+    GOSSIP(
+        GossipServiceGrpc.SERVICE_NAME,
+        SightingServiceGrpc.SERVICE_NAME,
+        DirectoryServiceGrpc.SERVICE_NAME),
     POLICY(PolicyFeedServiceGrpc.SERVICE_NAME, AcquaintanceServiceGrpc.SERVICE_NAME),
     VOTES(RaftServiceGrpc.SERVICE_NAME),
     PLACEMENT(PlacementPeerServiceGrpc.SERVICE_NAME),

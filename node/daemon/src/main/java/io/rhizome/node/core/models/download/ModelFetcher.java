@@ -112,6 +112,7 @@ public final class ModelFetcher implements AutoCloseable {
 
   /** Waits briefly for gossip to advertise a model that was just pushed to another node. */
   public NavigableSet<ModelVersion> awaitAdvertised(String name, long counter) {
+    peers.far().findModel(name, counter).join();
     long start = ports.runtime().nanos();
     NavigableSet<ModelVersion> versions = advertised(name, counter);
     while (versions.isEmpty() && ports.runtime().nanos() - start < config.gossipDelay().toNanos()) {

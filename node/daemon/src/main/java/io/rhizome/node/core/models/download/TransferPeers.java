@@ -4,6 +4,7 @@ package io.rhizome.node.core.models.download;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.members.FarMembers;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
 public final class TransferPeers {
   private final Supplier<MembershipView> membership;
   private volatile TransferRules rules = TransferRules.NONE;
+  private volatile FarMembers far = FarMembers.none();
 
   public TransferPeers(Supplier<MembershipView> membership) {
     this.membership = membership;
@@ -26,6 +28,14 @@ public final class TransferPeers {
 
   public void setRules(TransferRules rules) {
     this.rules = rules;
+  }
+
+  public void setFarMembers(FarMembers members) {
+    far = members;
+  }
+
+  public FarMembers far() {
+    return far;
   }
 
   public NodeId self() {
@@ -130,6 +140,7 @@ public final class TransferPeers {
     Optional<Member> peer = member(node);
     Optional<String> objection = rules.objection(peer.orElse(null), model);
     if (peer.isEmpty() && objection.isPresent()) {
+      var unused = far.findNode(node);
       throw new ModelException(
           ModelException.Code.UNAVAILABLE, "node " + node.shortName() + " is not known here yet");
     }

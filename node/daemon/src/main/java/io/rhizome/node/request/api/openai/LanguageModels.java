@@ -82,6 +82,10 @@ public final class LanguageModels {
 
   /** Lists the models that a caller may use, under their names and aliases. */
   public CompletableFuture<List<ModelEntry>> list(Caller caller) {
+    return served.far().findModels().thenCompose(found -> listKnown(caller));
+  }
+
+  private CompletableFuture<List<ModelEntry>> listKnown(Caller caller) {
     return usable(caller)
         .thenCombine(
             engineDetails.fetch(),

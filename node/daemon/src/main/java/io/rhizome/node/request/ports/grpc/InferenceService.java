@@ -203,12 +203,21 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
 
   @Override
   public void modelReady(ModelReadyRequest request, StreamObserver<ModelReadyResponse> observer) {
-    answer(
+    answerAsync(
         observer,
         () ->
-            ModelReadyResponse.newBuilder()
-                .setReady(served.isReady(visible(request.getName()), request.getVersion()))
-                .build());
+            served
+                .findFarHolders(visible(request.getName()), request.getVersion())
+                .thenApply(found -> isReady(request)),
+        ready -> ModelReadyResponse.newBuilder().setReady(ready).build());
+  }
+
+  private boolean isReady(ModelReadyRequest request) {
+    try {
+      return served.isReady(request.getName(), request.getVersion());
+    } catch (MalformedException e) {
+      throw new IllegalStateException("the lookup has accepted this version", e);
+    }
   }
 
   @Override
@@ -239,7 +248,16 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   @Override
   public void repositoryIndex(
       RepositoryIndexRequest request, StreamObserver<RepositoryIndexResponse> observer) {
-    answer(observer, () -> visible.index(caller(), request.getReady()));
+    answerAsync(
+        observer,
+        () -> {
+          Caller caller = caller();
+          return served
+              .far()
+              .findModels()
+              .thenApply(found -> visible.index(caller, request.getReady()));
+        },
+        index -> index);
   }
 
   @Override

@@ -90,7 +90,10 @@ final class ModelEndpoints {
     get(server, "/v2", (caller, m, v) -> done(message(served.server())));
     open(server, "/v2/health/live", (ctx, request) -> json(Map.of("live", true)));
     open(server, "/v2/health/ready", (ctx, request) -> ready());
-    get(server, "/v2/models", (caller, m, v) -> done(models(caller)));
+    get(
+        server,
+        "/v2/models",
+        (caller, m, v) -> served.far().findModels().thenApply(found -> models(caller)));
     get(
         server,
         "/v2/models/stats",
@@ -100,7 +103,10 @@ final class ModelEndpoints {
           server,
           path,
           (caller, m, v) -> ingress.metadata(m, v, caller).thenApply(ModelEndpoints::message));
-      get(server, path + "/ready", (caller, m, v) -> done(modelReady(m, v)));
+      get(
+          server,
+          path + "/ready",
+          (caller, m, v) -> after(served.findFarHolders(m, v), () -> modelReady(m, v)));
       get(
           server,
           path + "/config",
@@ -111,7 +117,7 @@ final class ModelEndpoints {
         server,
         Permission.MODELS,
         "/v2/repository/index",
-        (ctx, body) -> done(index(RestGuard.caller(ctx), body)));
+        (ctx, body) -> after(served.far().findModels(), () -> index(RestGuard.caller(ctx), body)));
     post(
         server,
         Permission.CONTROL,
@@ -258,6 +264,14 @@ final class ModelEndpoints {
     ctx.clearRequestTimeout();
     Map<String, Object> answer = Map.of("name", String.valueOf(ctx.pathParam("model")), verb, true);
     return change.thenApply(done -> json(answer));
+  }
+
+  private interface Answer {
+    HttpResponse get() throws MalformedException;
+  }
+
+  private CompletableFuture<HttpResponse> after(CompletableFuture<Void> lookup, Answer answer) {
+    return lookup.thenApply(found -> respond(() -> done(answer.get())));
   }
 
   private static CompletableFuture<HttpResponse> done(HttpResponse response) {

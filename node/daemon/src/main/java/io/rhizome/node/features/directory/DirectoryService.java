@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.directory;
+
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.DirectoryServiceGrpc;
+import io.rhizome.mesh.v1.FindMembersRequest;
+import io.rhizome.mesh.v1.FindMembersResponse;
+import io.rhizome.mesh.v1.ListMeetingPointsRequest;
+import io.rhizome.mesh.v1.MeetingPoints;
+import io.rhizome.node.core.members.FarMembers.Question;
+import io.rhizome.node.core.members.FarMembers.Subject;
+import io.rhizome.node.core.mesh.CallingPeer;
+import java.util.List;
+
+/**
+ * Serves {@code rhizome.mesh.v1.DirectoryService}. Reads all members, so it needs a thread that may
+ * block.
+ */
+final class DirectoryService extends DirectoryServiceGrpc.DirectoryServiceImplBase {
+  private final DirectoryAnswers answers;
+  private final DirectoryClient sites;
+
+  DirectoryService(DirectoryAnswers answers, DirectoryClient sites) {
+    this.answers = answers;
+    this.sites = sites;
+  }
+
+  @Override
+  public void findMembers(
+      FindMembersRequest request, StreamObserver<FindMembersResponse> observer) {
+    Subject subject;
+    try {
+      subject = Subject.valueOf(request.getSubject());
+    } catch (IllegalArgumentException e) {
+      observer.onError(
+          Status.INVALID_ARGUMENT
+              .withDescription("subject must be one of " + List.of(Subject.values()))
+              .asException());
+      return;
+    }
+    NodeId caller = CallingPeer.KEY.get();
+    // The members of a fleet have the same models, whose ids fill most of the answer.
+    ((ServerCallStreamObserver<FindMembersResponse>) observer).setCompression("gzip");
+    observer.onNext(
+        answers.find(
+            caller,
+            sites.siteOf(caller),
+            new Question(subject, request.getName(), request.getVersion())));
+    observer.onCompleted();
+  }
+
+  @Override
+  public void listMeetingPoints(
+      ListMeetingPointsRequest request, StreamObserver<MeetingPoints> observer) {
+    answers.meetingPoints().ifPresentOrElse(points -> { observer.onNext(points); observer.onCompleted(); },
+() -> observer.onError(Status.UNAVAILABLE.withDescription("most leaves are away").asException()));
+  }
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The directory of a fleet. Gossip tells a leaf nothing of other leaves, so it asks a node that is
+ * no leaf when it needs one. Depends on no other feature. Start reading at {@link
+ * io.rhizome.node.features.directory.DirectoryFeature}.
+ *
+ * <p>A request for a far model: {@code EnteringRequest} -> {@code FarMembers} -> {@code
+ * DirectoryClient} -> a peer's {@code DirectoryService} -> {@code DirectoryAnswers}.
+ */
+@NullMarked
+package io.rhizome.node.features.directory;
+
+import org.jspecify.annotations.NullMarked;
