@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm;
 
+import io.rhizome.storm.fleet.FleetStorm;
 import io.rhizome.storm.world.World;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -50,6 +51,12 @@ public final class Storms implements Callable<Integer> {
 
   @Option(names = "--minutes", paramLabel = "N", description = "The virtual minutes of faults.")
   int minutes = 10;
+
+  @Option(
+      names = "--ships",
+      paramLabel = "N",
+      description = "Play a fleet with so many ships, 4 to 199, in place of the six nodes.")
+  @Nullable Integer ships;
 
   @Option(
       names = "--parallel",
@@ -126,6 +133,11 @@ public final class Storms implements Callable<Integer> {
           parallel);
       return CommandLine.ExitCode.USAGE;
     }
+    if (ships != null && (ships < 4 || ships > 199 || activities != null)) {
+      System.err.println(
+          "--ships must be 4 to 199, and is " + ships + "; a fleet takes no --activities");
+      return CommandLine.ExitCode.USAGE;
+    }
     DaemonCoverage coverage = measure ? new DaemonCoverage() : null;
     out.printf(
         Locale.ROOT,
@@ -176,7 +188,11 @@ public final class Storms implements Callable<Integer> {
       options.add("trace=true");
     }
     WorldJvm.Result result =
-        WorldJvm.play(Storm.class, seed, coverage == null ? null : coverage.file(), options);
+        WorldJvm.play(
+            ships == null ? Storm.class : FleetStorm.class,
+            seed,
+            coverage == null ? null : coverage.file(),
+            options);
     if (result.status() == World.WRONG_USAGE) {
       result.delete();
     } else if (result.passed() ? !keep && !trace : failedRuns.incrementAndGet() > MAX_FAILED_KEPT) {
@@ -210,6 +226,9 @@ public final class Storms implements Callable<Integer> {
         result.virtualSeconds(),
         nanos / 1e9,
         result.history());
+    if (!result.measurements().isEmpty()) {
+      out.println("fleet " + String.join(" ", result.measurements()));
+    }
     if (!result.passed()) {
       violations++;
       StringBuilder replay = new StringBuilder("deploy/storm --seed " + seed);
@@ -224,6 +243,7 @@ public final class Storms implements Callable<Integer> {
 
   private Map<String, String> options() {
     Map<String, String> options = new TreeMap<>(Map.of("minutes", Integer.toString(minutes)));
+    Optional.ofNullable(ships).ifPresent(count -> options.put("ships", count.toString()));
     Optional.ofNullable(activities).ifPresent(names -> options.put("activities", names));
     Optional.ofNullable(faults).ifPresent(names -> options.put("faults", names));
     Optional.ofNullable(strikes)

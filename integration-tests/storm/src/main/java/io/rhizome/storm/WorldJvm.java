@@ -122,8 +122,18 @@ public final class WorldJvm {
     /** The lines that say what went wrong. */
     public String failures() {
       return lines.stream()
-          .filter(line -> Stream.of("reached ", "strike ", "end ").noneMatch(line::startsWith))
+          .filter(
+              line ->
+                  Stream.of("reached ", "strike ", "measured ", "end ").noneMatch(line::startsWith))
           .collect(Collectors.joining("\n"));
+    }
+
+    /** The measurements of the run, each as NAME=VALUE. */
+    List<String> measurements() {
+      return lines.stream()
+          .filter(line -> line.startsWith("measured "))
+          .map(line -> line.substring("measured ".length()))
+          .toList();
     }
 
     /** The first promise that was broken, or empty if the run passed. */

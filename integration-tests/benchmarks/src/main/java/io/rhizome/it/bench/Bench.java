@@ -4,6 +4,7 @@ package io.rhizome.it.bench;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.detection.GossipRealBench;
 import io.rhizome.it.bench.faults.FaultsBench;
+import io.rhizome.it.bench.fleet.FleetBench;
 import io.rhizome.it.bench.gossip.GossipBench;
 import io.rhizome.it.bench.idle.IdleBench;
 import io.rhizome.it.bench.jobs.JobsBench;
@@ -85,6 +86,7 @@ public final class Bench {
         new SourcesBench(scale),
         new TelemetryBench(scale),
         new ServeBench(scale),
+        new FleetBench(scale),
         new SoakBench(scale),
         new StormBench(scale, seeds));
   }

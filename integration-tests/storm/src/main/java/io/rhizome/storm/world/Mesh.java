@@ -32,6 +32,9 @@ public final class Mesh {
   private static final Duration START_LIMIT = Duration.ofMinutes(1);
   public static final Duration UPLINK_DELAY = Duration.ofMillis(10);
 
+  /** The networks of ships lie above those of the letters. */
+  private static final int SHIP_NETWORKS = 50;
+
   private final World world;
   private final Path home;
   private final List<MeshNode> nodes = new ArrayList<>();
@@ -96,12 +99,17 @@ public final class Mesh {
 
   /** Returns an address of a site that no host has had. */
   public String freeAddress(String site) {
-    return "10." + (site.charAt(0) - 'a' + 1) + ".0." + hostsAt.merge(site, 1, Integer::sum);
+    int network =
+        site.length() == 1
+            ? site.charAt(0) - 'a' + 1
+            : SHIP_NETWORKS + Integer.parseInt(site.substring("ship".length()));
+    return "10." + network + ".0." + hostsAt.merge(site, 1, Integer::sum);
   }
 
   private static SimUplink newUplink(String site) {
-    if (!site.matches("[a-z]")) {
-      throw new IllegalArgumentException("a site's name is one letter, not '" + site + "'");
+    if (!site.matches("[a-z]|ship1?[0-9]{1,2}")) {
+      throw new IllegalArgumentException(
+          "a site's name is one letter, or ship1 to ship199, not '" + site + "'");
     }
     SimUplink uplink = new SimUplink();
     uplink.delay(UPLINK_DELAY);

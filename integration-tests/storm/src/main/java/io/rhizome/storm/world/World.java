@@ -195,6 +195,12 @@ public final class World {
     System.out.println("strike " + strike + " " + fault);
   }
 
+  /** Reports a measurement to the command that started the run. */
+  public void measured(String name, double value) {
+    journal.note("MEASURED " + name + " " + value);
+    System.out.printf(Locale.ROOT, "measured %s=%.3f%n", name, value);
+  }
+
   /** Counts a state worth testing, so that runs that never come there show. */
   public void reached(String state) {
     reached.merge(state, 1, Integer::sum);

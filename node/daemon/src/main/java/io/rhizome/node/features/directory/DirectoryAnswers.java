@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.directory;
 
-import java.util.Optional;
-import io.rhizome.gossip.Member;
 import com.google.protobuf.ByteString;
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
@@ -18,6 +17,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.Predicate;
@@ -144,16 +144,31 @@ final class DirectoryAnswers {
   }
 
   /**
- * All leaves get the same points, so that they meet in one mesh. Empty if this node sees fewer than
- * half of the leaves' members that it remembers, as after its start.
- */
-Optional<MeetingPoints> meetingPoints() {
-  List<Member> present = membership.get().members().values().stream()
-      .filter(member -> member.status().usable() && isLeaf.test(member.state().labels().getOrDefault("site", ""))).toList();
-  if (2L * present.size() < sightings.get().values().stream().filter(member -> isLeaf.test(siteOf(member))).count()) { return Optional.empty(); }
-  return Optional.of(MeetingPoints.newBuilder().addAllAddresses(present.stream().filter(member -> !member.relaying().dialsOutOnly())
-      .limit(MEETING_POINTS).map(member -> member.state().mesh().toString()).toList()).build());
-}
+   * All leaves get the same points, so that they meet in one mesh. Empty if this node sees fewer
+   * than half of the leaves' members that it remembers, as after its start.
+   */
+  Optional<MeetingPoints> meetingPoints() {
+    List<Member> present =
+        membership.get().members().values().stream()
+            .filter(
+                member ->
+                    member.status().usable()
+                        && isLeaf.test(member.state().labels().getOrDefault("site", "")))
+            .toList();
+    if (2L * present.size()
+        < sightings.get().values().stream().filter(member -> isLeaf.test(siteOf(member))).count()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        MeetingPoints.newBuilder()
+            .addAllAddresses(
+                present.stream()
+                    .filter(member -> !member.relaying().dialsOutOnly())
+                    .limit(MEETING_POINTS)
+                    .map(member -> member.state().mesh().toString())
+                    .toList())
+            .build());
+  }
 
   private static String siteOf(Sighting member) {
     return member.state().labels().getOrDefault("site", "");

@@ -55,7 +55,15 @@ final class DirectoryService extends DirectoryServiceGrpc.DirectoryServiceImplBa
   @Override
   public void listMeetingPoints(
       ListMeetingPointsRequest request, StreamObserver<MeetingPoints> observer) {
-    answers.meetingPoints().ifPresentOrElse(points -> { observer.onNext(points); observer.onCompleted(); },
-() -> observer.onError(Status.UNAVAILABLE.withDescription("most leaves are away").asException()));
+    answers
+        .meetingPoints()
+        .ifPresentOrElse(
+            points -> {
+              observer.onNext(points);
+              observer.onCompleted();
+            },
+            () ->
+                observer.onError(
+                    Status.UNAVAILABLE.withDescription("most leaves are away").asException()));
   }
 }

@@ -61,8 +61,6 @@ final class MeetingPlaces {
     }
   }
 
-  
-
   /** The addresses that are no member's; empty while a directory is in reach. Does not block. */
   List<Endpoint> leads() {
     if (!client.isLeaf() || !client.directories().isEmpty()) {

@@ -99,6 +99,7 @@ final class DirectoryAnswersTest {
   @Test
   void anOperatorGetsAllOtherLeavesAndOnlyThoseThatAcceptConnectionsAreMeetingPoints() {
     assertThat(find(Subject.ALL, "")).hasSize(101);
-    assertThat(answers.meetingPoints().orElseThrow().getAddressesList()).containsExactly("ship-open:7700");
+    assertThat(answers.meetingPoints().orElseThrow().getAddressesList())
+        .containsExactly("ship-open:7700");
   }
 }

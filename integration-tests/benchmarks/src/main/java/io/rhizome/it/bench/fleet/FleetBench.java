@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.bench.fleet;
+
+import io.rhizome.it.Checkout;
+import io.rhizome.it.Command;
+import io.rhizome.it.bench.Figure;
+import io.rhizome.it.bench.Findings;
+import io.rhizome.it.bench.Readings;
+import io.rhizome.it.bench.RowBenchmark;
+import io.rhizome.it.bench.Scale;
+import io.rhizome.it.wan.WanBed;
+import io.rhizome.simulator.experiment.SimulatedFleet;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.DoubleSummaryStatistics;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Measures whether a ship's costs stay the same as its fleet grows. */
+public final class FleetBench extends RowBenchmark {
+  private static final int FEW_SHIPS = 4;
+  private static final List<String> COSTS = List.of("gb_month", "heap_mb", "disk_kb_per_s");
+
+  /** Creates the benchmark for a full or quick run. */
+  public FleetBench(Scale scale) {
+    super(scale);
+  }
+
+  @Override
+  public String name() {
+    return "fleet";
+  }
+
+  private int manyShips() {
+    return scale.of(32, 8);
+  }
+
+  private int virtualShips() {
+    return scale.of(32, 4);
+  }
+
+  private int simulatedShips() {
+    return scale.of(2_000, 200);
+  }
+
+  private Duration window() {
+    return scale.seconds(720, 180);
+  }
+
+  @Override
+  public List<String> method() {
+    return """
+        A head office has three nodes. Each ship has one node behind a NAT, the fleet guide's Site, and
+        20 models. Every fourth ship is away for two of three minutes, and the others are measured.
+        few, many: %d and %d ships of real processes in network namespaces, with a console open. For %d s,
+          the IP bytes on each uplink and each node's disk writes are counted; then its live heap, and
+          its connections to the office's mesh ports. Each reading is that of the worst ship.
+        virtual: %d ships of whole nodes in virtual time, as `deploy/storm --ships` plays them.
+        simulated: the gossip alone of %d and %d ships. sim_err compares the former with the gossip
+          bytes that the ships of the row many count.
+        growth is the highest ratio of many to few among traffic, heap and disk writes.
+        """
+        .formatted(
+            FEW_SHIPS,
+            manyShips(),
+            window().toSeconds(),
+            virtualShips(),
+            manyShips(),
+            simulatedShips())
+        .lines()
+        .toList();
+  }
+
+  @Override
+  public List<String> rows() {
+    return List.of("few", "many", "virtual", "simulated");
+  }
+
+  @Override
+  public void run(Checkout checkout, List<String> rows, Findings findings)
+      throws IOException, InterruptedException {
+    for (String row : rows) {
+      System.out.println(row + ":");
+      Optional<String> missing =
+          row.equals("few") || row.equals("many") ? WanBed.missing() : Optional.empty();
+      if (missing.isPresent()) {
+        System.out.println("  skipped: " + missing.get());
+        findings.skip(row, missing.get());
+        continue;
+      }
+      Map<String, Double> readings =
+          switch (row) {
+            case "few" -> RealFleet.measure(checkout, FEW_SHIPS, window()).values();
+            case "many" -> RealFleet.measure(checkout, manyShips(), window()).values();
+            case "virtual" -> playVirtually(checkout);
+            default -> simulate().values();
+          };
+      print(readings);
+      findings.add(row, readings);
+    }
+  }
+
+  /** Returns no readings if the storm was aborted. */
+  private Map<String, Double> playVirtually(Checkout checkout)
+      throws IOException, InterruptedException {
+    String heap = "STORM_JAVA_OPTS=-Xmx" + (1_500 + 100 * virtualShips()) + "m";
+    Command storm =
+        Command.run(
+            checkout.root(),
+            Duration.ofHours(1),
+            List.of(
+                "env",
+                heap,
+                "deploy/storm",
+                "--ships=" + virtualShips(),
+                "--seed=" + scale.seed(),
+                "--minutes=1",
+                "--faults=none"));
+    storm.out().lines().forEach(line -> System.out.println("  " + line));
+    Map<String, Double> readings = new LinkedHashMap<>();
+    storm
+        .out()
+        .lines()
+        .filter(line -> line.startsWith("fleet "))
+        .flatMap(line -> Arrays.stream(line.split(" ", -1)).skip(1))
+        .map(reading -> reading.split("=", 2))
+        .forEach(parts -> readings.put(parts[0], Double.valueOf(parts[1])));
+    return readings;
+  }
+
+  private Readings simulate() {
+    DoubleSummaryStatistics like = simulate(manyShips());
+    DoubleSummaryStatistics large = simulate(simulatedShips());
+    return new Readings()
+        .with("gossip_bytes_per_s", like.getAverage())
+        .with("large_gossip_bytes_per_s", large.getAverage())
+        .with("worst_large_gossip_bytes_per_s", large.getMax())
+        .with("gossip_growth", large.getAverage() / like.getAverage());
+  }
+
+  private DoubleSummaryStatistics simulate(int ships) {
+    SimulatedFleet fleet = new SimulatedFleet(scale.seed(), true);
+    fleet.addShips(ships);
+    fleet.simulation().run(Duration.ofMinutes(2));
+    if (fleet.shipsInContact() < ships) {
+      throw new IllegalStateException(
+          "only " + fleet.shipsInContact() + " of " + ships + " ships have joined");
+    }
+    return fleet.bytesPerSecondWhileOthersComeAndGo();
+  }
+
+  @Override
+  public List<Figure> closingFigures(Findings findings) {
+    double growth =
+        COSTS.stream()
+            .mapToDouble(cost -> findings.value("many." + cost) / findings.value("few." + cost))
+            .max()
+            .orElseThrow();
+    double error =
+        Math.abs(
+            findings.value("simulated.gossip_bytes_per_s")
+                    / findings.value("many.gossip_bytes_per_s")
+                - 1);
+    return List.of(
+        findings.atMost(
+            "idle_gb_month", 1, "few.gb_month", "many.gb_month", "virtual.idle_gb_month"),
+        ofRows(findings, Figure.required("growth", growth, 1.25), "few", "many"),
+        findings.atMost("connections", 8, "few.connections", "many.connections").counted(),
+        findings.none("ship_voters", "few.ship_voters", "many.ship_voters", "virtual.ship_voters"),
+        findings.atMost("back_s", 60, "virtual.links_back_s", "virtual.office_back_s"),
+        findings.none("onboard_failed", "virtual.onboard_failed"),
+        findings.atMost("revoke_s", 10, "virtual.revoke_s"),
+        findings.atMost("status_s", 2, "virtual.status_s"),
+        findings.atMost("copies", 1.1, "virtual.copies"),
+        ofRows(findings, Figure.required("sim_err", error, 0.2), "many", "simulated"));
+  }
+
+  private static Figure ofRows(Findings findings, Figure figure, String... rows) {
+    return Arrays.stream(rows).anyMatch(findings.skipped()::containsKey)
+        ? Figure.skipped(figure.name())
+        : figure;
+  }
+
+  @Override
+  public List<Figure> furtherFigures(Findings findings) {
+    return List.of(findings.atMost("sim_growth", 1.25, "simulated.gossip_growth"));
+  }
+}

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The benchmark {@code fleet}: what a ship costs, on real processes, on whole nodes in virtual
+ * time, and in the simulator. Start at {@link io.rhizome.it.bench.fleet.FleetBench}.
+ */
+@NullMarked
+package io.rhizome.it.bench.fleet;
+
+import org.jspecify.annotations.NullMarked;

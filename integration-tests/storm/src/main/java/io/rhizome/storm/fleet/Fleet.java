@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.fleet;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.simulator.SimUplink;
+import io.rhizome.storm.models.LinearModel;
+import io.rhizome.storm.stage.Stage;
+import io.rhizome.storm.world.Mesh;
+import io.rhizome.storm.world.MeshNode;
+import io.rhizome.storm.world.Program;
+import io.rhizome.storm.world.World;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** A head office of three nodes, and ships of one node, set up as the fleet guide says. */
+final class Fleet {
+  static final String OFFICE = "h";
+
+  /** The model that the ships' clients use. The other models only fill the records. */
+  static final LinearModel ON_BOARD = new LinearModel("on-board", 3, 0);
+
+  private static final int MODELS = 20;
+  private static final Duration LIMIT = Duration.ofMinutes(10);
+  private static final Duration SATELLITE_DELAY = Duration.ofMillis(300);
+  private static final Pattern JOINED = Pattern.compile("joined as \\S+ \\((\\w+)\\)");
+
+  private static final Pattern USABLE =
+      Pattern.compile("^rhizome_members\\{status=\"(?:alive|suspect)\"} (\\d+)", Pattern.MULTILINE);
+
+  private final Stage stage;
+  private final Mesh mesh;
+  private final List<MeshNode> ships = new ArrayList<>();
+
+  Fleet(World world, int shipCount) throws IOException {
+    mesh = new Mesh(world, List.of(OFFICE, OFFICE, OFFICE), "--no-default-placement");
+    stage = new Stage(world, mesh);
+    mesh.start();
+    mesh.apply(
+            entry(),
+            IntStream.rangeClosed(1, shipCount)
+                .mapToObj(
+                    "{kind: Site, name: ship%d, spec: {tier: edge, region: sea, links: [{to: h, pricePerGb: 8, monthlyCapGb: 100}]}}"
+                        ::formatted)
+                .collect(Collectors.joining("\n---\n")))
+        .orThrow();
+    for (int i = 1; i <= shipCount; i++) {
+      addShip("ship" + i);
+    }
+    List<String> models = new ArrayList<>(List.of(ON_BOARD.name()));
+    ON_BOARD.push(stage, entry()).orThrow();
+    for (int i = 1; i < MODELS; i++) {
+      models.add("filler-" + i);
+      mesh.operate(
+              entry(),
+              "model",
+              "push",
+              "--engine",
+              "echo",
+              "--name",
+              "filler-" + i,
+              "--input",
+              "x:FP32[-1]",
+              "--output",
+              "y:FP32[-1]")
+          .orThrow();
+    }
+    placeOnAllShips(models);
+  }
+
+  private void addShip(String site) throws IOException {
+    MeshNode ship = mesh.add(mesh.host(site, site), site);
+    mesh.uplink(site).delay(SATELLITE_DELAY);
+    stage.world().network().links().dialOutOnly(ship.name(), true);
+    String token =
+        mesh.operate(entry(), "token", "create", "--label", "site=" + site, "--label", "region=sea")
+            .orThrow()
+            .out()
+            .strip();
+    String out =
+        new Program(
+                stage.world(),
+                ship.host(),
+                List.of("join", token, ship.directory().toString(), "--name", ship.name()))
+            .await(LIMIT)
+            .orThrow()
+            .out();
+    ship.pin(JOINED.matcher(out).results().findFirst().orElseThrow().group(1));
+    ship.start();
+    ships.add(ship);
+  }
+
+  /** Puts models on every ship, and waits until the office knows that all serve them. */
+  void placeOnAllShips(List<String> models) throws IOException {
+    mesh.apply(
+            entry(),
+            models.stream()
+                .map(
+                    "{kind: Placement, name: %1$s, spec: {model: %1$s, nodes: 'region = \"sea\"', replicas: {min: 1, per: site}}}"
+                        ::formatted)
+                .collect(Collectors.joining("\n---\n")))
+        .orThrow();
+    await(
+        "all ships serve " + models,
+        () ->
+            countShips(
+                    info -> {
+                      Set<String> ready = new HashSet<>();
+                      info.path("models")
+                          .forEach(
+                              held ->
+                                  ready.add(
+                                      held.path("state").asText().equals("READY")
+                                          ? held.path("name").asText()
+                                          : ""));
+                      return ready.containsAll(models);
+                    })
+                == ships.size());
+  }
+
+  private long countShips(Predicate<JsonNode> info) {
+    return mesh.admin(entry(), "mesh?limit=1000").stream()
+        .flatMap(overview -> overview.path("nodes").valueStream())
+        .filter(node -> !node.path("site").asText().equals(OFFICE) && info.test(node.path("info")))
+        .count();
+  }
+
+  /**
+   * Waits for a condition and returns the seconds until it held. A slow check is made every two
+   * seconds.
+   */
+  double await(String what, BooleanSupplier condition) {
+    World world = stage.world();
+    Duration start = world.now();
+    while (!condition.getAsBoolean()) {
+      if (world.now().minus(start).compareTo(LIMIT) > 0) {
+        throw new IllegalStateException("waited " + LIMIT + " until " + what);
+      }
+      world.pass(Duration.ofSeconds(2));
+    }
+    return secondsSince(start);
+  }
+
+  double secondsSince(Duration start) {
+    return stage.world().now().minus(start).toMillis() / 1e3;
+  }
+
+  /** True if the office can use every node, and every ship the whole office. */
+  boolean isWhole() {
+    return office().stream().allMatch(node -> countUsable(node) == mesh.nodes().size())
+        && ships.stream().allMatch(ship -> countUsable(ship) > office().size());
+  }
+
+  /** A member that has refuted a suspicion is in use, though it stays a suspect for a minute. */
+  int countUsable(MeshNode node) {
+    String metrics =
+        mesh.http()
+            .get(mesh.url(node, "/metrics"), mesh.key("viewer"), Duration.ofSeconds(10))
+            .text();
+    return USABLE
+        .matcher(metrics)
+        .results()
+        .mapToInt(count -> Integer.parseInt(count.group(1)))
+        .sum();
+  }
+
+  long countVotersOnShips() {
+    return ships.stream()
+        .map(ship -> mesh.admin(ship, "policy/status").orElseThrow().path("role").asText())
+        .filter(role -> role.equals("VOTER") || role.equals("LEADER"))
+        .count();
+  }
+
+  Stage stage() {
+    return stage;
+  }
+
+  List<MeshNode> office() {
+    return stage.at(OFFICE);
+  }
+
+  MeshNode entry() {
+    return office().get(0);
+  }
+
+  List<MeshNode> ships() {
+    return List.copyOf(ships);
+  }
+
+  SimUplink uplink(MeshNode ship) {
+    return mesh.uplink(ship.site());
+  }
+}

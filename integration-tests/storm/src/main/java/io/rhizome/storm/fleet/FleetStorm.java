@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.fleet;
+
+import io.rhizome.storm.activities.Logs;
+import io.rhizome.storm.faults.LinkFaults;
+import io.rhizome.storm.faults.ProcessFaults;
+import io.rhizome.storm.faults.Weather;
+import io.rhizome.storm.models.Inference;
+import io.rhizome.storm.stage.Fault;
+import io.rhizome.storm.stage.Stage;
+import io.rhizome.storm.world.MeshNode;
+import io.rhizome.storm.world.Scenario;
+import io.rhizome.storm.world.World;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A storm over a fleet. Clients on board send requests all the time. After the faults, the fleet
+ * must be whole with no vote on a ship, and pass the {@link FleetTrials}, its budget among them.
+ */
+public final class FleetStorm implements Scenario {
+  private static final Duration REQUEST_PAUSE = Duration.ofSeconds(5);
+
+  private boolean sending = true;
+  private int failedRequests;
+
+  @Override
+  public void play(World world) throws Exception {
+    Fleet fleet = new Fleet(world, Integer.parseInt(world.option("ships").orElseThrow()));
+    Stage stage = fleet.stage();
+    new Logs(stage).setUp();
+    CompletableFuture<Void> clients = world.spawn("clients", () -> sendRequests(fleet));
+    Map<String, Fault> faults = new TreeMap<>(ProcessFaults.all());
+    faults.putAll(new LinkFaults().all());
+    faults
+        .keySet()
+        .removeAll(
+            List.of(
+                "nat",
+                "thin-link",
+                "proxy-only")); // These would change the ships' uplinks for good.
+    CompletableFuture<Void> weather = world.spawn("weather", new Weather(stage, faults)::run);
+    world.pass(Duration.ofMinutes(Long.parseLong(world.option("minutes").orElseThrow())));
+    world.journal().note("CALM: no new faults begin");
+    stage.calm();
+    weather.join();
+    fleet.await("the fleet is whole", fleet::isWhole);
+
+    FleetTrials trials = new FleetTrials(fleet);
+    trials.loseAllLinks();
+    trials.restartOffice();
+    sending = false;
+    clients.join();
+    trials.deleteKey();
+    trials.spreadModel();
+    trials.idle();
+    trials.askForStatus();
+    trials.useFarModel();
+    trials.judge("ship_voters", (double) fleet.countVotersOnShips(), 0);
+    world.measured("onboard_failed", failedRequests);
+  }
+
+  private void sendRequests(Fleet fleet) {
+    Stage stage = fleet.stage();
+    while (sending) {
+      for (MeshNode ship : fleet.ships()) {
+        if (ship.isReady() && stage.wasReachable(ship, ship, stage.world().now())) {
+          Inference request = Inference.overRest(stage, ship, Fleet.ON_BOARD.name());
+          if (!request.wasAnsweredBy(Fleet.ON_BOARD)
+              && stage.wasReachable(ship, ship, request.start())) {
+            failedRequests++;
+            stage.world().violation("no request on board fails", request.toString());
+          }
+        }
+      }
+      stage.world().pass(REQUEST_PAUSE);
+    }
+  }
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.fleet;
+
+import io.rhizome.storm.faults.ProcessFaults;
+import io.rhizome.storm.models.Inference;
+import io.rhizome.storm.models.LinearModel;
+import io.rhizome.storm.stage.Stage;
+import io.rhizome.storm.world.Mesh;
+import io.rhizome.storm.world.MeshNode;
+import io.rhizome.storm.world.Program;
+import io.rhizome.storm.world.World;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+
+/** The promises of a fleet, each tried once in calm weather. Prints what it measures. */
+final class FleetTrials {
+  private static final Duration OUTAGE = Duration.ofMinutes(2);
+  private static final Duration WINDOW = Duration.ofMinutes(6);
+  private static final Duration CONSOLE_PERIOD = Duration.ofSeconds(5);
+  private static final Duration REQUEST_LIMIT = Duration.ofSeconds(10);
+  private static final int MODEL_BYTES = 2 << 20;
+
+  private final Fleet fleet;
+  private final Stage stage;
+  private final World world;
+  private final Mesh mesh;
+
+  FleetTrials(Fleet fleet) {
+    this.fleet = fleet;
+    stage = fleet.stage();
+    world = stage.world();
+    mesh = stage.mesh();
+  }
+
+  /** Reports a reading, and a violation if it exceeds its limit. */
+  void judge(String name, double value, double limit) {
+    world.measured(name, value);
+    if (value > limit) {
+      world.violation("a fleet keeps " + name + " within " + limit, String.valueOf(value));
+    }
+  }
+
+  void loseAllLinks() {
+    fleet.ships().forEach(ship -> fleet.uplink(ship).loss(1));
+    world.pass(OUTAGE);
+    fleet.ships().forEach(ship -> fleet.uplink(ship).loss(0));
+    judge("links_back_s", fleet.await("the ships are back", fleet::isWhole), 60);
+  }
+
+  void restartOffice() {
+    fleet.office().forEach(node -> node.program().process().kill());
+    world.pass(Duration.ofSeconds(20));
+    Duration start = world.now();
+    ProcessFaults.restart(stage, fleet.office());
+    fleet.await("the office is back", fleet::isWhole);
+    judge("office_back_s", fleet.secondsSince(start), 60);
+  }
+
+  void deleteKey() {
+    String key = mesh.operate(fleet.entry(), "key", "create", "doomed").orThrow().out().strip();
+    fleet.await("all ships take the key", () -> allAnswer(key, 200));
+    Duration start = world.now();
+    mesh.operate(fleet.entry(), "key", "rm", "doomed").orThrow();
+    fleet.await("no ship takes the key", () -> allAnswer(key, 401));
+    judge("revoke_s", fleet.secondsSince(start), 10);
+  }
+
+  private boolean allAnswer(String key, int status) {
+    return fleet.ships().stream()
+        .allMatch(
+            ship -> mesh.http().get(mesh.url(ship, "/v2"), key, REQUEST_LIMIT).status() == status);
+  }
+
+  void askForStatus() {
+    Duration start = world.now();
+    Program status = mesh.operate(fleet.entry(), "status");
+    if (!status.out().contains("members")) {
+      world.violation("status answers", status.toString());
+    }
+    judge("status_s", fleet.secondsSince(start), 2);
+  }
+
+  void spreadModel() throws IOException {
+    LinearModel model = new LinearModel("new", 5, MODEL_BYTES);
+    model.push(stage, fleet.entry()).orThrow();
+    Map<MeshNode, Long> before = uplinkBytes();
+    fleet.placeOnAllShips(List.of(model.name()));
+    judge("copies", mostBytesSince(before) / (double) model.bytes().length, 1.1);
+  }
+
+  /** A ship uses and lists what only another ship has. */
+  void useFarModel() throws IOException {
+    LinearModel rare = new LinearModel("rare", 7, 0);
+    MeshNode holder = fleet.ships().get(0);
+    MeshNode caller = fleet.ships().get(fleet.ships().size() - 1);
+    rare.pushAsOnlyCopy(stage, holder);
+    world.pass(Duration.ofSeconds(5));
+    Inference request = Inference.overRest(stage, caller, rare.name());
+    if (!request.wasAnsweredBy(rare)) {
+      world.violation("a request finds a model that only a far site holds", request.toString());
+    }
+    Program list = mesh.operate(caller, "node", "ls", "--json");
+    if (!fleet.ships().stream().allMatch(ship -> list.out().contains('"' + ship.name() + '"'))) {
+      world.violation("a ship lists all nodes for an operator", list.toString());
+    }
+    Program load = mesh.operate(fleet.ships().get(1), "model", "load", rare.name());
+    if (!load.succeeded()) {
+      world.violation("a ship loads a model that only a far site holds", load.toString());
+    }
+  }
+
+  /**
+   * Counts the bytes of the ships that stay, while a console is open and every fourth ship comes
+   * and goes.
+   */
+  void idle() {
+    world.pass(OUTAGE);
+    List<MeshNode> roaming =
+        IntStream.range(0, fleet.ships().size())
+            .filter(i -> i % 4 == 3)
+            .mapToObj(fleet.ships()::get)
+            .toList();
+    Map<MeshNode, Long> before = uplinkBytes();
+    before.keySet().removeAll(roaming);
+    Duration start = world.now();
+    while (fleet.secondsSince(start) < WINDOW.toSeconds()) {
+      boolean away = fleet.secondsSince(start) % (1.5 * OUTAGE.toSeconds()) < OUTAGE.toSeconds();
+      roaming.forEach(ship -> fleet.uplink(ship).loss(away ? 1 : 0));
+      for (String path : List.of("mesh?limit=300", "problems")) {
+        if (mesh.admin(fleet.entry(), path).isEmpty()) {
+          world.violation("the console gets its answers", path);
+        }
+      }
+      world.pass(CONSOLE_PERIOD);
+    }
+    judge(
+        "idle_gb_month",
+        mostBytesSince(before) / fleet.secondsSince(start) * Duration.ofDays(30).toSeconds() / 1e9,
+        1);
+    judge(
+        "followed_members",
+        before.keySet().stream().mapToInt(fleet::countUsable).max().orElseThrow(),
+        fleet.office().size() + 1);
+    world
+        .journal()
+        .note(
+            "background traffic of a ship: "
+                + mesh.http()
+                    .get(
+                        mesh.url(fleet.ships().get(0), "/metrics"),
+                        mesh.key("viewer"),
+                        REQUEST_LIMIT)
+                    .text()
+                    .lines()
+                    .filter(line -> line.startsWith("rhizome_link_background"))
+                    .toList());
+  }
+
+  private Map<MeshNode, Long> uplinkBytes() {
+    Map<MeshNode, Long> bytes = new LinkedHashMap<>();
+    fleet.ships().forEach(ship -> bytes.put(ship, fleet.uplink(ship).bytes()));
+    return bytes;
+  }
+
+  private long mostBytesSince(Map<MeshNode, Long> before) {
+    return before.entrySet().stream()
+        .mapToLong(ship -> fleet.uplink(ship.getKey()).bytes() - ship.getValue())
+        .max()
+        .orElseThrow();
+  }
+}
