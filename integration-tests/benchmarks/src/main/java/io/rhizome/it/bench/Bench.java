@@ -6,6 +6,7 @@ import io.rhizome.it.bench.detection.GossipRealBench;
 import io.rhizome.it.bench.faults.FaultsBench;
 import io.rhizome.it.bench.fleet.FleetBench;
 import io.rhizome.it.bench.gossip.GossipBench;
+import io.rhizome.it.bench.household.HouseholdBench;
 import io.rhizome.it.bench.idle.IdleBench;
 import io.rhizome.it.bench.jobs.JobsBench;
 import io.rhizome.it.bench.policy.PolicyBench;
@@ -87,6 +88,7 @@ public final class Bench {
         new TelemetryBench(scale),
         new ServeBench(scale),
         new FleetBench(scale),
+        new HouseholdBench(scale),
         new SoakBench(scale),
         new StormBench(scale, seeds));
   }
