@@ -17,12 +17,20 @@ const modelPath = (model) => `v2/models/${encodeURI(model).replace(/[/?#;]/g, en
 
 export const describeModel = (model) => fetchJson(modelPath(model));
 
-export const listLanguageModels = async () => (await fetchJson("v1/models")).data.map(({ id }) => id);
+/** An alias is the engine's spelling of the id, unless an operator has renamed the model. */
+const shownName = ({ id, aliases = [] }) =>
+  aliases.find((alias) => alias.replace(/:latest$/, "").replace(/[^\w.-]+/g, "-") === id) ?? id;
 
-/** Returns the names of the models that nodes and engines serve. */
+const readLanguageModels = async () => (await fetchJson("v1/models")).data;
+
+/** Returns the names by which people know the language models, such as llama3.2:3b. */
+export const listLanguageModels = async () => (await readLanguageModels()).map(shownName);
+
+/** Returns the models that nodes and engines serve: the name to show, by the name in the mesh. */
 export async function listModels() {
-  const [{ models }, languageModels] = await Promise.all([fetchJson("v2/models"), listLanguageModels()]);
-  return [...new Set([...models, ...languageModels])].sort();
+  const [{ models }, languageModels] = await Promise.all([fetchJson("v2/models"), readLanguageModels()]);
+  const shown = new Map(languageModels.map((model) => [model.id, shownName(model)]));
+  return new Map([...models, ...shown.keys()].sort().map((name) => [name, shown.get(name) ?? name]));
 }
 
 /** Sends a Blob with an image, a recording or JSON. Returns the outputs and the names of the nodes on the path. */

@@ -45,8 +45,8 @@ function Memory({ node: { up, report, gpus } }) {
   `;
 }
 
-const ModelBadge = ({ name, tone }) => html`
-  <a class="badge ${tone}" href=${link("try", { model: name })}>${name}</a>
+const ModelBadge = ({ name, text, tone }) => html`
+  <a class="badge ${tone}" href=${link("try", { model: name })}>${text}</a>
 `;
 
 export function MachineCard({ node, mesh }) {
@@ -94,9 +94,9 @@ export function MachineCard({ node, mesh }) {
         others.length > 0 &&
         html`
           <p class="badges">
-            ${[...new Set(others.map(({ name }) => name))].map(
-              (name) => html`
-                <${ModelBadge} name=${name} tone=${isServed(name) ? "good" : "muted"} />
+            ${[...new Map(others.map(({ name, own_name }) => [name, own_name || name]))].map(
+              ([name, text]) => html`
+                <${ModelBadge} name=${name} text=${text} tone=${isServed(name) ? "good" : "muted"} />
               `,
             )}
           </p>

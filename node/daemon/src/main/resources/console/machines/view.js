@@ -10,6 +10,7 @@ import { html, useState } from "../ui/preact.js";
 import { Notices, Search } from "../ui/widgets.js";
 import { MachineCard } from "./card.js";
 import { ClientSetup } from "./clients.js";
+import { PairedCard, pairedComputers } from "./paired.js";
 import { PairingDialog } from "./pairing.js";
 
 /** Each card asks its machine for the engines, so a fleet shows only some at a time. */
@@ -74,6 +75,13 @@ function Machines({ mesh }) {
           <p class="muted">Search to see the other ${found.length - MAX_CARDS}.</p>
         `
       }
+      ${pairedComputers(mesh)
+        .filter(({ name }) => includesText([name], search))
+        .map(
+          (computer) => html`
+            <${PairedCard} key=${computer.key_id} computer=${computer} />
+          `,
+        )}
       ${
         operator &&
         html`

@@ -14,7 +14,7 @@ import { Trace, traced } from "./trace.js";
 export function TryView({ mesh, parameters }) {
   const names = usePoll(listModels);
   function show(models) {
-    const model = parameters.model ?? models[0];
+    const model = parameters.model ?? [...models.keys()][0];
     if (!model)
       return html`
         <${NoModels} />
@@ -23,7 +23,7 @@ export function TryView({ mesh, parameters }) {
       <div class="controls">
         <${Choice}
           label="Model"
-          options=${[...new Set([...models, model])]}
+          options=${models.has(model) ? [...models] : [...models, model]}
           value=${model}
           onChoose=${(name) => navigate("try", { model: name })}
         />
