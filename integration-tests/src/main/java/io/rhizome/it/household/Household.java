@@ -35,7 +35,7 @@ import org.awaitility.Awaitility;
  */
 public final class Household implements AutoCloseable {
   /** The limit of each step. */
-  public static final Duration LIMIT = Duration.ofMinutes(3);
+  public static final Duration LIMIT = Duration.ofMinutes(2);
 
   private static final Pattern CODE = Pattern.compile("rhizome join (\\S+) (\\S+)");
 

@@ -65,10 +65,9 @@ public record PortAuthenticator(
           Reason.NO_KEY,
           "other machines need an API key here, although policy is open; send one, or change this node's bind address from auto to 0.0.0.0");
     }
-    // A paired computer sees what the programs on a paired node see. Its code could have made it
-    // one.
+    // A paired computer sees what programs on the node's machine see without a key.
     if (permission == Permission.OBSERVE
-        && trustsLoopback
+        && (trustsLoopback || !keysByDefault)
         && !caller.pairedKey().isEmpty()
         && access.isOpenOnLoopback()) {
       return caller;

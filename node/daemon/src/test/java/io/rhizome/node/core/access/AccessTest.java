@@ -79,6 +79,7 @@ class AccessTest {
 
     assertThat(atHome.require(Permission.OBSERVE, HERE, paired, null).pairedKey()).isNotEmpty();
     assertThat(access.pairedKeys()).hasSize(1);
+    assertThat(onLoopback.require(Permission.OBSERVE, HERE, paired, null).pairedKey()).isNotEmpty();
     refused(
         Reason.NOT_ALLOWED,
         "client",
