@@ -7,6 +7,7 @@ import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineModel;
+import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.core.engines.TokenReader;
 import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Prefill;
@@ -28,9 +29,16 @@ final class EngineForecaster {
   private static final long UNREPORTED_NANOS = 2 * EngineHealth.PERIOD_NANOS;
 
   private static final int FIRST_ERROR_STATUS = 400;
+  private static final int FIRST_SERVER_ERROR_STATUS = 500;
+
+  /** After a load has failed, as for lack of memory, the next one counts as taking this long. */
+  private static final long FAILED_LOAD_NANOS = 300_000_000_000L;
 
   /** A stream with more tokens in a chunk was held back, as engines do with calls of tools. */
   private static final int MAX_TOKENS_PER_CHUNK = 4;
+
+  /** An answer in so few chunks is not taken for a stream. */
+  private static final int MAX_CHUNKS_OF_WHOLE = 2;
 
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
@@ -58,6 +66,7 @@ final class EngineForecaster {
     int running;
     Prompt lastPrompt = Prompt.NONE;
     OptionalLong answeredNanos = OptionalLong.empty();
+    OptionalLong failedNanos = OptionalLong.empty();
   }
 
   EngineForecaster(Learned earlier, LongSupplier clock, LongSupplier wallMillis) {
@@ -90,6 +99,7 @@ final class EngineForecaster {
       model.info = info;
       if (info.getLoaded()) {
         model.answeredNanos = OptionalLong.empty();
+        model.failedNanos = OptionalLong.empty();
         loaded.put(info.getOwnName(), model.sizeBytes);
       }
     }
@@ -154,13 +164,21 @@ final class EngineForecaster {
     EngineSpeeds.Speed speed = expected(model.ownName());
     return new Forecast(
         loaded,
-        speed.loadNanos(),
+        Math.max(speed.loadNanos(), failedLoadNanos(model.ownName(), now)),
         speed.promptByteNanos(),
         speed.tokenNanos(),
         speed.answerTokens(),
         reloadNanos,
         interrupts,
         false);
+  }
+
+  /** The penalty for a failed load. It shrinks with time, so that the engine is tried again. */
+  private long failedLoadNanos(String name, long nowNanos) {
+    Listed model = models.get(name);
+    return model == null || model.failedNanos.isEmpty()
+        ? 0
+        : FAILED_LOAD_NANOS - (nowNanos - model.failedNanos.getAsLong());
   }
 
   private EngineSpeeds.Speed expected(String name) {
@@ -239,18 +257,29 @@ final class EngineForecaster {
 
     @Override
     public void onFailed(EngineFailure failure) {
-      end(false);
+      ErrorResponse response = failure.response();
+      if (!loaded
+          && !succeeds
+          && response != null
+          && response.status() >= FIRST_SERVER_ERROR_STATUS
+          && !response.isOverload()) {
+        synchronized (EngineForecaster.this) {
+          model.failedNanos = OptionalLong.of(clock.getAsLong());
+        }
+      }
+      // People give up on slow answers, and those are the ones to learn from.
+      end(failure.kind() == EngineFailure.Kind.CANCELLED && chunks > MAX_CHUNKS_OF_WHOLE);
       reply.onFailed(failure);
     }
 
-    private void end(boolean complete) {
+    private void end(boolean informative) {
       synchronized (EngineForecaster.this) {
         running--;
         model.running--;
         if (succeeds && loaded) {
           memory.onUsed(clock.getAsLong(), name);
         }
-        if (succeeds && complete && tokens != null && number == requests) {
+        if (succeeds && informative && tokens != null && number == requests) {
           speeds.add(wallMillis.getAsLong(), name, model.sizeBytes, sample(tokens.output()));
         }
       }
@@ -258,7 +287,8 @@ final class EngineForecaster {
 
     private EngineSpeeds.Sample sample(int reportedTokens) {
       int count = reportedTokens < 0 ? chunks : reportedTokens;
-      boolean streamed = chunks > 2 && (long) chunks * MAX_TOKENS_PER_CHUNK >= count;
+      boolean streamed =
+          chunks > MAX_CHUNKS_OF_WHOLE && (long) chunks * MAX_TOKENS_PER_CHUNK >= count;
       return new EngineSpeeds.Sample(
           loaded,
           prefill,

@@ -7,6 +7,7 @@ import io.rhizome.mesh.v1.EngineModelInfo;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineModel;
+import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.scheduler.prompts.Prompt;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
@@ -90,6 +91,34 @@ class EngineForecasterTest {
     assertThat(forecaster.isLoaded(model("a", false))).isTrue();
     nowNanos += 5_000 * MILLI;
     assertThat(forecaster.isLoaded(model("a", false))).isFalse();
+  }
+
+  @Test
+  void learnsFromAStreamThatItsClientGaveUp() {
+    report("a");
+    EngineListener answer = send(model("a", true));
+    answer.onHead(200, Map.of());
+    for (int i = 0; i < 11; i++) {
+      nowNanos += 500 * MILLI;
+      answer.onChunk("{}\n".getBytes(StandardCharsets.UTF_8));
+    }
+    answer.onFailed(new EngineFailure(EngineFailure.Kind.CANCELLED, "cancelled", 0));
+    assertThat(forecaster.tokensPerSecond(model("a", true))).isEqualTo(2);
+  }
+
+  @Test
+  void expectsALongLoadForAWhileAfterOneHasFailed() {
+    report("");
+    send(model("a", false))
+        .onFailed(
+            new EngineFailure(
+                EngineFailure.Kind.REFUSED,
+                "no memory",
+                0,
+                new ErrorResponse(500, Map.of(), new byte[0])));
+    assertThat(forecaster.forecast(model("a", false), 0).loadNanos()).isEqualTo(300_000 * MILLI);
+    nowNanos += 301_000 * MILLI;
+    assertThat(forecaster.forecast(model("a", false), 0).loadNanos()).isZero();
   }
 
   @Test
