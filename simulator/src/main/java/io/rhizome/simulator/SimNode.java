@@ -23,6 +23,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** A node instance from start to stop: a {@link Swim} driven by the simulation. */
@@ -203,6 +204,11 @@ public final class SimNode {
   /** Tells the node what a daemon would know about its need for relays. */
   public void adviseRelays(RelayAdvice advice) {
     swim.adviseRelays(advice);
+  }
+
+  /** Exempts the streams of some nodes from the limit, as a daemon does if it is their relay. */
+  public void keepStreamsOf(Predicate<NodeId> nodes) {
+    streams.keepOpen(nodes);
   }
 
   /** Sets the processing time per packet. Packets that arrive meanwhile are queued. */

@@ -5,11 +5,16 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The inbound and outbound streams of one node, at most 64. */
+/**
+ * The inbound and outbound streams of one node: at most 64, and those of the nodes that it relays
+ * for.
+ */
 final class SimStreams {
   private static final int MAX_STREAMS = 64;
   private static final int FIRST_PORT = 32_768;
@@ -20,6 +25,7 @@ final class SimStreams {
   private final SortedMap<NodeId, SimStream> open = new TreeMap<>();
   private final List<SimStream> dialling = new ArrayList<>();
   private int dialled;
+  private Predicate<NodeId> dependants = other -> false;
 
   SimStreams(Simulation simulation, SimNode node) {
     this.simulation = simulation;
@@ -54,9 +60,14 @@ final class SimStreams {
   void onOpen(NodeId other, SimStream stream) {
     dialling.remove(stream);
     open.put(other, stream);
-    if (open.size() > MAX_STREAMS) {
+    if (open.size() > MAX_STREAMS
+        && open.keySet().stream().filter(dependants.negate()).count() > MAX_STREAMS) {
       leastUsed(stream).close();
     }
+  }
+
+  void keepOpen(Predicate<NodeId> nodes) {
+    dependants = nodes;
   }
 
   void remove(SimStream stream) {
@@ -87,8 +98,11 @@ final class SimStreams {
 
   private SimStream leastUsed(SimStream but) {
     SimStream least = null;
-    for (SimStream stream : open.values()) {
-      if (stream != but && (least == null || stream.usedNanos() < least.usedNanos())) {
+    for (Map.Entry<NodeId, SimStream> entry : open.entrySet()) {
+      SimStream stream = entry.getValue();
+      if (stream != but
+          && !dependants.test(entry.getKey())
+          && (least == null || stream.usedNanos() < least.usedNanos())) {
         least = stream;
       }
     }

@@ -60,7 +60,8 @@ public final class SimulatedFleet {
   /** Starts the nodes of the head office, or restarts them. */
   public void startOffice() {
     for (int i = 0; i < OFFICE_NODES; i++) {
-      start(OFFICE + i, OFFICE, List.of());
+      start(OFFICE + i, OFFICE, List.of())
+          .keepStreamsOf(node -> behindNats && !OFFICE.equals(sites.get(node)));
     }
   }
 
