@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Relaying;
 import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.FarMember;
 import io.rhizome.mesh.v1.FindMembersResponse;
@@ -133,14 +134,9 @@ final class DirectoryAnswers {
                 SightingMessages.toMessage(member).toBuilder()
                     .clearModels()
                     .addAllModels(models.stream().map(SightingMessages::toMessage).toList()));
-    view.member(member.id())
-        .ifPresent(
-            known ->
-                known
-                    .relaying()
-                    .relays()
-                    .forEach(relay -> described.addRelays(ByteString.copyFrom(relay.bytes()))));
-    return described.build();
+    Relaying relaying = view.member(member.id()).map(Member::relaying).orElse(Relaying.NONE);
+    relaying.relays().forEach(relay -> described.addRelays(ByteString.copyFrom(relay.bytes())));
+    return described.setRanksDuties(relaying.ranksDuties()).build();
   }
 
   /**

@@ -160,8 +160,7 @@ final class DirectoryClient implements FarMembers.Directory {
         null,
         new Relaying(
             true,
-            message.getRelaysList().stream()
-                .map(relay -> NodeId.of(relay.toByteArray()))
-                .toList()));
+            message.getRelaysList().stream().map(relay -> NodeId.of(relay.toByteArray())).toList(),
+            message.getRanksDuties()));
   }
 }

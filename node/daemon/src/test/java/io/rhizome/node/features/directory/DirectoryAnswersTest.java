@@ -51,7 +51,7 @@ final class DirectoryAnswersTest {
     members.put(
         id,
         new Member(
-            id, status, 1, state, -1, Reachability.DIRECT, null, new Relaying(true, relays)));
+            id, status, 1, state, -1, Reachability.DIRECT, null, new Relaying(true, relays, true)));
   }
 
   @BeforeEach
@@ -77,7 +77,7 @@ final class DirectoryAnswersTest {
         .allSatisfy(
             holder -> {
               assertThat(holder.status()).isEqualTo(Member.Status.ALIVE);
-              assertThat(holder.relaying().relays()).containsExactly(OFFICE);
+              assertThat(holder.relaying()).isEqualTo(new Relaying(true, List.of(OFFICE), true));
               assertThat(holder.state().models())
                   .extracting(Residency::model)
                   .containsExactly("afloat");
