@@ -5,6 +5,7 @@ import io.rhizome.node.executor.devices.Gpu.Access;
 import io.rhizome.node.executor.devices.Gpu.Kind;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -21,6 +22,11 @@ import org.slf4j.LoggerFactory;
 public final class GpuMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GpuMonitor.class);
   private static final long PERIOD_SECONDS = 5;
+
+  /** CUDA's GPUs keep their numbers. Other cards come next, so an integrated GPU displaces none. */
+  private static final Comparator<Gpu> NUMBERING =
+      Comparator.comparingInt(
+          gpu -> gpu.access().cuda() ? -1 : gpu.kind().compareTo(Kind.DISCRETE));
 
   /**
    * The sources of a machine.
@@ -113,6 +119,7 @@ public final class GpuMonitor implements AutoCloseable {
     latest =
         merged.stream()
             .filter(gpu -> !gpu.sharesMemory() || !gpu.access().equals(Access.NONE))
+            .sorted(NUMBERING)
             .map(this::withMainMemory)
             .toList();
     if (!polling && (!latest.isEmpty() || !fault.isEmpty())) {

@@ -28,6 +28,17 @@ class OnnxErrorsTest {
   }
 
   @Test
+  void findsTheCauseBehindALongSignature() {
+    OrtException failure =
+        new OrtException(
+            "[with ERRTYPE = cudnnStatus_t; bool THRW = true] ".repeat(10)
+                + "CUDNN failure 1001: CUDNN_STATUS_NOT_INITIALIZED ; GPU=0 ; hostname=vm");
+
+    assertThat(OnnxErrors.brief(failure))
+        .isEqualTo("CUDNN failure 1001: CUDNN_STATUS_NOT_INITIALIZED");
+  }
+
+  @Test
   void leavesOutTheHostAndTheSourceOfACudaFailure() {
     OrtException failure =
         new OrtException(

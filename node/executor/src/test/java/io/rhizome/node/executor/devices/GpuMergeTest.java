@@ -101,6 +101,16 @@ class GpuMergeTest {
   }
 
   @Test
+  void numbersACardBeforeTheProcessorsGpu() throws IOException {
+    addDevice(128, "0000:00:02.0", "vendor", "0x8086");
+    addDevice(129, "0000:03:00.0", "vendor", "0x1002", "mem_info_vram_total", "8589934592");
+
+    assertThat(list(llama("Vulkan0", "Intel UHD 770", 16, Kind.INTEGRATED)))
+        .extracting(Gpu::name)
+        .containsExactly("AMD GPU", "Intel UHD 770");
+  }
+
+  @Test
   void listsACardOnceThatABuildReachesInTwoWays() {
     List<Gpu> listed =
         List.of(
