@@ -24,6 +24,7 @@ install_packages() {
   python3 -c 'import ensurepip' 2>/dev/null || packages+=(python3-venv) # linters and stock clients
   command -v npm >/dev/null || packages+=(nodejs npm)                   # linters and stock clients
   command -v chromium >/dev/null || packages+=(chromium)                # ConsoleIT
+  [ -e /usr/share/vulkan/icd.d/lvp_icd.x86_64.json ] || packages+=(mesa-vulkan-drivers) # SoftwareGpuIT
   command -v cc >/dev/null || packages+=(gcc libc6-dev)                 # PowerLossTest, ClocksIT
   command -v ffmpeg >/dev/null || packages+=(ffmpeg)                    # compressed recordings, large WebP images
   command -v mosquitto_pub >/dev/null || packages+=(mosquitto-clients)  # PipelinesIT

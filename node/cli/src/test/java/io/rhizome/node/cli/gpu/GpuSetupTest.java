@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.gpu;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.sun.net.httpserver.HttpServer;
+import io.rhizome.node.cli.hub.Checksum;
+import io.rhizome.node.executor.devices.GpuLibrary;
+import io.rhizome.node.executor.trial.GpuTrial;
+import io.rhizome.store.Digest;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What {@code gpu setup} plans, accepts and installs. */
+class GpuSetupTest {
+  @TempDir Path directory;
+
+  private Path wheel(String... entries) throws IOException {
+    Path file = directory.resolve("a.whl");
+    try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(file))) {
+      for (String entry : entries) {
+        zip.putNextEntry(new ZipEntry(entry));
+        zip.write(1);
+      }
+    }
+    return file;
+  }
+
+  private static Download download(byte[] content, int port) {
+    return new Download(
+        GpuLibrary.CUDA,
+        "linux-x86_64",
+        content.length,
+        Checksum.sha256(HexFormat.of().formatHex(Digest.newSha256().digest(content))),
+        URI.create("http://127.0.0.1:" + port + "/a.whl"));
+  }
+
+  private static List<String> names(Path folder) throws IOException {
+    try (Stream<Path> files = Files.list(folder)) {
+      return files.map(file -> file.getFileName().toString()).sorted().toList();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          linux-x86_64   | true  | [CUDA, ONNX_CUDA, PYTORCH_CUDA, LLAMA] | 0
+          linux-x86_64   | false | [ONNX_WEBGPU, LLAMA]                   | 1
+          linux-aarch64  | true  | [ONNX_WEBGPU]                          | 2
+          macos-aarch64  | false | [ONNX_WEBGPU]                          | 2
+          windows-x86_64 | true  | [ONNX_WEBGPU]                          | 2
+          """)
+  void plansLibrariesOrANoteForEachFormat(
+      String platform, boolean cuda, String libraries, int notes) throws IOException {
+    SetupPlan plan = SetupPlan.of(Download.pinned(), platform, cuda, GpuTrial.FORMATS);
+
+    assertThat(plan.libraries()).hasToString(libraries);
+    assertThat(plan.notes()).hasSize(notes);
+  }
+
+  /** A provider or a binding of another version would crash the node. */
+  @Test
+  void pinsTheVersionsOfTheBundledRuntimes() throws IOException {
+    assertThat(System.getProperty("java.class.path"))
+        .contains("onnxruntime-" + GpuLibrary.ONNX_CUDA.version() + ".jar")
+        .contains("pytorch-jni-" + GpuLibrary.PYTORCH_CUDA.version() + "-");
+    for (GpuLibrary library : GpuLibrary.values()) {
+      assertThat(Download.pinned())
+          .anyMatch(
+              each -> each.library() == library && each.fileName().contains(library.version()));
+    }
+  }
+
+  @Test
+  void installsOnlyTheLibrariesOfAnArchiveAndDeletesThoseOfOtherReleases() throws Exception {
+    LibraryStore store = new LibraryStore(directory.resolve("gpu"));
+    Files.createDirectories(store.directory().resolve("cuda-12.4"));
+    Files.createDirectories(store.directory().resolve("mine"));
+    Path wheel = wheel("nvidia/lib/libcublas.so.12", "nvidia/lib/libnvblas.so.12", "nvidia/a.h");
+
+    store.install(GpuLibrary.CUDA, List.of(wheel));
+    store.tidy();
+
+    assertThat(names(store.directory())).containsExactly("cuda-12.8", "mine");
+    assertThat(names(GpuLibrary.CUDA.in(store.directory()))).containsExactly("libcublas.so.12");
+  }
+
+  @Test
+  void takesAVendorsWheelOnlyOfTheBundledVersion() throws Exception {
+    LibraryStore store = new LibraryStore(directory.resolve("gpu"));
+    String provider = "capi/libonnxruntime_providers_cuda.so";
+
+    assertThatThrownBy(
+            () -> store.installVendorWheel(wheel("capi/libonnxruntime.so.1.20.0", provider)))
+        .hasMessageContaining("give a wheel of onnxruntime-gpu 1.29.0");
+    assertThat(store.directory()).isEmptyDirectory();
+
+    store.installVendorWheel(wheel("capi/libonnxruntime.so.1.29.0", provider));
+    assertThat(names(GpuLibrary.ONNX_CUDA.in(store.directory())))
+        .containsExactly(
+            "libonnxruntime.so", "libonnxruntime4j_jni.so", "libonnxruntime_providers_cuda.so");
+  }
+
+  @Test
+  void savesAFolderThatAnotherMachineAcceptsUnlessItIsChanged() throws Exception {
+    byte[] content = {1, 2, 3};
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext(
+        "/",
+        call -> {
+          call.sendResponseHeaders(200, content.length);
+          call.getResponseBody().write(content);
+          call.close();
+        });
+    server.start();
+    int port = server.getAddress().getPort();
+    List<Download> wanted = List.of(download(content, port));
+    ArchiveSource web = ArchiveSource.ofWeb(directory, new PrintWriter(new StringWriter()));
+    ArchiveSource folder = ArchiveSource.ofFolder(directory);
+    try {
+      assertThatThrownBy(() -> web.get(List.of(download(new byte[] {4}, port))))
+          .hasMessageContaining("not the expected file");
+      assertThatThrownBy(() -> folder.get(wanted)).hasMessageContaining("a.whl is missing");
+      assertThat(web.get(wanted)).isEqualTo(folder.get(wanted));
+    } finally {
+      server.stop(0);
+    }
+
+    Files.write(directory.resolve("a.whl"), new byte[] {1, 2, 4});
+    assertThatThrownBy(() -> folder.get(wanted)).hasMessageContaining("not the expected file");
+  }
+
+  @Test
+  void opensTheSandboxOnlyOfANodeThatTheSystemsServiceRuns() throws IOException {
+    Path units = Files.createDirectory(directory.resolve("units"));
+    Path conf = Files.writeString(directory.resolve("gpu.conf"), "[Service]");
+    ServiceDropIn dropIn = new ServiceDropIn(directory.resolve("nodes"), units, conf);
+
+    assertThat(dropIn.install(directory.resolve("home/node-1/gpu"))).isEmpty();
+    assertThat(dropIn.install(directory.resolve("nodes/edge/gpu"))).contains("rhizome@edge");
+    assertThat(units.resolve("rhizome@edge.service.d/gpu.conf")).hasContent("[Service]");
+  }
+}
