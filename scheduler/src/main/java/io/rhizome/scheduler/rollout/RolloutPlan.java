@@ -4,6 +4,7 @@ package io.rhizome.scheduler.rollout;
 import io.rhizome.scheduler.rollout.RolloutProgress.Phase;
 import io.rhizome.scheduler.rollout.RolloutProgress.WaveState;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 
@@ -40,7 +41,15 @@ public record RolloutPlan(
       long skipAfterNanos,
       CanaryAnalysis analysis,
       int approvedWaves) {
-    this(from, to, waves, percent, skipAfterNanos, analysis, approvedWaves, Set.of());
+    this(
+        from,
+        to,
+        waves,
+        percent,
+        skipAfterNanos,
+        analysis,
+        approvedWaves,
+        Collections.emptySortedSet());
   }
 
   /** Creates a plan whose waves need no approval. */
