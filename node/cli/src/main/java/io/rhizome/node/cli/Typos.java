@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
+import io.rhizome.node.core.engines.ModelNaming;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
@@ -63,7 +64,7 @@ final class Typos {
     }
     try (NodeClient client = node.get().connect()) {
       List<String> names = models(client);
-      return names.contains(asked.get()) ? Optional.empty() : Suggestions.of(asked.get(), names);
+      return names.contains(ModelNaming.meshName(asked.get())) || names.contains(asked.get()) ? Optional.empty() : Suggestions.of(asked.get(), names);
     } catch (StatusRuntimeException | ConfigException | IllegalArgumentException e) {
       // The command has reported its own failure.
       return Optional.empty();
