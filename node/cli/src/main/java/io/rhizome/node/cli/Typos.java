@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.core.engines.ModelNaming;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.core.engines.ModelNaming;
 import io.rhizome.node.protocol.inference.RepositoryIndexRequest;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Suggestions;
@@ -64,7 +64,9 @@ final class Typos {
     }
     try (NodeClient client = node.get().connect()) {
       List<String> names = models(client);
-      return names.contains(ModelNaming.meshName(asked.get())) || names.contains(asked.get()) ? Optional.empty() : Suggestions.of(asked.get(), names);
+      return names.contains(ModelNaming.meshName(asked.get())) || names.contains(asked.get())
+          ? Optional.empty()
+          : Suggestions.of(asked.get(), names);
     } catch (StatusRuntimeException | ConfigException | IllegalArgumentException e) {
       // The command has reported its own failure.
       return Optional.empty();

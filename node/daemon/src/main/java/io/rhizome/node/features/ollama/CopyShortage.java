@@ -21,18 +21,25 @@ import java.util.Map;
 record CopyShortage(int missing, List<NodeId> before) {
   /** A member, with what a Placement selects it by. */
   record Machine(
-      NodeId id, Map<String, String> labels, Place place, boolean usable, boolean holds) {}
+      NodeId id, Map<String, String> labels, Place place, boolean usable, boolean holds) {
+    String site() {
+      return labels.getOrDefault("site", "");
+    }
+  }
 
   /** Returns the shortages that a copy on {@code self} would lessen without breaking a maximum. */
   static List<CopyShortage> find(
       String model, PlacementRule rule, List<Machine> machines, NodeId self) {
     long key = Rendezvous.key(model);
+    List<String> ownSite =
+        machines.stream().filter(machine -> machine.id().equals(self)).map(Machine::site).toList();
     List<CopyShortage> shortages = new ArrayList<>();
     for (Quota quota : rule.quotas()) {
       List<Machine> covered =
           machines.stream()
               .filter(machine -> rule.obstacleToCount(machine.labels(), machine.place()) == null)
               .filter(machine -> quota.nodes().test(machine.labels()))
+              .filter(machine -> !quota.perSite() || ownSite.contains(machine.site()))
               .filter(machine -> quota.routes().objectionToRun(machine.place()) == null)
               .toList();
       List<NodeId> candidates =

@@ -38,6 +38,14 @@ class CopyShortageTest {
   }
 
   @Test
+  void aMinimumForEachSiteCountsOnlyTheCopiesThere() {
+    PlacementRule rule = PlacementRule.of(new Quota(labels -> true, 1, 9).withPerSite(true));
+    assertThat(CopyShortage.find("m", rule, machines, machines.get(1).id())).isEmpty();
+    assertThat(CopyShortage.find("m", rule, machines, machines.get(3).id()))
+        .containsExactly(new CopyShortage(1, List.of()));
+  }
+
+  @Test
   void nobodyCopiesIfTheMinimumIsMetOrTheNodeIsNotSelected() {
     assertThat(seenBy(1, 1)).isEmpty();
     assertThat(seenBy(0, 3)).isEmpty();
