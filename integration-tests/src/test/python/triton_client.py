@@ -22,7 +22,7 @@ from tritonclient.utils import InferenceServerException
 TOLERANCE = 1e-5
 BATCH = 24
 LIMIT_S = 20
-EXTENSIONS = {"binary_tensor_data", "model_configuration", "model_repository", "statistics"}
+EXTENSIONS = {"binary_tensor_data", "classification", "model_configuration", "model_repository", "statistics"}
 
 
 def expect(holds, what):

@@ -98,6 +98,12 @@ public record Manifest(
     this(name, version, engine, files, inputs, outputs, parameters, List.of(), List.of(), null);
   }
 
+  /** Returns this manifest with other files. */
+  public Manifest withFiles(List<File> others) {
+    return new Manifest(
+        name, version, engine, others, inputs, outputs, parameters, preprocess, postprocess, task);
+  }
+
   /**
    * Returns the inputs shown to clients. These are the task's inputs if there is a task, one BYTES
    * [batch] input of encoded images if there is {@code preprocess}, and otherwise the declared
@@ -157,7 +163,8 @@ public record Manifest(
     }
   }
 
-  static void requireName(String what, String value) {
+  /** Throws {@link IllegalArgumentException} unless the value can name a model or a file. */
+  public static void requireName(String what, String value) {
     if (!NAME.matcher(value).matches()) {
       throw new IllegalArgumentException(
           what

@@ -9,6 +9,7 @@ import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -137,9 +138,21 @@ public interface Executor extends AutoCloseable {
    * @param inputs the input tensors, in any order
    * @param outputs the names of the requested outputs; empty for all
    * @param deadlineNanos the deadline, on the {@link System#nanoTime()} scale
+   * @param classes the number of top classes that replace an output, by its name
    */
-  record Inference(Digest model, List<Tensor> inputs, List<String> outputs, long deadlineNanos) {
+  record Inference(
+      Digest model,
+      List<Tensor> inputs,
+      List<String> outputs,
+      long deadlineNanos,
+      Map<String, Integer> classes) {
+    /** A request for the outputs as they are. */
+    public Inference(Digest model, List<Tensor> inputs, List<String> outputs, long deadlineNanos) {
+      this(model, inputs, outputs, deadlineNanos, Map.of());
+    }
+
     public Inference {
+      classes = Map.copyOf(classes);
       inputs = List.copyOf(inputs);
       outputs = List.copyOf(outputs);
     }

@@ -56,8 +56,11 @@ public final class ServedModels {
   /** The output that a pipeline adds to those of its first step. */
   public static final String PIPELINE_RESULT = "pipeline_result";
 
+  /** The parameter with the names of an input matrix's columns, as a JSON list. */
+  public static final String COLUMNS = "columns";
+
   private static final List<String> EXTENSIONS =
-      List.of("binary_tensor_data", "model_configuration", "model_repository", "statistics");
+      List.of("binary_tensor_data", "classification", "model_configuration", "model_repository", "statistics");
 
   /** Models of engines speak OpenAI's API and have no tensors. */
   private static final String ENGINE_PLATFORM = "openai";
@@ -279,6 +282,10 @@ public final class ServedModels {
                 ModelParameter.newBuilder()
                     .setStringValue(models.describeBatching(manifest))
                     .build());
+    String columns = manifest.parameters().get(COLUMNS);
+    if (columns != null) {
+      config.putParameters(COLUMNS, ModelParameter.newBuilder().setStringValue(columns).build());
+    }
     for (TensorSpec spec : manifest.clientInputs()) {
       config.addInput(
           ModelInput.newBuilder()

@@ -60,7 +60,8 @@ public record AttachedFrame(YuvImage image, String camera, Executor encoder, int
     InferenceCodec.Decoded request = InferenceCodec.decode(withContent(message, ByteString.EMPTY));
     Tensor input = request.inputs().get(0);
     Tensor pixels = new Tensor(input.name(), Datatype.BYTES, input.shape(), image.asElement());
-    return new InferenceCodec.Decoded(request.id(), List.of(pixels), request.outputs());
+    return new InferenceCodec.Decoded(
+        request.id(), List.of(pixels), request.outputs(), request.classes());
   }
 
   /** Returns the message with the frame as a JPEG. Does not block. */

@@ -73,7 +73,12 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
     this.use = use;
     this.decoded = decoded;
     this.inference =
-        new Inference(model.id(), decoded.inputs(), decoded.outputs(), inbound.deadlineNanos());
+        new Inference(
+            model.id(),
+            decoded.inputs(),
+            decoded.outputs(),
+            inbound.deadlineNanos(),
+            decoded.classes());
     this.path = path;
     this.timing = timing;
     this.end = end;

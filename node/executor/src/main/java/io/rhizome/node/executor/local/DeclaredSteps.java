@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
+import io.rhizome.node.executor.Reshapes;
+import io.rhizome.node.executor.tasks.TextShapes;
+
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
+import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.steps.Postprocess;
 import io.rhizome.node.executor.tasks.Classifier;
@@ -22,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -38,12 +43,22 @@ final class DeclaredSteps implements AutoCloseable {
   private final Manifest manifest;
   private final @Nullable ModelTask task;
   private final @Nullable Classifier classifier;
+  private final Path directory;
+  private final Reshapes reshapes;
+  private final TopClasses topClasses;
 
-  private DeclaredSteps(
-      Manifest manifest, @Nullable ModelTask task, @Nullable Classifier classifier) {
+  private DeclaredSteps(Manifest manifest, Path directory, ImageMemory memory) throws IOException {
     this.manifest = manifest;
-    this.task = task;
-    this.classifier = classifier;
+    this.directory = directory;
+    this.reshapes = new Reshapes(manifest);
+    this.topClasses = new TopClasses(manifest, directory);
+    this.classifier =
+        manifest.postprocess().isEmpty()
+            ? null
+            : new Classifier(
+                Postprocess.compile(manifest.postprocess(), manifest.outputs().get(0)));
+    // Only the task must be closed, so nothing may fail after it.
+    this.task = task(manifest, directory, memory);
   }
 
   /**
@@ -55,12 +70,7 @@ final class DeclaredSteps implements AutoCloseable {
   static DeclaredSteps of(Manifest manifest, Path directory, ImageMemory memory)
       throws InferenceException {
     try {
-      Classifier classifier =
-          manifest.postprocess().isEmpty()
-              ? null
-              : new Classifier(
-                  Postprocess.compile(manifest.postprocess(), manifest.outputs().get(0)));
-      return new DeclaredSteps(manifest, task(manifest, directory, memory), classifier);
+      return new DeclaredSteps(manifest, directory, memory);
     } catch (IllegalArgumentException | IOException e) {
       throw new InferenceException(
           Code.UNLOADABLE, "model '" + manifest.name() + "': " + e.getMessage(), e);
@@ -85,9 +95,43 @@ final class DeclaredSteps implements AutoCloseable {
     return task != null;
   }
 
-  /** Returns the expected inputs: encoded or raw, depending on those given. */
-  List<TensorSpec> inputs(List<Tensor> given) {
-    return areEncoded(given) ? manifest.clientInputs() : manifest.inputs();
+  Reshapes reshapes() {
+    return reshapes;
+  }
+
+  TopClasses topClasses() {
+    return topClasses;
+  }
+
+  /** Reads the example that is signed with the model, if there is one. Blocks. */
+  Optional<Example> readSignedExample() throws InferenceException {
+    if (manifest.files().stream().noneMatch(DeclaredSteps::isExample)) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(Example.read(directory.resolve(Example.FILE)));
+    } catch (IllegalArgumentException | IOException e) {
+      throw new InferenceException(
+          e instanceof IOException ? Code.LOCAL_FAULT : Code.UNLOADABLE,
+          "model '" + manifest.name() + "': " + e.getMessage(),
+          e);
+    }
+  }
+
+  private static boolean isExample(Manifest.File file) {
+    return file.name().equals(Example.FILE) && file.bytes() <= Example.MAX_SIGNED_BYTES;
+  }
+
+  /**
+   * Validates a request's inputs, encoded or raw, and returns them in the manifest's order. Fails
+   * with {@code INVALID_ARGUMENT}.
+   */
+  List<Tensor> checkInputs(List<Tensor> given) throws InferenceException {
+    if (!areEncoded(given)) {
+      return Tensors.inputs(manifest.inputs(), given);
+    }
+    List<Tensor> flat = TextShapes.flatten(manifest, given);
+    return Tensors.inputs(TextShapes.expected(manifest, flat), flat);
   }
 
   /** The outputs of the answer to a request with these inputs. */

@@ -458,7 +458,7 @@ public final class LocalExecutor implements Executor {
         throw LlamaSupervisor.rejectTensors(resident.manifest().name());
       }
       DeclaredSteps steps = resident.steps();
-      List<Tensor> inputs = Tensors.inputs(steps.inputs(request.inputs()), request.inputs());
+      List<Tensor> inputs = steps.checkInputs(request.inputs());
       Tensors.requireOutputs(steps.outputs(request.inputs()), request.outputs());
       admitted = true;
       return new Task(taskOwner, resident, request, inputs, responses);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
+import io.rhizome.node.executor.Reshapes;
+
 import io.rhizome.node.executor.Batching;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
@@ -125,7 +127,8 @@ final class ResidentModel {
   /** Calls the model once with its own tensors, and validates its outputs. */
   List<Tensor> call(List<Tensor> inputs, StopSignal stop) throws InferenceException {
     stop.check();
-    List<Tensor> outputs = model.run(inputs, stop);
+    Reshapes reshapes = steps.reshapes();
+    List<Tensor> outputs = reshapes.fromModel(model.run(reshapes.toModel(inputs), stop));
     String mismatch = Tensors.outputMismatch(manifest.outputs(), outputs);
     if (mismatch != null) {
       throw new InferenceException(

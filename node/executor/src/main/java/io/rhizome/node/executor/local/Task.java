@@ -149,7 +149,15 @@ final class Task implements Runnable, Cancellable {
 
   /** Completes the started task with the model's outputs. */
   void finish(List<Tensor> outputs) {
-    end(outputs, isExpired() ? deadlineExceeded("while the model ran") : null);
+    try {
+      end(
+          request.classes().isEmpty()
+              ? outputs
+              : resident.steps().topClasses().apply(outputs, request.classes()),
+          isExpired() ? deadlineExceeded("while the model ran") : null);
+    } catch (InferenceException e) {
+      end(null, e);
+    }
   }
 
   List<Tensor> inputs() {

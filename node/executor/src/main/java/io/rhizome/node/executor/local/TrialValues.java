@@ -8,6 +8,7 @@ import io.rhizome.store.TensorSpec;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
+import java.util.function.DoubleSupplier;
 import java.util.random.RandomGenerator;
 
 /** The ranges of the random inputs in a {@link RowTrial}, from the narrowest to the widest. */
@@ -51,10 +52,15 @@ enum TrialValues {
 
   /** Returns a tensor of random numbers in this range. Integers that are too large wrap around. */
   Tensor draw(TensorSpec spec, List<Long> shape, RandomGenerator random) {
+    return fill(spec, shape, () -> least + (most - least) * random.nextDouble());
+  }
+
+  /** Returns a tensor of the supplied numbers. */
+  static Tensor fill(TensorSpec spec, List<Long> shape, DoubleSupplier values) {
     Tensor tensor = Tensors.zeros(spec, shape);
     ByteBuffer data = tensor.data().duplicate().order(ByteOrder.LITTLE_ENDIAN);
     while (data.hasRemaining()) {
-      double value = least + (most - least) * random.nextDouble();
+      double value = values.getAsDouble();
       long whole = Math.round(value);
       switch (spec.datatype()) {
         case BOOL -> data.put((byte) (whole > 0 ? 1 : 0));

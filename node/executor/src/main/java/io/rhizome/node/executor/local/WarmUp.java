@@ -6,18 +6,22 @@ import io.rhizome.node.executor.InferenceException.Code;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
+import io.rhizome.node.executor.example.Example;
+import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TensorSpec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Tests and warms up a newly loaded model. Zero-filled inputs must produce the declared outputs.
- * Variable dimensions are 1, or the first larger size that the model accepts; audio and image
- * models often need more. A model with encoded inputs also runs a tiny example, which initialises
- * the decoder. If the backend compiles just in time, the small batch sizes are run as well.
+ * Tests and warms up a newly loaded model. A signed example must get its answer. Without one,
+ * inputs of zeros or else of ones must produce the declared outputs. Variable dimensions are 1, or
+ * the first larger size that the model accepts; audio and image models often need more. A model
+ * with encoded inputs also runs a tiny example, which initialises the decoder. If the backend
+ * compiles just in time, the small batch sizes are run as well.
  */
 final class WarmUp {
   /** Calls of a batch size until libtorch's profiling executor has specialised the graph. */
@@ -41,10 +45,17 @@ final class WarmUp {
     LongSupplier work = clocks.workOn(resident.device());
     long start = work.getAsLong();
     BooleanSupplier overBudget = () -> work.getAsLong() - start > BUDGET_NANOS;
+    Optional<Example> signed = resident.steps().readSignedExample();
+    if (signed.isPresent()) {
+      for (int i = resident.model().needsWarmUp() ? RUNS : 1; i > 0; i--) {
+        answer(resident, signed.get());
+      }
+      return;
+    }
     List<Tensor> example = resident.steps().example();
     if (resident.manifest().task() != null) {
       // Only the task knows which sizes the model accepts.
-      trial(resident, new Sizes(1, 1), example);
+      trial(resident, Sizes.LEAST, example);
       return;
     }
     Sizes sizes = fit(resident, overBudget);
@@ -63,33 +74,58 @@ final class WarmUp {
       if (overBudget.getAsBoolean()) {
         return;
       }
-      Sizes more = new Sizes(batch, sizes.others());
+      Sizes more = new Sizes(batch, sizes.others(), sizes.ones());
       trial(resident, more);
       repeat(resident, more);
     }
   }
 
+  private static void answer(ResidentModel resident, Example example) throws InferenceException {
+    String failure = "model '" + resident.manifest().name() + "' fails its signed example: ";
+    List<Tensor> outputs;
+    try {
+      List<Tensor> inputs = resident.steps().checkInputs(example.inputs());
+      outputs = resident.run(inputs, List.of(), StopSignal.never());
+    } catch (InferenceException e) {
+      throw e.code() == Code.OUT_OF_MEMORY || e.code() == Code.LOCAL_FAULT
+          ? e
+          : new InferenceException(Code.UNLOADABLE, failure + e.getMessage(), e);
+    }
+    Optional<String> difference = example.differenceOf(outputs, resident.device().isGpu());
+    if (difference.isPresent()) {
+      throw new InferenceException(Code.UNLOADABLE, failure + difference.get());
+    }
+  }
+
   /**
-   * Returns the first sizes that the model accepts. If there are none, throws the failure of size
-   * 1.
+   * Returns the first sizes and values that the model accepts. If there are none, throws the
+   * failure of zeros of size 1.
    */
   private static Sizes fit(ResidentModel resident, BooleanSupplier overBudget)
       throws InferenceException {
-    Sizes least = new Sizes(1, 1);
+    Sizes least = Sizes.LEAST;
     try {
       trial(resident, least);
       return least;
     } catch (InferenceException e) {
+      if (e.code() == Code.OUT_OF_MEMORY) {
+        throw e;
+      }
+      if (accepts(resident, least.withOnes())) {
+        return least.withOnes();
+      }
       for (long size : LARGER) {
         Sizes sizes = least.larger(size, resident.manifest().inputs());
-        if (e.code() == Code.OUT_OF_MEMORY
-            || sizes.equals(least)
+        if (sizes.equals(least)
             || elements(resident, sizes) > MAX_ELEMENTS
             || overBudget.getAsBoolean()) {
           break;
         }
         if (accepts(resident, sizes)) {
           return sizes;
+        }
+        if (accepts(resident, sizes.withOnes())) {
+          return sizes.withOnes();
         }
       }
       throw e;
@@ -124,16 +160,23 @@ final class WarmUp {
    *
    * @param batch the size of the first dimension
    * @param others the size of all other dimensions
+   * @param ones true to fill the inputs with ones, for a model that takes a speed, length or count
    */
-  private record Sizes(long batch, long others) {
+  private record Sizes(long batch, long others, boolean ones) {
+    static final Sizes LEAST = new Sizes(1, 1, false);
+
+    Sizes withOnes() {
+      return new Sizes(batch, others, true);
+    }
+
     /**
      * Applies the size to all dimensions but the first, or to the first if only that is variable.
      */
     Sizes larger(long size, List<TensorSpec> inputs) {
       if (inputs.stream().anyMatch(spec -> spec.shape().lastIndexOf(-1L) > 0)) {
-        return new Sizes(1, size);
+        return new Sizes(1, size, ones);
       }
-      return inputs.stream().anyMatch(TensorSpec::hasAnyBatch) ? new Sizes(size, 1) : this;
+      return inputs.stream().anyMatch(TensorSpec::hasAnyBatch) ? new Sizes(size, 1, ones) : this;
     }
   }
 
@@ -144,15 +187,19 @@ final class WarmUp {
   }
 
   private static void trial(ResidentModel resident, Sizes sizes) throws InferenceException {
-    List<Tensor> zeros = new ArrayList<>();
+    List<Tensor> inputs = new ArrayList<>();
     try {
       for (var spec : resident.manifest().inputs()) {
-        zeros.add(Tensors.zeros(spec, shape(resident, spec, sizes)));
+        List<Long> shape = shape(resident, spec, sizes);
+        inputs.add(
+            sizes.ones() && spec.datatype() != Datatype.BYTES
+                ? TrialValues.fill(spec, shape, () -> 1)
+                : Tensors.zeros(spec, shape));
       }
     } catch (ArithmeticException e) {
       throw unloadable(resident.manifest(), sizes, "its declared inputs are too large", e);
     }
-    trial(resident, sizes, zeros);
+    trial(resident, sizes, inputs);
   }
 
   private static void trial(ResidentModel resident, Sizes sizes, List<Tensor> inputs)
@@ -184,13 +231,16 @@ final class WarmUp {
         Code.UNLOADABLE,
         "model '"
             + manifest.name()
-            + "' fails its trial with zeros at batch size "
+            + "' fails its trial with "
+            + (sizes.ones() ? "ones" : "zeros")
+            + " at batch size "
             + sizes.batch()
             + " (inputs "
             + manifest.inputs()
             + "): "
             + why
-            + remedy,
+            + remedy
+            + "; if it needs certain values, pass a valid request with --example",
         cause);
   }
 }

@@ -61,9 +61,13 @@ final class ImageProcessor {
 
   /** Compiles the steps for a model's input, with the rounding of the processor. */
   static Preprocess compile(TaskFiles files, TensorSpec input) throws IOException {
-    boolean yolos = new ImageProcessor(files).kind == ImageProcessorKind.YOLOS;
-    return Preprocess.compile(
-        steps(files), input, yolos ? ImageLibrary.TRANSFORMERS_YOLOS : ImageLibrary.TRANSFORMERS);
+    ImageLibrary library =
+        switch (new ImageProcessor(files).kind) {
+          case YOLOS -> ImageLibrary.TRANSFORMERS_YOLOS;
+          case TIMM -> ImageLibrary.TORCHVISION;
+          default -> ImageLibrary.TRANSFORMERS;
+        };
+    return Preprocess.compile(steps(files), input, library);
   }
 
   private void requireSupported() {

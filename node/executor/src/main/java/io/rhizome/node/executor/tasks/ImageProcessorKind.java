@@ -31,6 +31,8 @@ enum ImageProcessorKind {
       fitted()),
   YOLOS("Yolos", "yolos", fitted()),
   RT_DETR("RTDetr", "rt_detr|rt_detr_v2|d_fine", square(640).imagenet().unnormalized()),
+  /** Stands for the transform of a timm model, whose conversion writes such a file. */
+  TIMM("Timm", "timm", shortest(256).bicubic().crop(224, true).imagenet()),
   /** For files that name no processor, and for stored models with an unsupported one. */
   UNKNOWN("", "", new Defaults());
 

@@ -181,20 +181,6 @@ public enum TaskType {
     return hasOneScore(files) && files.config().problemType().equals(problemType);
   }
 
-  /** Names the task with which Optimum exports a repository's model; {@code TASK} if unknown. */
-  public static String exported(TaskFiles files) throws IOException {
-    String architecture = files.config().architecture();
-    if (architecture.matches(".*(LMHeadModel|ForCausalLM)")) {
-      return "text-generation";
-    }
-    return of(files)
-        .filter(type -> type != FEATURE_EXTRACTION || !architecture.contains("For"))
-        .map(
-            type ->
-                type == TEXT_RANKING || type == TEXT_REGRESSION ? TEXT_CLASSIFICATION.id : type.id)
-        .orElse("TASK");
-  }
-
   /**
    * Returns the inputs and outputs that clients see, given the model's raw ones. Throws {@link
    * IllegalArgumentException} if the model does not fit the task.

@@ -44,8 +44,8 @@ final class TextClassification implements ModelTask {
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
     classifier.requireAnswerFits(inputs.get(0));
-    return tokenizer.run(
-        "", inputs.get(0), model, (rows, outputs) -> classifier.classify(outputs.get(output)));
+    return tokenizer.runRows(
+        inputs, model, (rows, outputs) -> classifier.classify(outputs.get(output)));
   }
 
   @Override

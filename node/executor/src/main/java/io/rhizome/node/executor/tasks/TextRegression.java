@@ -35,11 +35,8 @@ final class TextRegression implements ModelTask {
 
   @Override
   public List<Tensor> run(List<Tensor> inputs, ModelCalls model) throws InferenceException {
-    return tokenizer.run(
-        "",
-        inputs.get(0),
-        model,
-        (rows, outputs) -> FloatTensors.scores(outputs.get(output), logit -> logit));
+    return tokenizer.runRows(
+        inputs, model, (rows, outputs) -> FloatTensors.scores(outputs.get(output), logit -> logit));
   }
 
   @Override

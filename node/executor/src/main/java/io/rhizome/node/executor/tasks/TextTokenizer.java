@@ -21,7 +21,8 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import java.util.function.IntFunction;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -76,6 +77,8 @@ final class TextTokenizer implements AutoCloseable {
 
   /** The span of a special token. */
   private static final CharSpan EMPTY_SPAN = new CharSpan(0, 0);
+
+  private static final Portion NO_QUERY = new Portion("", 0, true);
 
   private final HuggingFaceTokenizer tokenizer;
   private final List<TensorSpec> inputs;
@@ -194,7 +197,25 @@ final class TextTokenizer implements AutoCloseable {
    */
   List<Tensor> run(String prompt, Tensor texts, ModelCalls model, PartAnswer answer)
       throws InferenceException {
-    return run(texts, limit, true, text -> encode(prompt + text), model, answer);
+    return run(
+        texts, limit, row -> NO_QUERY, (query, text) -> encode(prompt + text), model, answer);
+  }
+
+  /** As {@link #run}, for a classifier's texts, each with a second one if there are two inputs. */
+  List<Tensor> runRows(List<Tensor> inputs, ModelCalls model, PartAnswer answer)
+      throws InferenceException {
+    if (inputs.size() == 1) {
+      return run("", inputs.get(0), model, answer);
+    }
+    int compared = Math.max(limit, COMPARED_TOKENS);
+    List<ByteBuffer> firsts = ByteStrings.utf8Elements(inputs.get(0));
+    return run(
+        inputs.get(1),
+        compared,
+        row -> kept(firsts.get(row), compared),
+        this::encode,
+        model,
+        answer);
   }
 
   /**
@@ -209,14 +230,14 @@ final class TextTokenizer implements AutoCloseable {
     String first = prompt + asked.text();
     boolean mayCutBoth = encode(first, "").count() > limit / 2;
     int readTokens = mayCutBoth ? compared : limit;
-    return run(texts, readTokens, asked.whole(), text -> encode(first, text), model, answer);
+    return run(texts, readTokens, row -> asked, (same, text) -> encode(first, text), model, answer);
   }
 
   private List<Tensor> run(
       Tensor texts,
       int readTokens,
-      boolean wholeQuery,
-      Function<String, Tokens> encoding,
+      IntFunction<Portion> queries,
+      BiFunction<String, String, Tokens> encoding,
       ModelCalls model,
       PartAnswer answer)
       throws InferenceException {
@@ -228,8 +249,9 @@ final class TextTokenizer implements AutoCloseable {
     BitSet truncated = new BitSet();
     for (int i = 0; i < elements.size(); i++) {
       Portion text = kept(elements.get(i), readTokens);
-      Tokens tokens = encoding.apply(text.text());
-      truncated.set(i, tokens.count() > limit || !text.whole() || !wholeQuery);
+      Portion query = queries.apply(i);
+      Tokens tokens = encoding.apply(query.text(), text.text());
+      truncated.set(i, tokens.count() > limit || !text.whole() || !query.whole());
       parts.add(new TextParts.Row(i, text, tokens.truncate(limit, truncatesLeft)));
     }
     parts.flush();

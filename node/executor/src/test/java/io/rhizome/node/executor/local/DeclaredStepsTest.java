@@ -108,8 +108,8 @@ class DeclaredStepsTest {
         new Tensor("x", Datatype.BYTES, List.of(2L), images(png(0)).data()),
         "input 'x': expected 2 byte strings, the data ends after 1");
     refuses(
-        new Tensor("x", Datatype.BYTES, List.of(1L, 1L), images(png(0)).data()),
-        "input 'x': expected shape [-1], got [1, 1]");
+        new Tensor("x", Datatype.BYTES, List.of(1L, 1L, 1L), images(png(0)).data()),
+        "input 'x': expected shape [-1], got [1, 1, 1]");
     refuses(
         new Tensor("y", Datatype.BYTES, List.of(1L), images(png(0)).data()), "unknown input 'y'");
   }

@@ -111,6 +111,26 @@ class TextTasksTest {
   }
 
   @Test
+  void takesTextsWithTheBatchDimensionOfTritonsClients() throws Exception {
+    load("embedding", TOKENS, HIDDEN);
+
+    Tensor column = ByteStrings.ofTexts("text", List.of(2L, 1L), List.of("Cat", "dog"));
+
+    assertThat(answer("embedding", column)).isEqualTo(answer("embedding", texts("text", "Cat", "dog")));
+  }
+
+  @Test
+  void aClassifierReadsBothTextsOfAPair() throws Exception {
+    load("sentiment", TOKENS, specs("logits:FP32[-1,2]"));
+    Tensor table = ByteStrings.ofTexts("text", List.of(2L, 2L), List.of("a", "good", "a", "bad"));
+
+    Tensor pairs = answer("sentiment", texts("text_pair", "good", "bad"), texts("text", "a", "a"));
+
+    assertThat(answer("sentiment", table)).isEqualTo(pairs);
+    assertThat(pairs).isNotEqualTo(answer("sentiment", texts("text", "a", "a")));
+  }
+
+  @Test
   void textsOfSeveralRequestsShareACall() throws Exception {
     load("embedding", TOKENS, HIDDEN);
     RecordingListener cat = new RecordingListener();

@@ -23,10 +23,11 @@ import java.util.Map;
 final class RawTensor {
   private static final int FIRST_BYTES = 256;
 
-  /** The strings for non-finite numbers, the same as in responses. */
+  /** The non-finite numbers, as in responses. MLServer's clients send null for a missing one. */
   private static final Map<String, Double> NOT_FINITE =
       Map.of(
           "NaN", Double.NaN,
+          "null", Double.NaN,
           "Infinity", Double.POSITIVE_INFINITY,
           "-Infinity", Double.NEGATIVE_INFINITY);
 

@@ -12,9 +12,12 @@ import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferRequestedOutputTensor;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.store.Manifest;
+import io.rhizome.text.Excerpt;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -31,9 +34,6 @@ public final class InferenceCodec {
   /** The parameter by which clients of Triton ask for classes in place of an output. */
   private static final String CLASSES = "classification";
 
-  private static final InferParameter NO_CLASSES =
-      InferParameter.newBuilder().setInt64Param(0).build();
-
   /**
    * Bounds the typed contents that a node of release 0.2 forwards. Later entry nodes convert large
    * contents themselves, within their request limit.
@@ -42,8 +42,13 @@ public final class InferenceCodec {
 
   private InferenceCodec() {}
 
-  /** A parsed request. */
-  public record Decoded(String id, List<Tensor> inputs, List<String> outputs) {}
+  /**
+   * A parsed request.
+   *
+   * @param classes the number of top classes that replace an output, by its name
+   */
+  public record Decoded(
+      String id, List<Tensor> inputs, List<String> outputs, Map<String, Integer> classes) {}
 
   /**
    * Parses a request without copying raw contents. The executor checks the tensors against the
@@ -75,22 +80,34 @@ public final class InferenceCodec {
           new Tensor(input.getName(), InferMessage.datatype(input), input.getShapeList(), data));
     }
     List<String> outputs = new ArrayList<>(request.getOutputsCount());
+    Map<String, Integer> classes = Map.of();
     for (InferRequestedOutputTensor output : request.getOutputsList()) {
-      requireNoClasses(output);
       outputs.add(output.getName());
+      int count = classCount(output);
+      if (count > 0) {
+        classes = classes.isEmpty() ? new HashMap<>() : classes;
+        classes.put(output.getName(), count);
+      }
     }
-    return new Decoded(request.getId(), inputs, outputs);
+    return new Decoded(request.getId(), inputs, outputs, classes);
   }
 
-  /** Rejects Triton's classification extension, whose clients would misread scores as classes. */
-  private static void requireNoClasses(InferRequestedOutputTensor output)
-      throws MalformedException {
+  /** Reads the parameter of Triton's classification extension; 0 asks for the output as it is. */
+  private static int classCount(InferRequestedOutputTensor output) throws MalformedException {
     InferParameter classes = output.getParametersMap().get(CLASSES);
-    if (classes != null && !classes.equals(NO_CLASSES)) {
-      throw new MalformedException(
-          "output '%s': the parameter %s (class_count) is not supported; push the model with --postprocess 'softmax topk(K)', which adds the output '%s'"
-              .formatted(output.getName(), CLASSES, Manifest.CLASSIFICATION));
+    if (classes == null) {
+      return 0;
     }
+    long count =
+        classes.hasInt64Param()
+            ? classes.getInt64Param()
+            : classes.hasUint64Param() ? classes.getUint64Param() : -1;
+    if (count < 0) {
+      throw new MalformedException(
+          "output %s: the parameter %s (class_count) must be a whole number from 0"
+              .formatted(Excerpt.of(output.getName()), CLASSES));
+    }
+    return (int) Math.min(count, Integer.MAX_VALUE);
   }
 
   /**

@@ -78,9 +78,16 @@ class TensorValuesTest {
   }
 
   @Test
+  void takesNullAsAMissingNumber() throws Exception {
+    for (Datatype type : REAL) {
+      assertThat(echo(type, "[null, 0.5]")).as(type.name()).hasToString("[\"NaN\",0.5]");
+    }
+  }
+
+  @Test
   void rejectsNonNumbersAndNumbersOutOfRange() {
     for (Datatype type : REAL) {
-      for (String value : List.of("1e999", "-1e999", "\"1.5\"", "\"inf\"", "true", "null", "{}")) {
+      for (String value : List.of("1e999", "-1e999", "\"1.5\"", "\"inf\"", "true", "{}")) {
         assertRefused(type, value);
       }
     }

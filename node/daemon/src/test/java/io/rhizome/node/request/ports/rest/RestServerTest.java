@@ -246,13 +246,13 @@ class RestServerTest {
   }
 
   @Test
-  void rejectsTheClassificationParameter() throws Exception {
+  void rejectsANegativeNumberOfClasses() throws Exception {
     String wanted =
         new String(GOOD, UTF_8)
             .replaceFirst(
                 "\\{", "{\"outputs\":[{\"name\":\"x\",\"parameters\":{\"classification\":%d}}],");
 
-    assertError(node.post(INFER, wanted.formatted(3).getBytes(UTF_8)), 400, "classification");
+    assertError(node.post(INFER, wanted.formatted(-3).getBytes(UTF_8)), 400, "classification");
     assertThat(node.post(INFER, wanted.formatted(0).getBytes(UTF_8)).statusCode()).isEqualTo(200);
   }
 
