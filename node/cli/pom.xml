@@ -66,6 +66,16 @@
       <resource>
         <directory>src/main/resources</directory>
         <filtering>true</filtering>
+        <excludes>
+          <exclude>convert/**</exclude>
+        </excludes>
+      </resource>
+      <resource>
+        <directory>src/main/resources</directory>
+        <includes>
+          <include>convert/*.py</include>
+          <include>convert/*.txt</include>
+        </includes>
       </resource>
     </resources>
     <plugins>

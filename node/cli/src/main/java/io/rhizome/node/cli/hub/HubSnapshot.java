@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.hub;
 
-import io.rhizome.node.core.models.loading.ConversionAdvice;
+import io.rhizome.node.core.models.loading.ModelFormat;
+import io.rhizome.node.executor.tasks.TaskFiles;
 import io.rhizome.store.FileModelStore;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A repository at one commit.
@@ -26,18 +30,35 @@ public record HubSnapshot(
   /** The suffix of GGUF files. */
   public static final String GGUF = ".gguf";
 
-  private static final String ONNX = ".onnx";
+  /** The suffix of ONNX files. */
+  public static final String ONNX = ".onnx";
 
-  /** The settings of sentence-transformers, such as the token limit. Optimum exports none. */
-  private static final String SENTENCE_SETTINGS =
-      "sentence_[a-z-]+_config\\.json|config_sentence_transformers\\.json|modules\\.json|1_Pooling/config\\.json";
+  /** Whisper writes its text token by token, for which nodes have no task. */
+  public static final String WHISPER =
+      "is a Whisper model, with which nodes do not transcribe by themselves. Run it in an engine that has"
+          + " /v1/audio/transcriptions, such as vLLM or LocalAI, and attach that: rhizome engine add URL";
+
+  /** The top folder, or that of a module of sentence-transformers, such as {@code 2_Dense}. */
+  private static final String FOLDER = "(\\d+_\\w+/)?";
+
+  private static final String SHARD = "(-\\d+-of-\\d+)?";
+  private static final Pattern SAFE_WEIGHTS =
+      Pattern.compile(FOLDER + "model" + SHARD + "\\.safetensors");
+  private static final Pattern PICKLED_WEIGHTS =
+      Pattern.compile(FOLDER + "pytorch_model" + SHARD + "\\.bin");
+
+  /** Configurations, vocabularies, and code that is run only with consent. */
+  private static final Pattern SETTINGS =
+      Pattern.compile(FOLDER + "\\w[\\w.-]*\\.(json|txt|model|codes|py)");
+
+  /** Larger files with such names are data sets or logs. */
+  private static final long MAX_SETTINGS_BYTES = 64 << 20;
+
+  /** The files that hold a whole model of a format that is converted. */
+  private static final Pattern CONVERTED = Pattern.compile(".*\\.(pt2|mar|joblib|pkl|ubj)");
 
   /** Paths at which exporters put the full-precision file. */
   private static final List<String> USUAL = List.of("onnx/model.onnx", "model.onnx");
-
-  /** Formats that can execute arbitrary code when loaded. */
-  private static final List<String> PICKLED =
-      List.of(".bin", ".pt", ".pth", ".ckpt", ".pkl", ".pickle", ".joblib");
 
   public HubSnapshot {
     files = List.copyOf(files);
@@ -80,25 +101,16 @@ public record HubSnapshot(
   }
 
   /**
-   * The ONNX or GGUF file to run.
+   * The file to run or to convert.
    *
-   * @param wanted the user's choice; empty for the full-precision file
+   * @param wanted the user's choice; empty for the full-precision ONNX file, or else the weights
    */
   public HubFile model(String wanted) throws HubException {
     if (!wanted.isEmpty()) {
-      String lower = wanted.toLowerCase(Locale.ROOT);
-      if (PICKLED.stream().anyMatch(lower::endsWith)) {
-        throw new HubException(
-            "'%s' is a pickled file, which runs its author's code when it is opened; %s"
-                .formatted(wanted, remedy()));
-      }
-      if (!isModel(lower)) {
-        throw new HubException("'%s' is not an ONNX or GGUF file; %s".formatted(wanted, remedy()));
-      }
       return file(wanted);
     }
     if (isWhisper()) {
-      throw new HubException(repository + " " + ConversionAdvice.WHISPER);
+      throw new HubException(repository + " " + WHISPER);
     }
     List<String> models = models();
     for (String usual : USUAL) {
@@ -107,7 +119,17 @@ public record HubSnapshot(
       }
     }
     if (models.isEmpty()) {
-      throw new HubException(repository + " has no ONNX file; " + remedy());
+      Optional<HubFile> weights =
+          weightFiles().stream().filter(file -> !file.path().contains("/")).findFirst();
+      if (weights.isPresent() && has(TaskFiles.CONFIG)) {
+        return weights.get();
+      }
+      models = matching(CONVERTED).stream().map(HubFile::path).toList();
+    }
+    if (models.isEmpty()) {
+      throw new HubException(
+          "%s has no ONNX or GGUF file, and no config.json with weights; name its model with --file. %s"
+              .formatted(repository, ModelFormat.ATTACH));
     }
     if (models.size() > 1) {
       throw new HubException(
@@ -130,32 +152,31 @@ public record HubSnapshot(
     return path.endsWith(ONNX) || path.endsWith(GGUF);
   }
 
+  /** Returns whether a file holds weights that need the repository's other files. */
+  public static boolean isWeights(String path) {
+    return SAFE_WEIGHTS.matcher(path).matches() || PICKLED_WEIGHTS.matcher(path).matches();
+  }
+
   /**
-   * Returns export instructions. Optimum infers the task, except that ranking must be given as
-   * classification.
+   * Returns the weights that the model's library loads: pickled ones only if a folder has no
+   * others.
    */
-  private String remedy() {
-    if (isWhisper()) {
-      return "it " + ConversionAdvice.WHISPER;
-    }
-    List<String> settings =
-        files.stream()
-            .map(HubFile::path)
-            .filter(path -> path.matches(SENTENCE_SETTINGS))
-            .sorted()
-            .toList();
-    return (task.equals("text-generation")
-            ? "for chat, pull a repository with GGUF files of it; or "
-            : "")
-        + "export it: pip install 'optimum[onnxruntime]' sentence-transformers"
-        + " && optimum-cli export onnx --model "
-        + repository
-        + (task.equals("text-ranking") ? " --task text-classification" : "")
-        + " FOLDER"
-        + (settings.isEmpty()
-            ? ""
-            : " && hf download %s %s --local-dir FOLDER"
-                .formatted(repository, String.join(" ", settings)))
-        + " && rhizome model push FOLDER --name NAME";
+  public List<HubFile> weightFiles() {
+    List<HubFile> safe = matching(SAFE_WEIGHTS);
+    Stream<HubFile> pickled =
+        matching(PICKLED_WEIGHTS).stream()
+            .filter(
+                file ->
+                    safe.stream().noneMatch(other -> other.sibling("").equals(file.sibling(""))));
+    return Stream.concat(safe.stream(), pickled).toList();
+  }
+
+  /** Returns the other files that the model's library may read. */
+  public List<HubFile> settingsFiles() {
+    return matching(SETTINGS).stream().filter(file -> file.bytes() <= MAX_SETTINGS_BYTES).toList();
+  }
+
+  private List<HubFile> matching(Pattern pattern) {
+    return files.stream().filter(file -> pattern.matcher(file.path()).matches()).toList();
   }
 }

@@ -2,13 +2,11 @@
 package io.rhizome.node.cli.model;
 
 import io.rhizome.client.ModelBundle;
-import io.rhizome.node.core.models.loading.ConversionAdvice;
 import io.rhizome.node.core.models.loading.ModelFile;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.tasks.TaskFiles;
-import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.node.manifest.OnnxFile;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.text.ConfigException;
@@ -140,8 +138,31 @@ record LocalModel(
     return new LocalModel(engine, all, inputs, outputs, parameters, repository, warnings);
   }
 
-  /** Finds a folder's ONNX file, preferring the full-precision {@code model.onnx}. */
-  private static Path onnxIn(Path folder) throws IOException {
+  /** Returns a copy with additional parameters. */
+  LocalModel withParameters(Map<String, String> more) {
+    Map<String, String> all = new TreeMap<>(parameters);
+    all.putAll(more);
+    return new LocalModel(engine, files, inputs, outputs, all, repository, warnings);
+  }
+
+  /** Returns a copy with other inputs and outputs. An empty list keeps those of the file. */
+  LocalModel withTensors(List<TensorSpec> in, List<TensorSpec> out) {
+    return new LocalModel(
+        engine,
+        files,
+        in.isEmpty() ? inputs : in,
+        out.isEmpty() ? outputs : out,
+        parameters,
+        repository,
+        warnings);
+  }
+
+  static boolean hasOnnx(Path folder) throws IOException {
+    return !onnxFilesIn(folder).isEmpty();
+  }
+
+  /** Lists a folder's ONNX files, the full-precision {@code model.onnx} first. */
+  private static List<Path> onnxFilesIn(Path folder) throws IOException {
     List<Path> found = new ArrayList<>();
     for (String name : ONNX_FOLDERS) {
       Path inner = folder.resolve(name);
@@ -153,15 +174,13 @@ record LocalModel(
     }
     found.sort(
         Comparator.comparing((Path path) -> !path.endsWith(ONNX_NAME)).thenComparing(p -> p));
+    return found;
+  }
+
+  private static Path onnxIn(Path folder) throws IOException {
+    List<Path> found = onnxFilesIn(folder);
     if (found.isEmpty()) {
-      try (Stream<Path> entries = Files.list(folder)) {
-        List<String> names = entries.map(entry -> String.valueOf(entry.getFileName())).toList();
-        throw new ConfigException(
-            folder
-                + " "
-                + ConversionAdvice.ofFolder(
-                    folder.toString(), names, TaskType.exported(TaskFiles.in(folder))));
-      }
+      throw new ConfigException(folder + " holds no ONNX file: pass the model's file");
     }
     if (found.size() > 1 && !found.get(0).endsWith(ONNX_NAME)) {
       throw new ConfigException(folder + " holds several ONNX files: pass one of " + found);

@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import io.rhizome.node.cli.convert.Conversion;
+import io.rhizome.node.cli.convert.ConversionCheck;
+import io.rhizome.node.cli.servers.ServerModel;
+
 import io.rhizome.client.calls.ModelUpload;
 import io.rhizome.node.cli.options.NodesChoice;
 import io.rhizome.node.cli.output.TransferDisplay;
+import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
@@ -11,14 +16,17 @@ import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.PushModelResponse;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -55,54 +63,168 @@ final class ModelPublisher {
   @Option(names = "--param", paramLabel = "KEY=VALUE", description = "An engine parameter.")
   Map<String, String> parameters = new TreeMap<>();
 
+  @Option(
+      names = "--example",
+      paramLabel = "FILE",
+      description =
+          "An inference request as JSON, with which nodes test the model. With \"outputs\" it also has the answer.")
+  @Nullable Path example;
+
+  @Option(
+      names = "--dry-run",
+      description = "Read the model, convert and check it if necessary, and push nothing.")
+  boolean dryRun;
+
   /** Returns true if the options declare both inputs and outputs. */
   boolean describesAll() {
     return !inputs.isEmpty() && !outputs.isEmpty();
   }
 
+  /** Fails before a long conversion if the push would fail for its name, key or node. */
+  int requireReachable(String name, PrintWriter err) throws Exception {
+    Manifest.requireName("model name", name);
+    if (dryRun) {
+      return 0;
+    }
+    var unused = target.node.operator.load();
+    return findNewest(name, new AtomicLong(), err);
+  }
+
+  private int findNewest(String name, AtomicLong newest, PrintWriter err) throws Exception {
+    return target.onEach(
+        err,
+        (client, prefix) -> {
+          newest.accumulateAndGet(client.newestVersion(name), Math::max);
+          return 0;
+        });
+  }
+
   /** Publishes a model under a name, prints where it is, and returns the exit status. */
-  int publish(String name, LocalModel local, CommandSpec spec) throws Exception {
+  int publish(String name, LocalModel local, WorkFolder work, CommandSpec spec) throws Exception {
+    Draft draft = describe(name, local, steps.before(), steps.after(), spec.commandLine().getErr());
+    return send(draft, version, work, spec);
+  }
+
+  /** Publishes a converted model if it answers as its original does. */
+  int publishConverted(
+      String name, LocalModel local, Conversion conversion, WorkFolder work, CommandSpec spec)
+      throws Exception {
+    PrintWriter err = spec.commandLine().getErr();
+    Draft draft = describe(name, local, steps.before(), steps.after(), err);
+    ConversionCheck.Passed check =
+        ConversionCheck.run(conversion, draft.manifest(), draft.files(), work.newFolder());
+    err.println(
+        "checked: %d trial requests get the answers of %s"
+            .formatted(check.requests(), conversion.library()));
+    if (check.example().isEmpty()) {
+      err.println(
+          "note: no trial request is small enough to be signed, so nodes only test that the model runs");
+    } else if (example == null) {
+      draft = draft.withExample(check.example().get());
+    }
+    return send(draft, version, work, spec);
+  }
+
+  /** Publishes a model with the settings that it has in another server. Options override them. */
+  int publishOfServer(String name, ServerModel model, WorkFolder work, CommandSpec spec)
+      throws Exception {
+    PrintWriter err = spec.commandLine().getErr();
+    model.notes().forEach(note -> err.println("note: " + note));
+    boolean described = describesAll() || !(model.inputs().isEmpty() || model.outputs().isEmpty());
+    LocalModel local =
+        LocalModel.read(model.file(), described)
+            .withTensors(model.inputs(), model.outputs())
+            .withParameters(model.parameters())
+            .with(model.files());
+    List<ProcessingStep> before = steps.before().isEmpty() ? model.preprocess() : steps.before();
+    List<ProcessingStep> after = steps.after().isEmpty() ? model.postprocess() : steps.after();
+    return send(
+        describe(name, local, before, after, err),
+        version > 0 ? version : model.version(),
+        work,
+        spec);
+  }
+
+  /**
+   * A model that has no version number yet.
+   *
+   * @param files the path of each file, by its name in the manifest
+   */
+  private record Draft(Manifest manifest, SortedMap<String, Path> files) {
+    Draft withExample(Path file) throws IOException {
+      SortedMap<String, Path> all = new TreeMap<>(Map.of(Example.FILE, file));
+      List<Manifest.File> described = new ArrayList<>(ModelUpload.describe(all));
+      described.addAll(manifest.files());
+      all.putAll(files);
+      return new Draft(manifest.withFiles(described), all);
+    }
+  }
+
+  private Draft describe(
+      String name,
+      LocalModel local,
+      List<ProcessingStep> before,
+      List<ProcessingStep> after,
+      PrintWriter err)
+      throws IOException {
     SortedMap<String, String> allParameters = local.parametersWith(parameters);
     List<TensorSpec> in = specs("input", inputs, local.inputs());
     List<TensorSpec> out = specs("output", outputs, local.outputs());
-    List<ProcessingStep> before = steps.before();
-    List<ProcessingStep> after = steps.after();
-    PrintWriter err = spec.commandLine().getErr();
     local.warnings().forEach(err::println);
     OptionWarnings.ofParameters(local.engine(), parameters).forEach(err::println);
-    OptionWarnings.ofInputs(local, in).forEach(err::println);
+    OptionWarnings.ofInputs(local, inputs.isEmpty() ? List.of() : in).forEach(err::println);
     Optional<RepositoryTask> task =
         before.isEmpty() && after.isEmpty()
             ? RepositoryTask.find(local.repository(), in, out, err)
             : Optional.empty();
     LocalModel model = task.map(found -> local.with(found.files())).orElse(local);
-    Identity key = target.node.operator.load();
-    List<Manifest.File> described = ModelUpload.describe(model.files());
-    AtomicLong newest = new AtomicLong(version - 1);
-    int status =
-        version > 0
-            ? 0
-            : target.onEach(
-                err,
-                (client, prefix) -> {
-                  newest.accumulateAndGet(client.newestVersion(name), Math::max);
-                  return 0;
-                });
-    if (status != 0) {
-      return status;
-    }
-    Manifest manifest =
+    return new Draft(
         new Manifest(
             name,
-            newest.get() + 1,
+            1,
             model.engine(),
-            described,
+            ModelUpload.describe(model.files()),
             in,
             out,
             allParameters,
             before,
             after,
-            task.map(RepositoryTask::spec).orElse(null));
+            task.map(RepositoryTask::spec).orElse(null)),
+        model.files());
+  }
+
+  /** Signs and uploads a model as that version, or as the next one if the number is 0. */
+  private int send(Draft draft, long number, WorkFolder work, CommandSpec spec) throws Exception {
+    PrintWriter err = spec.commandLine().getErr();
+    Draft model =
+        example == null ? draft : draft.withExample(ExampleFile.convert(example, work.newFolder()));
+    Manifest first = model.manifest();
+    if (dryRun) {
+      spec.commandLine()
+          .getOut()
+          .println(
+              "would push %s, which takes %s and gives %s"
+                  .formatted(first.name(), first.clientInputs(), first.clientOutputs()));
+      return 0;
+    }
+    Identity key = target.node.operator.load();
+    AtomicLong newest = new AtomicLong(number - 1);
+    int status = number > 0 ? 0 : findNewest(first.name(), newest, err);
+    if (status != 0) {
+      return status;
+    }
+    Manifest manifest =
+        new Manifest(
+            first.name(),
+            newest.get() + 1,
+            first.engine(),
+            first.files(),
+            first.inputs(),
+            first.outputs(),
+            first.parameters(),
+            first.preprocess(),
+            first.postprocess(),
+            first.task());
     List<Path> files = List.copyOf(model.files().values());
     return target.onEach(
         err,

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.model;
 
 import io.rhizome.node.base.outbound.Authorities;
+import io.rhizome.node.cli.convert.Original;
 import io.rhizome.node.cli.hub.Checksum;
 import io.rhizome.node.cli.hub.HubClient;
 import io.rhizome.node.cli.hub.HubFile;
@@ -22,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -35,16 +35,15 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "pull",
     description = {
-      "Download a model from Hugging Face or a web server, sign it and push it to a node.",
+      "Download a model from Hugging Face or a web server, convert it if necessary, and push it.",
       "A name such as llama3.2:3b goes into the node's Ollama, from a peer or else from its registry.",
       "Uses HF_TOKEN or the token of hf auth login, HF_ENDPOINT, HTTPS_PROXY and NO_PROXY."
     })
 final class ModelPullCommand implements Callable<Integer> {
   private static final String HUB_SCHEME = "hf://";
-  private static final Pattern NOT_IN_NAMES = Pattern.compile("[^A-Za-z0-9._-]");
 
   @Spec CommandSpec spec = CommandSpec.create();
-  @Mixin ModelPublisher publisher = new ModelPublisher();
+  @Mixin ModelImporter importer = new ModelImporter();
 
   @Parameters(
       paramLabel = "SOURCE",
@@ -58,7 +57,8 @@ final class ModelPullCommand implements Callable<Integer> {
   @Option(
       names = "--file",
       paramLabel = "PATH",
-      description = "The ONNX or GGUF file in the repository (default: full-precision ONNX).")
+      description =
+          "The model's file in the repository (default: full-precision ONNX, or else the weights).")
   String file = "";
 
   @Option(
@@ -101,13 +101,16 @@ final class ModelPullCommand implements Callable<Integer> {
       model = fetch(hub, snapshot, folder);
     } else {
       URI address = URI.create(source);
+      if (address.getScheme() != null && !address.getScheme().matches("(?i)https?")) {
+        throw new ConfigException(
+            "%s:// is not read; copy the model to this machine with that store's own tool, and run rhizome model push"
+                .formatted(address.getScheme()));
+      }
       sourceName = Path.of(address.getPath()).getFileName().toString().replaceFirst("\\.\\w+$", "");
       folder = downloads.resolve(checksum().hex());
       model = hub.fetch(address, checksum(), folder, bar());
     }
-    String published = name.isEmpty() ? NOT_IN_NAMES.matcher(sourceName).replaceAll("-") : name;
-    int status =
-        publisher.publish(published, LocalModel.read(model, publisher.describesAll()), spec);
+    int status = importer.publish(model, name, sourceName, spec);
     if (status == 0) {
       FileTrees.delete(folder);
     }
@@ -140,6 +143,9 @@ final class ModelPullCommand implements Callable<Integer> {
             snapshot.licence().isEmpty() ? "not stated" : snapshot.licence(),
             chosen.path(),
             chosen.bytes() / 1024.0 / 1024.0);
+    if (HubSnapshot.isWeights(chosen.path())) {
+      return fetchOriginal(hub, snapshot, folder);
+    }
     if (chosen.path().endsWith(HubSnapshot.GGUF)) {
       // A part that is missing or too large must be found before the first download.
       List<HubFile> parts = new ArrayList<>();
@@ -154,11 +160,32 @@ final class ModelPullCommand implements Callable<Integer> {
       return hub.fetch(snapshot, chosen, folder, bar());
     }
     Path model = hub.fetch(snapshot, chosen, folder, bar());
+    if (!chosen.path().endsWith(HubSnapshot.ONNX)) {
+      return model;
+    }
     for (String beside : OnnxFile.read(model).externalFiles()) {
       hub.fetch(snapshot, snapshot.beside(chosen, beside), folder, bar());
     }
     new TaskFilesDownload(hub, folder, err()).fetch(snapshot);
     return model;
+  }
+
+  /**
+   * Downloads what the model's library loads. Its settings may show that the rest is not needed.
+   */
+  private Path fetchOriginal(HubClient hub, HubSnapshot snapshot, Path downloads)
+      throws IOException {
+    // A folder of its own, because an earlier pull may have left an ONNX file in the other.
+    Path folder = downloads.resolve(snapshot.repository().replaceFirst(".*/", ""));
+    for (HubFile file : snapshot.settingsFiles()) {
+      hub.fetch(
+          snapshot, file, folder.resolve(file.path()).resolveSibling(""), (bytes, total) -> {});
+    }
+    Original.requireNotGenerative(folder, snapshot.repository());
+    for (HubFile file : snapshot.weightFiles()) {
+      hub.fetch(snapshot, file, folder.resolve(file.path()).resolveSibling(""), bar());
+    }
+    return folder;
   }
 
   private Checksum checksum() {

@@ -20,31 +20,33 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code rhizome model push}: signs a model's manifest and uploads the model to a node. */
 @Command(
     name = "push",
-    description = "Sign a model with the operator key and upload it to a node, which tests it.")
+    description = "Convert a model if necessary, sign it and upload it to a node, which tests it.")
 final class ModelPushCommand implements Callable<Integer> {
   static final String TIMER = "timer";
   private static final Set<String> FILE_ENGINES =
       Set.of(ModelFile.ONNX, ModelFile.PYTORCH, GgufOptions.ENGINE);
 
   @Spec CommandSpec spec = CommandSpec.create();
-  @Mixin ModelPublisher publisher = new ModelPublisher();
+  @Mixin ModelImporter importer = new ModelImporter();
 
   @Parameters(
       arity = "0..1",
       paramLabel = "FILE",
       description = {
-        "An ONNX, GGUF or TorchScript file, or a folder with an ONNX file; none for the engine echo.",
+        "An ONNX, GGUF, TorchScript, .pt2, .mar, scikit-learn, XGBoost or LightGBM file;",
+        "or a folder of Hugging Face, of Triton, or with an ONNX file. None for the engine echo.",
         "The engine timer needs none, and only stores one."
       })
   @Nullable Path file;
 
-  @Option(names = "--name", required = true, description = "The model's name.")
+  @Option(names = "--name", description = "The model's name (default: that of its file or folder).")
   String name = "";
 
   @Option(
@@ -54,9 +56,25 @@ final class ModelPushCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
-    return publisher.publish(name, model(), spec);
+    if (file != null && engine == null) {
+      return importer.publish(file, name, nameOf(file), spec);
+    }
+    if (name.isEmpty() && file == null) {
+      throw new ParameterException(
+          spec.commandLine(), "pass the model's FILE, or --engine and --name");
+    }
+    try (WorkFolder work = new WorkFolder()) {
+      return importer.publisher.publish(
+          name.isEmpty() && file != null ? nameOf(file) : name, model(), work, spec);
+    }
   }
 
+  private static String nameOf(Path file) {
+    String name = String.valueOf(file.toAbsolutePath().normalize().getFileName());
+    return Files.isDirectory(file) ? name : name.replaceFirst("\\.\\w+$", "");
+  }
+
+  /** Returns the model for the engine that the user has named. */
   private LocalModel model() throws IOException, ModelException {
     if (file == null) {
       if (engine == null || FILE_ENGINES.contains(engine)) {
@@ -74,7 +92,7 @@ final class ModelPushCommand implements Callable<Integer> {
     if (engine != null && !FILE_ENGINES.contains(engine)) {
       throw new ConfigException("the engine '" + engine + "' takes no file: leave FILE out");
     }
-    LocalModel model = LocalModel.read(file, publisher.describesAll());
+    LocalModel model = LocalModel.read(file, importer.publisher.describesAll());
     if (engine != null && !engine.equals(model.engine())) {
       throw new ConfigException(
           "%s is a file for the engine '%s': leave --engine out".formatted(file, model.engine()));

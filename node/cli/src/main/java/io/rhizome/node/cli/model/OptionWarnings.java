@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** Finds the options of a push that are accepted, but may not do what the user expects. */
 final class OptionWarnings {
@@ -46,7 +47,8 @@ final class OptionWarnings {
     if (!model.engine().equals(ModelFile.PYTORCH) || inputs.size() < 2) {
       return List.of();
     }
-    TorchSignature signature = TorchSignature.read(model.files().values().iterator().next());
+    TorchSignature signature =
+        TorchSignature.read(Objects.requireNonNull(model.files().get("model.pt")));
     List<String> unknown = signature.unknownInputs(inputs);
     return unknown.size() < 2
         ? List.of()

@@ -9,34 +9,44 @@ import org.junit.jupiter.api.Test;
 
 class HubSnapshotTest {
   private static HubSnapshot of(String... paths) {
-    return ofTask("", paths);
-  }
-
-  private static HubSnapshot ofTask(String task, String... paths) {
     Checksum checksum = Checksum.sha256("0".repeat(64));
     return new HubSnapshot(
         "acme/net",
         "c0",
         "",
-        task,
+        "",
         "",
         Stream.of(paths).map(p -> new HubFile(p, 1, checksum)).toList());
   }
 
   @Test
-  void namesTheCommandThatExportsARepositoryWithoutAnOnnxFile() {
-    assertThatThrownBy(() -> of("model.safetensors", "config.json").model(""))
-        .hasMessageStartingWith("acme/net has no ONNX file")
-        .hasMessageContaining("optimum-cli export onnx --model acme/net FOLDER");
-    assertThatThrownBy(() -> ofTask("text-ranking", "model.safetensors").model(""))
-        .hasMessageContaining("--model acme/net --task text-classification FOLDER");
+  void takesTheWeightsAndSettingsOfARepositoryWithoutAnOnnxFile() throws Exception {
+    HubSnapshot snapshot =
+        of(
+            "README.md",
+            "config.json",
+            "model.safetensors",
+            "pytorch_model.bin",
+            "tf_model.h5",
+            "vocab.txt",
+            "1_Pooling/config.json",
+            "2_Dense/pytorch_model.bin",
+            "runs/log.json",
+            "../config.json");
+
+    assertThat(snapshot.model("").path()).isEqualTo("model.safetensors");
+    assertThat(snapshot.weightFiles())
+        .extracting(HubFile::path)
+        .containsExactly("model.safetensors", "2_Dense/pytorch_model.bin");
+    assertThat(snapshot.settingsFiles())
+        .extracting(HubFile::path)
+        .containsExactly("config.json", "vocab.txt", "1_Pooling/config.json");
   }
 
   @Test
-  void theExportKeepsTheTokenLimitOfAnEmbeddingModel() {
-    assertThatThrownBy(() -> of("model.safetensors", "sentence_bert_config.json").model(""))
-        .hasMessageContaining(
-            "FOLDER && hf download acme/net sentence_bert_config.json --local-dir FOLDER && rhizome");
+  void prefersAnOnnxFileToAConversion() throws Exception {
+    assertThat(of("config.json", "model.safetensors", "onnx/model.onnx").model("").path())
+        .isEqualTo("onnx/model.onnx");
   }
 
   @Test
@@ -48,9 +58,11 @@ class HubSnapshotTest {
   }
 
   @Test
-  void refusesPickledFiles() {
-    assertThatThrownBy(() -> of("pytorch_model.bin").model("pytorch_model.bin"))
-        .hasMessageContaining("is a pickled file, which runs its author's code");
+  void takesTheOnlyFileOfAnotherFormatOrNamesTheWayToAttach() throws Exception {
+    assertThat(of("README.md", "forest.joblib").model("").path()).isEqualTo("forest.joblib");
+    assertThatThrownBy(() -> of("README.md", "handler.py").model(""))
+        .hasMessageContaining("acme/net has no ONNX or GGUF file")
+        .hasMessageContaining("rhizome engine add");
   }
 
   @Test

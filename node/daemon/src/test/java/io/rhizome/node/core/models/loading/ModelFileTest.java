@@ -16,9 +16,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ModelFileTest {
-  private static final String EXPORT =
-      "torch.onnx.export(model.eval(), (example,), \"model.onnx\")";
-
   @TempDir private Path directory;
 
   @Test
@@ -42,72 +39,51 @@ class ModelFileTest {
   }
 
   @Test
-  void refusesAStateDictWithTheLineThatConvertsIt() throws IOException {
+  void knowsTheFormatsThatAreConverted() throws Exception {
+    assertThat(ModelFile.formatOf(archive("serialized_exported_program.json", "version")))
+        .isEqualTo(ModelFormat.EXPORTED_PROGRAM);
+    assertThat(ModelFile.formatOf(archive("given/archive_format", "given/models/model.json")))
+        .isEqualTo(ModelFormat.EXPORTED_PROGRAM);
+    assertThat(ModelFile.formatOf(archive("MAR-INF/MANIFEST.json", "net.pt")))
+        .isEqualTo(ModelFormat.TORCHSERVE);
+    assertThat(ModelFile.formatOf(text("\u0080\4.sklearn.ensemble"))).isEqualTo(ModelFormat.PICKLE);
+    assertThat(ModelFile.formatOf(text("{\n  \"learner\": {"))).isEqualTo(ModelFormat.XGBOOST);
+    assertThat(ModelFile.formatOf(text("{L\0\0\0\7learner"))).isEqualTo(ModelFormat.XGBOOST);
+    assertThat(ModelFile.formatOf(text("tree\r\nversion=v4\r\n"))).isEqualTo(ModelFormat.LIGHTGBM);
+  }
+
+  @Test
+  void takesCompressedBytesForAPickleOnlyByTheirName() throws Exception {
+    Path other = file(0x1f, 0x8b, 8);
+    assertThat(ModelFile.formatOf(other)).isEqualTo(ModelFormat.OTHER);
+    assertThat(ModelFile.formatOf(Files.move(other, directory.resolve("forest.pkl.gz"))))
+        .isEqualTo(ModelFormat.PICKLE);
+  }
+
+  @Test
+  void hasNoEngineForAFileThatIsNotYetConverted() throws IOException {
+    refuses(text("tree\nversion=v4\n"), "given.pt is a LightGBM model", "rhizome model push");
+  }
+
+  @Test
+  void refusesWeightsWithoutCodeAndNamesTheWaysThatWork() throws IOException {
     refuses(
         archive("sd/data.pkl", "sd/data/0", "sd/version"),
-        "given.pt holds weights without code (a state_dict or a pickled checkpoint)",
-        "model.load_state_dict(torch.load(\"given.pt\")); " + EXPORT);
-  }
-
-  @Test
-  void refusesALegacyPickle() throws IOException {
-    refuses(file(0x80, 2, 0x8a, 0x0a, 0x6c, 0xfc), "state_dict", EXPORT);
-  }
-
-  @Test
-  void refusesATorchExportArchiveOfEitherForm() throws IOException {
-    String line = "torch.onnx.export(torch.export.load(\"given.pt\"), f=\"model.onnx\")";
-    refuses(
-        archive("serialized_exported_program.json", "serialized_state_dict.pt", "version"),
-        "torch.export archive",
-        line);
-    refuses(
-        archive(
-            "given/archive_format",
-            "given/models/model.json",
-            "given/data/weights/weight_0",
-            "given/archive_version"),
-        "torch.export archive",
-        line);
-  }
-
-  @Test
-  void refusesSafetensors() throws IOException {
-    refuses(
-        file(2, 0, 0, 0, 0, 0, 0, 0, '{', '}'),
-        "(safetensors)",
-        "model.load_state_dict(safetensors.torch.load_file(\"given.pt\")); " + EXPORT);
-  }
-
-  @Test
-  void refusesModelsOfOtherLibrariesWithTheLineThatConvertsThem() throws IOException {
-    refuses(text("\u0080\4.sklearn.ensemble"), "scikit-learn", "skl2onnx.to_onnx(m, ");
-    refuses(text("\u0080\4.xgboost.sklearn"), "XGBoost", "joblib.load", "convert_xgboost(m, ");
-    refuses(text("\u0080\4.lightgbm.sklearn"), "LightGBM", "joblib.load", "convert_lightgbm(m, ");
-    refuses(text("{\"learner\":{"), "XGBoost", "xgboost.Booster(model_file=\"given.pt\")");
-    refuses(text("{L\0\0\0\7learner"), "XGBoost", "xgboost.Booster(model_file=\"given.pt\")");
-    refuses(text("tree\nversion=v4\n"), "LightGBM", "lightgbm.Booster(model_file=\"given.pt\")");
-    refuses(text("\u0089HDF\r\n"), "Keras", "keras.saving.load_model(\"given.pt\")");
-    refuses(archive("config.json", "model.weights.h5"), "Keras", "m.export(\"model.onnx\"");
-    refuses(text("\u001c\0\0\0TFL3"), "TensorFlow Lite", "tf2onnx.convert --tflite given.pt");
-  }
-
-  @Test
-  void tellsAPickledModuleFromItsWeights() throws IOException {
-    Path file = directory.resolve("given.pt");
-    try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(file))) {
-      zip.putNextEntry(new ZipEntry("module/data.pkl"));
-      zip.write("\u0080\2c__main__ Net _modules".getBytes(StandardCharsets.ISO_8859_1));
-    }
-
-    refuses(file, "torch.load(\"given.pt\", weights_only=False); " + EXPORT);
+        "state_dict",
+        ".pt2",
+        "rhizome engine add");
+    refuses(file(0x80, 2, 0x8a, 0x0a, 0x6c, 0xfc), "state_dict", ".pt2");
+    refuses(file(2, 0, 0, 0, 0, 0, 0, 0, '{', '}'), "(safetensors)", "Hugging Face folder");
   }
 
   @Test
   void refusesAnythingElseAndSaysWhatItSaw() throws IOException {
-    refuses(file(), "empty", EXPORT);
-    refuses(file('h', 'e', 'l', 'l', 'o', 1), "'hello.'", EXPORT);
-    refuses(archive("arr_0.npy"), "ZIP archive with [arr_0.npy]", EXPORT);
+    refuses(text("\u0089HDF\r\n"), "Keras", "export it to ONNX");
+    refuses(archive("config.json", "model.weights.h5"), "Keras");
+    refuses(text("\u001c\0\0\0TFL3"), "TensorFlow");
+    refuses(file(), "empty", "rhizome engine add");
+    refuses(file('h', 'e', 'l', 'l', 'o', 1), "'hello.'");
+    refuses(archive("arr_0.npy"), "ZIP archive with [arr_0.npy]");
   }
 
   @Test

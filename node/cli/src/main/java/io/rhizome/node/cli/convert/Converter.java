@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.convert;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.core.models.loading.ModelFormat;
+import io.rhizome.store.FileTrees;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Converts a model to ONNX. Uses the first Python that has the packages: the user's own, or else a
+ * cached environment. Blocks.
+ */
+public final class Converter {
+  /** The files of the resource folder {@code convert}. A jar cannot list them. */
+  static final List<String> SCRIPTS =
+      List.of(
+          "boosters.py",
+          "columns.py",
+          "convert.py",
+          "estimators.py",
+          "exported_programs.py",
+          "graphs.py",
+          "job.py",
+          "networks.py",
+          "samples.py",
+          "steps.py",
+          "text_answers.py",
+          "timm_models.py",
+          "transformer_models.py");
+
+  private static final String IS_RECENT = "import sys; sys.exit(sys.version_info < (3, 10))";
+
+  private final Path cache;
+  private final Path log;
+  private final String chosenPython;
+  private final Programs programs;
+  private final Consumer<String> report;
+
+  /**
+   * Creates a converter.
+   *
+   * @param cache the folder for environments, and for the log of the last conversion
+   * @param chosenPython the only interpreter to use; empty to find one
+   * @param report receives lines for the user
+   */
+  public Converter(Path cache, String chosenPython, Consumer<String> report) {
+    this(cache, chosenPython, Programs.loggingTo(logIn(cache)), report);
+  }
+
+  Converter(Path cache, String chosenPython, Programs programs, Consumer<String> report) {
+    this.cache = cache;
+    this.log = logIn(cache);
+    this.chosenPython = chosenPython;
+    this.programs = programs;
+    this.report = report;
+  }
+
+  private static Path logIn(Path cache) {
+    return cache.resolve("conversion.log");
+  }
+
+  /** The content of the script's {@code result.json}. */
+  private record Outcome(JsonNode json) {
+    boolean is(String outcome) {
+      return json.path("outcome").asText().equals(outcome);
+    }
+
+    String text(String field) {
+      return json.path(field).asText();
+    }
+
+    List<String> texts(String field) {
+      return json.path(field).valueStream().map(JsonNode::asText).toList();
+    }
+  }
+
+  /**
+   * Converts a model. The user must have agreed to run its {@link Original#code}.
+   *
+   * @param work a folder for the scripts and the result
+   * @throws ConfigException with the cause, if the model cannot be converted
+   */
+  public Conversion convert(Original original, Path work) throws IOException, InterruptedException {
+    Files.createDirectories(cache);
+    Files.writeString(log, "");
+    for (String script : SCRIPTS) {
+      Files.writeString(work.resolve(script), PythonPackages.resource(script));
+    }
+    report.accept("converting " + original.path().getFileName() + " to ONNX");
+    Outcome outcome =
+        chosenPython.isEmpty() ? runInAnyPython(original, work) : runInChosenPython(original, work);
+    if (outcome.is("lacking")) {
+      throw failure(
+          original,
+          "it needs %s; name a Python that has that with --python"
+              .formatted(outcome.text("message")));
+    }
+    if (!outcome.is("converted")) {
+      throw failure(original, outcome.text("message"));
+    }
+    outcome.texts("notes").forEach(note -> report.accept("note: " + note));
+    try (Stream<Path> cases = Files.list(output(work).resolve("cases"))) {
+      return new Conversion(
+          output(work).resolve("model"),
+          cases.sorted().toList(),
+          outcome.text("library"),
+          outcome.texts("columns"));
+    }
+  }
+
+  private Outcome runInChosenPython(Original original, Path work)
+      throws IOException, InterruptedException {
+    if (!isUsable(chosenPython)) {
+      throw new ConfigException(
+          "--python: '%s' is not a Python 3.10 or newer".formatted(chosenPython));
+    }
+    return run(chosenPython, original, work);
+  }
+
+  private Outcome runInAnyPython(Original original, Path work)
+      throws IOException, InterruptedException {
+    String scikitLearn = "";
+    List<String> own = List.of("python3", "python");
+    for (String python : own) {
+      if (isUsable(python)) {
+        Outcome outcome = run(python, original, work);
+        if (!outcome.is("lacking")) {
+          return outcome;
+        }
+        report.accept(
+            "%s lacks %s, so a cached environment is used"
+                .formatted(python, outcome.text("message")));
+        scikitLearn = outcome.text("scikitLearn");
+        break;
+      }
+    }
+    Outcome outcome = run(cached(original, scikitLearn, own), original, work);
+    // Only loading a pickle tells which release has saved it.
+    String needed = outcome.text("scikitLearn");
+    return needed.isEmpty() || needed.equals(scikitLearn)
+        ? outcome
+        : run(cached(original, needed, own), original, work);
+  }
+
+  private String cached(Original original, String scikitLearn, List<String> own)
+      throws IOException, InterruptedException {
+    return new CachedPythons(cache.resolve("python"), programs, report)
+        .find(original.kind().packages, scikitLearn, own)
+        .orElseThrow(
+            () ->
+                new ConfigException(
+                    "uv could not install the packages, as %s shows; try again, or name a Python that has them with --python"
+                        .formatted(log)));
+  }
+
+  private boolean isUsable(String python) throws IOException, InterruptedException {
+    return programs.run(List.of(python, "-c", IS_RECENT), Map.of()) == 0;
+  }
+
+  private Outcome run(String python, Original original, Path work)
+      throws IOException, InterruptedException {
+    FileTrees.delete(output(work));
+    List<String> command = new ArrayList<>();
+    command.add(python);
+    command.add(work.resolve("convert.py").toString());
+    command.add(original.kind().name().toLowerCase(Locale.ROOT));
+    command.add(original.path().toAbsolutePath().toString());
+    command.add(output(work).toString());
+    Map<String, String> variables =
+        new HashMap<>(Map.of("HF_HUB_DISABLE_TELEMETRY", "1", "PYTHONUTF8", "1"));
+    if (original.code().isEmpty()) {
+      variables.put("HF_HUB_OFFLINE", "1");
+    } else {
+      command.add("--trust-code");
+    }
+    if (!chosenPython.isEmpty()) {
+      command.add("--any-version");
+    }
+    int status = programs.run(command, variables);
+    Path result = output(work).resolve("result.json");
+    if (!Files.exists(result)) {
+      throw failure(
+          original,
+          "Python ended with status %d, which may mean that memory or disk ran out"
+              .formatted(status));
+    }
+    return new Outcome(Json.MAPPER.readTree(result.toFile()));
+  }
+
+  private static Path output(Path work) {
+    return work.resolve("converted");
+  }
+
+  private ConfigException failure(Original original, String cause) {
+    return new ConfigException(
+        List.of(
+            original.path().getFileName() + " cannot be converted: " + cause,
+            "Python's output is in " + log,
+            ModelFormat.ATTACH));
+  }
+}

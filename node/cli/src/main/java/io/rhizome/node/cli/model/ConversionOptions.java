@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.model;
+
+import io.rhizome.node.cli.convert.Converter;
+import io.rhizome.node.cli.convert.Original;
+import io.rhizome.node.cli.output.Terminal;
+import io.rhizome.text.ConfigException;
+import java.io.Console;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import picocli.CommandLine.Option;
+
+/** The options for models that are converted before the push. */
+final class ConversionOptions {
+  @Option(
+      names = "--trust-code",
+      description =
+          "Let a conversion run the model's code: a pickle, a .pt2 file, or a repository's own Python.")
+  boolean trustCode;
+
+  @Option(
+      names = "--python",
+      paramLabel = "PROGRAM",
+      description =
+          "The Python that converts (default: python3 if it has the packages, or else a cached environment).")
+  String python = "";
+
+  /** Returns if the model is only data or the user agrees to run its code. Asks in a terminal. */
+  void requireConsent(Original original) {
+    if (original.code().isEmpty() || trustCode) {
+      return;
+    }
+    String risk =
+        "%s is %s, so converting it runs its author's code on this machine"
+            .formatted(original.path().getFileName(), original.code());
+    Console console = Terminal.isAttached() ? System.console() : null;
+    String answer = console == null ? null : console.readLine("%s. Go on? [y/N] ", risk);
+    if (answer == null || !answer.strip().matches("(?i)y|yes")) {
+      throw new ConfigException(risk + "; if you trust the author, pass --trust-code");
+    }
+  }
+
+  Converter converter(PrintWriter err) {
+    String cache = System.getenv().getOrDefault("XDG_CACHE_HOME", "");
+    Path root =
+        cache.isEmpty() ? Path.of(System.getProperty("user.home"), ".cache") : Path.of(cache);
+    return new Converter(root.resolve("rhizome"), python, err::println);
+  }
+}

@@ -1,0 +1,250 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Translates the steps of a scikit-learn pipeline, one at a time.
+
+skl2onnx translates estimators and most steps of numbers. The steps that read the input columns are written here.
+Imputers and scalers compute in 64 bits: in 32, a scaled value can fall on the other side of a tree's threshold.
+Encoders take columns of any type, and a missing text is the empty text.
+"""
+
+import copy
+import re
+from typing import Any
+
+import numpy
+from columns import branches_of, is_missing, kind_of, steps_of
+from graphs import DOUBLE, FLOAT, INT64, OPSETS, STRING, Block, Graph
+from job import UnsupportedError
+
+SCALERS = ("StandardScaler", "RobustScaler", "MaxAbsScaler", "MinMaxScaler")
+# scikit-learn's default pattern for words, in the syntax of ONNX Runtime, whose \w knows only ASCII.
+WORDS = {r"(?u)\b\w\w+\b": r"[\pL\pN_]{2,}", r"(?u)\b\w+\b": r"[\pL\pN_]+"}
+
+
+def has_scaler(steps: list[Any]) -> bool:
+    for step in steps:
+        inner = [branch[1] for branch in getattr(step, "transformers_", getattr(step, "transformer_list", []))]
+        if kind_of(step) in SCALERS or any(has_scaler(steps_of(branch)) for branch in inner):
+            return True
+    return False
+
+
+def transform(graph: Graph, steps: list[Any], table: list[Block]) -> list[Block]:
+    for step in steps:
+        table = transform_once(graph, step, table)
+    return table
+
+
+def transform_once(graph: Graph, step: Any, table: list[Block]) -> list[Block]:
+    kind = kind_of(step)
+    if getattr(step, "transformer_weights", None):
+        raise UnsupportedError(f"the transformer_weights of a {kind} are not supported")
+    if kind == "ColumnTransformer":
+        parts = [(branch, [graph.select(table, i) for i in positions]) for branch, positions in branches_of(step)]
+        return [block for branch, part in parts for block in transform(graph, steps_of(branch), part)]
+    if kind == "FeatureUnion":
+        branches = [branch for _, branch in step.transformer_list if branch != "drop"]
+        return [block for branch in branches for block in transform(graph, steps_of(branch), table)]
+    if kind == "SimpleImputer":
+        return impute(graph, step, table)
+    if kind in SCALERS:
+        return [scale(graph, step, graph.join(table, DOUBLE))]
+    if kind == "FunctionTransformer":
+        return [apply_function(graph, step, graph.join(table, DOUBLE))]
+    if kind in ("OneHotEncoder", "OrdinalEncoder"):
+        return [encode(graph, step, table)]
+    if kind in ("CountVectorizer", "TfidfVectorizer"):
+        return [vectorize(graph, step, table[0])]
+    if kind == "TfidfTransformer":
+        return [weigh_terms(graph, step, graph.join(table, FLOAT))]
+    if any(block.type == STRING for block in table):
+        raise UnsupportedError(f"a {type(step).__name__} of texts is not supported")
+    output = convert_step(graph, step, graph.join(table, FLOAT))[0]
+    return [Block(output, FLOAT, step.transform(numpy.ones((1, step.n_features_in_))).shape[1])]
+
+
+def convert_step(graph: Graph, step: Any, numbers: Block) -> list[str]:
+    """Adds the graph that skl2onnx makes of a step, and returns its outputs."""
+    import skl2onnx
+    from skl2onnx.common import data_types, exceptions
+
+    inputs = [("x", data_types.FloatTensorType([None, numbers.width]))]
+    options = {"zipmap": False} if hasattr(step, "predict_proba") and hasattr(step, "classes_") else None
+    try:
+        model = skl2onnx.convert_sklearn(step, initial_types=inputs, options=options, target_opset=OPSETS)
+    except (exceptions.MissingShapeCalculator, exceptions.MissingConverter) as error:
+        named = re.search(r"<class '([\w.]+)'>", str(error))
+        raise UnsupportedError(f"ONNX has no translation of {named[1] if named else type(step).__name__}") from None
+    return graph.embed(model, {"x": numbers.name})
+
+
+def impute(graph: Graph, imputer: Any, table: list[Block]) -> list[Block]:
+    filled, flags = [], []
+    for index, usual in enumerate(imputer.statistics_):
+        column = graph.select(table, index)
+        if column.type == STRING:
+            empty = "" if is_missing(imputer.missing_values) else imputer.missing_values
+            absent = graph.apply("Equal", look_up(graph, column, [empty]), graph.constant(0, numpy.int64))
+        else:
+            column = graph.join([column], DOUBLE)
+            if is_missing(imputer.missing_values):
+                absent = graph.apply("IsNaN", column.name)
+            else:
+                absent = graph.apply("Equal", column.name, graph.constant(imputer.missing_values, float))
+        # The imputer drops a column that was always missing.
+        if not is_missing(usual):
+            value = graph.constant(usual, object if column.type == STRING else float)
+            filled.append(Block(graph.apply("Where", absent, value, column.name), column.type, 1))
+        if imputer.add_indicator and index in imputer.indicator_.features_:
+            flags.append(Block(graph.apply("Cast", absent, to=DOUBLE), DOUBLE, 1))
+    return filled + flags
+
+
+def scale(graph: Graph, scaler: Any, block: Block) -> Block:
+    if kind_of(scaler) == "MinMaxScaler":
+        operations = [("Mul", scaler.scale_), ("Add", scaler.min_)]
+        limits = scaler.feature_range
+    else:
+        centre = scaler.mean_ if getattr(scaler, "with_mean", False) else getattr(scaler, "center_", None)
+        operations = [("Sub", centre), ("Div", scaler.scale_)]
+        limits = (-1, 1)
+    if getattr(scaler, "clip", False):
+        operations += [("Max", limits[0]), ("Min", limits[1])]
+    value = block.name
+    for operator, operand in operations:
+        if operand is not None:
+            # As a vector, because the runtime would turn a division by one number into a multiplication.
+            value = graph.apply(operator, value, graph.constant(numpy.broadcast_to(operand, block.width), float))
+    return Block(value, DOUBLE, block.width)
+
+
+def apply_function(graph: Graph, step: Any, block: Block) -> Block:
+    operators = {numpy.log: "Log", numpy.log1p: "Log", numpy.sqrt: "Sqrt", numpy.exp: "Exp", numpy.abs: "Abs"}
+    if step.func not in operators:
+        name = getattr(step.func, "__name__", step.func)
+        raise UnsupportedError(f"a FunctionTransformer runs the Python function '{name}'")
+    value = graph.apply("Add", block.name, graph.constant(1, float)) if step.func is numpy.log1p else block.name
+    return Block(graph.apply(operators[step.func], value), DOUBLE, block.width)
+
+
+def look_up(graph: Graph, column: Block, known: list[Any]) -> str:
+    """Returns the position of each value among the known ones, or -1."""
+    if column.type == STRING:
+        values, keys = column.name, {"keys_strings": ["" if is_missing(key) else key for key in known]}
+        return graph.apply(
+            "LabelEncoder", values, domain="ai.onnx.ml", values_int64s=range(len(known)), default_int64=-1, **keys
+        )
+    values = graph.join([column], FLOAT).name
+    numbers = graph.constant([numpy.nan if is_missing(key) else key for key in known], numpy.float32)
+    both_missing = graph.apply("And", graph.apply("IsNaN", values), graph.apply("IsNaN", numbers))
+    equal = graph.apply("Cast", graph.apply("Or", graph.apply("Equal", values, numbers), both_missing), to=INT64)
+    places = graph.apply("MatMul", equal, graph.constant([[place + 1] for place in range(len(known))], numpy.int64))
+    return graph.apply("Sub", places, graph.constant(1, numpy.int64))
+
+
+def encode(graph: Graph, encoder: Any, table: list[Block]) -> Block:
+    """Asks the encoder for the code of each category, which covers dropped and infrequent ones."""
+    import scipy.sparse
+
+    one_hot = kind_of(encoder) == "OneHotEncoder"
+    refuses_unknown = encoder.handle_unknown == "error"
+    encoder = copy.copy(encoder).set_output(transform="default")
+    blocks = []
+    start = 0
+    for index, categories in enumerate(encoder.categories_):
+        column = graph.select(table, index)
+        known = categories.tolist()
+        unknown = "\0" if column.type == STRING else 1 + max((key for key in known if not is_missing(key)), default=0)
+        # Position -1 selects the last row.
+        values = known if refuses_unknown else [*known, unknown]
+        rows = numpy.array([[others[0] for others in encoder.categories_]] * len(values), object)
+        rows[:, index] = values
+        width = encoder._n_features_outs[index] if one_hot else 1
+        codes = scipy.sparse.csr_matrix(encoder.transform(rows))[:, start : start + width]
+        start += width
+        places = look_up(graph, column, known)
+        if refuses_unknown:
+            # Only this operator fails for an unknown category.
+            hot = graph.apply("OneHotEncoder", places, domain="ai.onnx.ml", cats_int64s=range(len(known)), zeros=0)
+            places = graph.apply("ArgMax", hot, axis=2, keepdims=0)
+        if not one_hot:
+            numbers = graph.constant(codes.toarray().ravel(), numpy.float32)
+            blocks.append(Block(graph.apply("Gather", numbers, places), FLOAT, 1))
+        elif width > 0:
+            ones = graph.apply("Gather", graph.constant(codes @ numpy.arange(1, width + 1), numpy.int64), places)
+            hot = graph.apply("Equal", ones, graph.constant(range(1, width + 1), numpy.int64))
+            blocks.append(Block(graph.apply("Cast", hot, to=FLOAT), FLOAT, width))
+    return graph.join(blocks, FLOAT)
+
+
+def vectorize(graph: Graph, vectorizer: Any, text: Block) -> Block:
+    """Counts words and their n-grams. Stop words are dropped before the n-grams are formed."""
+    if vectorizer.analyzer != "word" or vectorizer.strip_accents or vectorizer.tokenizer or vectorizer.preprocessor:
+        raise UnsupportedError("only vectorizers of words are supported, without strip_accents and Python functions")
+    grams = sorted(((term.split(" "), int(place)) for term, place in vectorizer.vocabulary_.items()), key=gram_length)
+    stops = sorted(vectorizer.get_stop_words() or [])
+    # A stop word gets 0, as does the empty text that pads a row. An unknown word gets 1.
+    codes = dict.fromkeys(["", *stops], 0)
+    for word in (word for words, _ in grams for word in words):
+        codes.setdefault(word, len(codes) + 1)
+    numbers = graph.apply(
+        "LabelEncoder",
+        split_words(graph, vectorizer, text),
+        domain="ai.onnx.ml",
+        keys_strings=list(codes),
+        values_int64s=list(codes.values()),
+        default_int64=1,
+    )
+    longest = gram_length(grams[-1])
+    counts = graph.apply(
+        "TfIdfVectorizer",
+        move_zeros_back(graph, numbers),
+        mode="TF",
+        min_gram_length=gram_length(grams[0]),
+        max_gram_length=longest,
+        max_skip_count=0,
+        pool_int64s=[codes[word] for words, _ in grams for word in words],
+        ngram_counts=[sum(len(words) for words, _ in grams if len(words) <= length) for length in range(longest)],
+        ngram_indexes=[place for _, place in grams],
+    )
+    if vectorizer.binary:
+        counts = graph.apply("Min", counts, graph.constant(1, numpy.float32))
+    block = Block(counts, FLOAT, len(grams))
+    return weigh_terms(graph, vectorizer, block) if kind_of(vectorizer) == "TfidfVectorizer" else block
+
+
+def gram_length(gram: tuple[list[str], int]) -> int:
+    return len(gram[0])
+
+
+def split_words(graph: Graph, vectorizer: Any, text: Block) -> str:
+    """Returns the words of each text in a row, which ends with at least one empty text."""
+    texts = graph.apply("Reshape", text.name, graph.constant([-1], numpy.int64))
+    if vectorizer.lowercase:
+        texts = graph.apply("StringNormalizer", texts, case_change_action="LOWER", locale="C.UTF-8")
+    pattern = WORDS.get(vectorizer.token_pattern, vectorizer.token_pattern.removeprefix("(?u)"))
+    graph.opsets["com.microsoft"] = 1
+    words = graph.apply(
+        "Tokenizer", texts, domain="com.microsoft", mark=0, mincharnum=1, pad_value="", tokenexp=pattern
+    )
+    rows = graph.apply("Shape", text.name)
+    return graph.apply("Concat", words, graph.apply("Expand", graph.constant([[""]], object), rows), axis=1)
+
+
+def move_zeros_back(graph: Graph, numbers: str) -> str:
+    """Sorts each row by whether a number is 0. TopK keeps the order of equal elements."""
+    kept = graph.apply("Cast", graph.apply("Greater", numbers, graph.constant(0, numpy.int64)), to=FLOAT)
+    order = graph.apply("TopK", kept, graph.apply("Shape", numbers, start=1), output=1)
+    return graph.apply("GatherElements", numbers, order, axis=1)
+
+
+def weigh_terms(graph: Graph, tfidf: Any, counts: Block) -> Block:
+    value = counts.name
+    if tfidf.sublinear_tf:
+        one = graph.constant(1, numpy.float32)
+        logarithm = graph.apply("Log", graph.apply("Max", value, one))
+        value = graph.apply("Add", logarithm, graph.apply("Min", value, one))
+    if tfidf.use_idf:
+        value = graph.apply("Mul", value, graph.constant(tfidf.idf_, numpy.float32))
+    if tfidf.norm:
+        value = graph.apply("Normalizer", value, domain="ai.onnx.ml", norm=tfidf.norm.upper())
+    return Block(value, FLOAT, counts.width)
