@@ -82,6 +82,32 @@ public final class SavedTable {
     return of(file, rows, named.and(cell -> !cell.isEmpty()), absent);
   }
 
+  /**
+   * Takes the first row as the header. If that has only numbers, the table has no header, and its
+   * columns are named {@code column_1} and so on.
+   */
+  public static SavedTable whole(SavedText file) throws IOException {
+    long skipped = DECLARED.matcher(file.head()).lookingAt() ? 1 : 0;
+    Candidate first =
+        candidates(file).stream()
+            .filter(row -> row.line() > skipped)
+            .min(
+                Comparator.comparingLong(Candidate::line)
+                    .thenComparingInt(
+                        row ->
+                            row.separator() == ','
+                                    && row.cells().stream().anyMatch(cell -> cell.contains(";"))
+                                ? 0
+                                : -row.cells().size()))
+            .orElseThrow(() -> new ConfigException(file.name() + ": has no readable rows"));
+    if (first.cells().stream().allMatch(cell -> cell.isEmpty() || SavedNumbers.isNumber(cell))) {
+      List<String> positions =
+          IntStream.rangeClosed(1, first.cells().size()).mapToObj(i -> "column_" + i).toList();
+      return new SavedTable(file, new Candidate(first.separator(), skipped, positions), 0);
+    }
+    return new SavedTable(file, first, 0);
+  }
+
   /** Finds the header that has a column with one of the {@link ColumnName#key keys}. */
   public static SavedTable withAnyOf(SavedText file, List<String> keys) throws IOException {
     List<Candidate> rows = candidates(file);

@@ -83,6 +83,24 @@ public final class InferResponseText {
     return new Scored(String.join(" ", values), "");
   }
 
+  /**
+   * Returns the label and its probability if a classifier of tables has answered, else the summary.
+   */
+  public Scored prediction() {
+    JsonNode first = response.path("outputs").path(0);
+    JsonNode second = response.path("outputs").path(1);
+    if (!first.path("name").asText().endsWith("label") || first.path("data").size() != 1) {
+      return summary();
+    }
+    OptionalInt best =
+        second.path("name").asText().contains("probabilit")
+            ? argmax(second.path("data"))
+            : OptionalInt.empty();
+    return new Scored(
+        first.path("data").path(0).asText(),
+        best.isPresent() ? second.path("data").path(best.getAsInt()).asText() : "");
+  }
+
   private void printOutputs(PrintWriter out) {
     out.println(
         "model %s version %s"

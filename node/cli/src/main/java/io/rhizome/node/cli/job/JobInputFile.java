@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.job;
 
 import io.rhizome.text.ConfigException;
+import io.rhizome.text.table.SavedTable;
 import io.rhizome.text.table.SavedText;
 import java.io.Closeable;
 import java.io.IOException;
@@ -65,7 +66,11 @@ record JobInputFile(String name, Path path, boolean temporary) implements Closea
           name + ": is one JSON array; put each element on a line of its own: jq -c '.[]' FILE");
     }
     if (!objects && (!column.isEmpty() || isNamed("csv|tsv|tab"))) {
-      return Optional.of(TableRows.of(text(warn), column));
+      SavedText table = text(warn);
+      return Optional.of(
+          column.isBlank()
+              ? new WholeRows(table, SavedTable.whole(table))
+              : TableRows.of(table, column));
     }
     boolean mayBeJson = head.isEmpty() || head.startsWith("{") || isNamed("jsonl?|ndjson");
     if (objects || (mayBeJson && !isNamed("txt"))) {

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -29,6 +30,22 @@ public final class JobInputs {
       Supplier<ModelMetadataResponse> model,
       Consumer<String> warn)
       throws IOException {
+    return open(input, column, List::of, stdin, model, warn);
+  }
+
+  /**
+   * Does the same for a model that may take several columns of a table as one matrix.
+   *
+   * @param matrix supplies the names of those columns in order; none for all of the table
+   */
+  static JobInput open(
+      String input,
+      String column,
+      Supplier<List<String>> matrix,
+      InputStream stdin,
+      Supplier<ModelMetadataResponse> model,
+      Consumer<String> warn)
+      throws IOException {
     if (!input.equals("-") && Files.isDirectory(Path.of(input))) {
       if (!column.isEmpty()) {
         throw new ConfigException(input + ": is a directory, but --column needs a table");
@@ -38,6 +55,9 @@ public final class JobInputs {
     JobInputFile file = JobInputFile.open(input, stdin);
     try {
       Optional<TextRows> rows = file.rows(column, warn);
+      if (rows.isPresent() && rows.get() instanceof WholeRows whole) {
+        return ofTable(file, whole, model.get(), matrix, warn);
+      }
       return rows.isPresent()
           ? JobTexts.of(file, rows.get(), model.get(), warn)
           : new JobLines(file.name(), file.path(), file.temporary());
@@ -45,5 +65,19 @@ public final class JobInputs {
       file.close();
       throw e;
     }
+  }
+
+  private static JobInput ofTable(
+      JobInputFile file,
+      WholeRows rows,
+      ModelMetadataResponse model,
+      Supplier<List<String>> matrix,
+      Consumer<String> warn)
+      throws IOException {
+    if (model.getInputsCount() == 0 || JobTexts.textInput(model).isPresent()) {
+      // This asks for --column.
+      return JobTexts.of(file, TableRows.of(rows.file(), ""), model, warn);
+    }
+    return JobTexts.ofColumns(file, rows, new RowInputs(rows.table(), model, matrix.get()));
   }
 }

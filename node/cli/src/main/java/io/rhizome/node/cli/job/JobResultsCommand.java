@@ -108,6 +108,9 @@ final class JobResultsCommand implements Callable<Integer> {
         ResultTable table =
             new ResultTable(
                 file.name(), rows.columns(), cursor, allRows, spec.commandLine().getOut());
+        if (rows instanceof WholeRows) {
+          table.showPredictions();
+        }
         read(client, table::write);
         table.finish();
       }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.job;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
@@ -15,7 +16,10 @@ import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.node.protocol.OlderNodes;
+import io.rhizome.node.protocol.inference.ModelConfigRequest;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.protocol.inference.ModelParameter;
+import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.JobInfo;
 import io.rhizome.v1.JobSpec;
@@ -26,6 +30,7 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +68,14 @@ final class JobSubmitCommand implements Callable<Integer> {
       paramLabel = "NAME",
       description = "The column of a CSV or TSV file, or the JSON field, that holds the texts.")
   String column = "";
+
+  @Option(
+      names = "--columns",
+      split = ",",
+      paramLabel = "NAME",
+      description =
+          "The columns of numbers that the model takes, in its order (default: those that it was fitted on, or else all).")
+  List<String> columns = List.of();
 
   @Option(
       names = "--id",
@@ -152,7 +165,13 @@ final class JobSubmitCommand implements Callable<Integer> {
     }
     try (NodeClient client = node.connect();
         JobInput items =
-            JobInputs.open(input, column, System.in, () -> metadata(client), err::println)) {
+            JobInputs.open(
+                input,
+                column,
+                () -> matrixColumns(client),
+                System.in,
+                () -> metadata(client),
+                err::println)) {
       warnIfUnknown(client, err);
       JobInfo accepted = send(client, wanted, items, fresh, err);
       if (!finishBy.isEmpty() && accepted.getFinishByMillis() == 0) {
@@ -230,6 +249,39 @@ final class JobSubmitCommand implements Callable<Integer> {
                 .formatted(e.getStatus().getDescription()));
       }
       // The submission itself reports any other error.
+    }
+  }
+
+  private List<String> matrixColumns(NodeClient client) {
+    if (!columns.isEmpty()) {
+      return columns;
+    }
+    ModelConfigRequest request =
+        ModelConfigRequest.newBuilder()
+            .setName(model)
+            .setVersion(version == 0 ? "" : Long.toString(version))
+            .build();
+    try {
+      ModelParameter names =
+          client
+              .inference()
+              .withDeadlineAfter(METADATA_SECONDS, TimeUnit.SECONDS)
+              .modelConfig(request)
+              .getConfig()
+              .getParametersMap()
+              .get(ServedModels.COLUMNS);
+      return names == null
+          ? List.of()
+          : List.of(Json.MAPPER.readValue(names.getStringValue(), String[].class));
+    } catch (JsonProcessingException e) {
+      throw new ConfigException(
+          "the model's parameter 'columns' is not a JSON list; pass --columns", e);
+    } catch (StatusRuntimeException e) {
+      // The model of an attached server has no configuration.
+      if (e.getStatus().getCode() == Status.Code.NOT_FOUND) {
+        return List.of();
+      }
+      throw e;
     }
   }
 

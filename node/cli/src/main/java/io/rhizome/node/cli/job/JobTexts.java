@@ -14,15 +14,20 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Job input with one item for each row that has a text.
  *
- * @param input the model's input for the texts
+ * @param requests makes a row's request
  * @param bytes the size of all texts
  */
-record JobTexts(JobInputFile source, TextRows rows, TensorMetadata input, long bytes)
+record JobTexts(
+    JobInputFile source,
+    TextRows rows,
+    Function<TextRows.Row, ModelInferRequest.Builder> requests,
+    long bytes)
     implements JobInput {
   /** The inputs of tasks and preprocessing that take encoded files. */
   private static final Set<String> MEDIA = Set.of("image", "audio");
@@ -45,7 +50,7 @@ record JobTexts(JobInputFile source, TextRows rows, TensorMetadata input, long b
             .orElseThrow(
                 () ->
                     new ConfigException(
-                        "%s: holds texts, but model '%s' does not take a single text; pass one JSON request on each line, or a directory of images or recordings"
+                        "%s: holds texts, but model '%s' does not take a single text; leave out --column to send whole rows of a table, or pass one JSON request on each line, or a directory of images or recordings"
                             .formatted(source.name(), model.getName())));
     long bytes = 0;
     long blanks = 0;
@@ -67,7 +72,35 @@ record JobTexts(JobInputFile source, TextRows rows, TensorMetadata input, long b
           "warning: %s:%d: has no text; rows left out for that: %d"
               .formatted(source.name(), firstBlank, blanks));
     }
-    return new JobTexts(source, rows, input, bytes);
+    return new JobTexts(
+        source,
+        rows,
+        row ->
+            ModelInferRequest.newBuilder()
+                .addInputs(
+                    MediaRequest.tensor(input, List.of(ByteString.copyFromUtf8(row.text())))),
+        bytes);
+  }
+
+  /** Does the same for a table whose columns are the model's inputs. */
+  static JobTexts ofColumns(JobInputFile source, TextRows rows, RowInputs inputs)
+      throws IOException {
+    long bytes = 0;
+    try (TextRows.Cursor cursor = rows.open()) {
+      for (TextRows.Row row = cursor.next(); row != null; row = cursor.next()) {
+        inputs.observe(row);
+        bytes += ByteString.copyFromUtf8(row.text()).size();
+      }
+    }
+    if (bytes == 0) {
+      throw new ConfigException(source.name() + ": has no rows below its header");
+    }
+    try (TextRows.Cursor cursor = rows.open()) {
+      for (TextRows.Row row = cursor.next(); row != null; row = cursor.next()) {
+        var unused = inputs.toRequest(row);
+      }
+    }
+    return new JobTexts(source, rows, inputs::toRequest, bytes);
   }
 
   @Override
@@ -106,10 +139,8 @@ record JobTexts(JobInputFile source, TextRows rows, TensorMetadata input, long b
       if (row == null) {
         return null;
       }
-      ByteString text = ByteString.copyFromUtf8(row.text());
-      read += text.size();
-      var tensor = MediaRequest.tensor(input, List.of(text));
-      return ModelInferRequest.newBuilder().setId(row.id()).addInputs(tensor).build();
+      read += ByteString.copyFromUtf8(row.text()).size();
+      return requests.apply(row).setId(row.id()).build();
     }
 
     @Override

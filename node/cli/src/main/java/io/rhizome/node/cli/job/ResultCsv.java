@@ -9,6 +9,7 @@ import io.rhizome.v1.JobResult;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Writes job results as CSV, one row per item. */
@@ -48,11 +49,16 @@ final class ResultCsv {
 
   /** The result is the best class if the model names classes, else all output values. */
   static List<String> cells(JobResult result) {
+    return cells(result, InferResponseText::summary);
+  }
+
+  static List<String> cells(
+      JobResult result, Function<InferResponseText, AnswerLines.Scored> reading) {
     if (result.hasError()) {
       return List.of("", "", result.getError());
     }
     try {
-      AnswerLines.Scored answer = new InferResponseText(result.getAnswer()).summary();
+      AnswerLines.Scored answer = reading.apply(new InferResponseText(result.getAnswer()));
       return List.of(answer.text(), answer.score(), "");
     } catch (IOException e) {
       return List.of("", "", String.valueOf(e.getMessage()));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.job;
 
+import io.rhizome.node.cli.infer.AnswerLines;
+import io.rhizome.node.cli.infer.InferResponseText;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.table.CsvWriter;
 import io.rhizome.v1.JobResult;
@@ -8,6 +10,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Writes the rows of a job's input as CSV, each with its result. Both are read in item order. */
@@ -16,6 +19,7 @@ final class ResultTable {
   private final TextRows.Cursor rows;
   private final boolean allRows;
   private final PrintWriter out;
+  private Function<InferResponseText, AnswerLines.Scored> reading = InferResponseText::summary;
 
   /** The index of the item that the next row with a text has become. */
   private int item;
@@ -44,13 +48,18 @@ final class ResultTable {
         : name;
   }
 
+  /** Shows a classifier of tables by its label and that label's probability. */
+  void showPredictions() {
+    reading = InferResponseText::prediction;
+  }
+
   /** Prints the rows up to that of a result. */
   void write(JobResult result) throws IOException {
     for (TextRows.Row row = rows.next(); row != null; row = rows.next()) {
       if (row.text().isBlank() || item++ < result.getItem()) {
         printWithoutResult(row);
       } else if (row.id().equals(ResultCsv.id(result))) {
-        List<String> added = new ArrayList<>(ResultCsv.cells(result));
+        List<String> added = new ArrayList<>(ResultCsv.cells(result, reading));
         added.add(ResultCsv.isTruncated(result) ? "yes" : "");
         print(row.cells(), added);
         return;

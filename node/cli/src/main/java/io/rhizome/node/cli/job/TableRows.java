@@ -5,6 +5,7 @@ import io.rhizome.text.table.SavedTable;
 import io.rhizome.text.table.SavedText;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The texts in one column of a table. */
@@ -25,14 +26,17 @@ record TableRows(SavedTable table) implements TextRows {
 
   @Override
   public Cursor open() throws IOException {
+    return open(table, cells -> cells.get(table.foundColumn()));
+  }
+
+  /** Opens a table's rows, each with the text that the function makes of its cells. */
+  static Cursor open(SavedTable table, Function<List<String>, String> text) throws IOException {
     SavedTable.Cursor rows = table.open();
     return new Cursor() {
       @Override
       public @Nullable Row next() throws IOException {
         SavedTable.Row row = rows.next();
-        return row == null
-            ? null
-            : new Row(row.line(), row.cells(), row.cells().get(table.foundColumn()), "");
+        return row == null ? null : new Row(row.line(), row.cells(), text.apply(row.cells()), "");
       }
 
       @Override

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.job;
+
+import com.google.protobuf.ByteString;
+import io.rhizome.node.protocol.inference.InferTensorContents;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
+import io.rhizome.store.Datatype;
+import io.rhizome.text.ConfigException;
+import io.rhizome.text.Excerpt;
+import io.rhizome.text.table.SavedNumbers;
+import io.rhizome.text.table.SavedTable;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/** Makes the request for one row of a table: a column for each input, or several for one matrix. */
+final class RowInputs {
+  /** The ways in which pandas, R and spreadsheets write a missing number. */
+  private static final Pattern MISSING = Pattern.compile("(?i)|nan|na|n/a|#n/a|null|none");
+
+  private final SavedTable table;
+  private final SavedNumbers numbers;
+  private final Map<TensorMetadata, List<Integer>> columnsByInput = new LinkedHashMap<>();
+
+  /**
+   * Finds the columns of each input.
+   *
+   * @param names the columns of the model's only input, in its order; empty for all of the table
+   */
+  RowInputs(SavedTable table, ModelMetadataResponse model, List<String> names) {
+    this.table = table;
+    this.numbers = new SavedNumbers(table.name(), table.separator());
+    for (TensorMetadata input : model.getInputsList()) {
+      List<Integer> columns;
+      if (model.getInputsCount() > 1
+          || (width(input) == 1 && table.columns().contains(input.getName()))) {
+        columns = List.of(indexOf(input.getName()));
+      } else if (names.isEmpty()) {
+        columns = IntStream.range(0, table.columns().size()).boxed().toList();
+      } else {
+        columns = names.stream().map(this::indexOf).toList();
+      }
+      if (width(input) != columns.size() && !input.getShapeList().equals(List.of(-1L, -1L))) {
+        throw new ConfigException(
+            "%s: has %d columns for input '%s' of model '%s', which has the shape %s; name its columns in order with --columns"
+                .formatted(
+                    table.name(),
+                    columns.size(),
+                    input.getName(),
+                    model.getName(),
+                    input.getShapeList()));
+      }
+      columnsByInput.put(input, columns);
+    }
+  }
+
+  private static long width(TensorMetadata input) {
+    return input.getShapeList().stream().skip(1).reduce(1L, (product, size) -> product * size);
+  }
+
+  /** LightGBM writes the spaces of a name as underscores. */
+  private int indexOf(String name) {
+    List<String> columns = table.columns();
+    List<String> known =
+        columns.contains(name)
+            ? columns
+            : columns.stream().map(one -> one.replace(' ', '_')).toList();
+    if (Collections.frequency(known, name) != 1) {
+      throw new ConfigException(
+          "%s: needs one column named %s for the model; its first row has %s"
+              .formatted(
+                  table.name(),
+                  Excerpt.of(name),
+                  columns.stream().limit(12).map(Excerpt::of).toList()));
+    }
+    return known.indexOf(name);
+  }
+
+  /**
+   * Learns whether the table has decimal points or commas. Must see all rows before the first
+   * request.
+   */
+  void observe(TextRows.Row row) {
+    columnsByInput.forEach(
+        (input, columns) -> {
+          if (!input.getDatatype().equals(Datatype.BYTES.name())) {
+            columns.forEach(column -> numbers.observe(row.cells().get(column).strip()));
+          }
+        });
+  }
+
+  /**
+   * Returns a row's request. Throws {@link ConfigException} for a cell that the model cannot take.
+   */
+  ModelInferRequest.Builder toRequest(TextRows.Row row) {
+    ModelInferRequest.Builder request = ModelInferRequest.newBuilder();
+    columnsByInput.forEach(
+        (input, columns) -> {
+          var tensor =
+              request
+                  .addInputsBuilder()
+                  .setName(input.getName())
+                  .setDatatype(input.getDatatype())
+                  .addShape(1);
+          input.getShapeList().stream()
+              .skip(1)
+              .forEach(size -> tensor.addShape(size == -1 ? columns.size() : size));
+          columns.forEach(
+              column -> add(tensor.getContentsBuilder(), input.getDatatype(), row, column));
+        });
+    return request;
+  }
+
+  private void add(
+      InferTensorContents.Builder contents, String datatype, TextRows.Row row, int column) {
+    switch (datatype) {
+      case "BYTES" -> contents.addBytesContents(ByteString.copyFromUtf8(row.cells().get(column)));
+      case "FP32" -> contents.addFp32Contents((float) number(row, column));
+      case "FP64" -> contents.addFp64Contents(number(row, column));
+      case "INT64" -> contents.addInt64Contents(whole(row, column, 1L << 53));
+      case "INT32" -> contents.addIntContents((int) whole(row, column, Integer.MAX_VALUE));
+      case "BOOL" -> contents.addBoolContents(whole(row, column, 1) != 0);
+      default ->
+          throw new ConfigException(
+              "a table cannot fill an input of %s; pass one JSON request on each line"
+                  .formatted(datatype));
+    }
+  }
+
+  private double number(TextRows.Row row, int column) {
+    String cell = row.cells().get(column).strip();
+    if (cell.equalsIgnoreCase("true") || cell.equalsIgnoreCase("false")) {
+      return cell.equalsIgnoreCase("true") ? 1 : 0;
+    }
+    return MISSING.matcher(cell).matches()
+        ? Double.NaN
+        : numbers.parse(
+            cell, row.line(), "column " + Excerpt.of(table.columns().get(column)) + ":");
+  }
+
+  private long whole(TextRows.Row row, int column, long largest) {
+    double value = number(row, column);
+    if (value != Math.rint(value) || Math.abs(value) > (double) largest) {
+      throw new ConfigException(
+          "%s:%d: column %s: %s is not a whole number up to %d"
+              .formatted(
+                  table.name(),
+                  row.line(),
+                  Excerpt.of(table.columns().get(column)),
+                  Excerpt.of(row.cells().get(column)),
+                  largest));
+    }
+    return (long) value;
+  }
+}

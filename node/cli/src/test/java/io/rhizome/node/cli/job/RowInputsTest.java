@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.job;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rhizome.client.calls.JobInput;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.store.TensorSpec;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RowInputsTest {
+  @TempDir Path dir;
+
+  private List<ModelInferRequest> items(String table, String inputs, String... names)
+      throws IOException {
+    ModelMetadataResponse.Builder model = ModelMetadataResponse.newBuilder().setName("trees");
+    Stream.of(inputs.split(" "))
+        .map(TensorSpec::parse)
+        .forEach(
+            spec ->
+                model
+                    .addInputsBuilder()
+                    .setName(spec.name())
+                    .setDatatype(spec.datatype().name())
+                    .addAllShape(spec.shape()));
+    String file = Files.writeString(dir.resolve("in.csv"), table).toString();
+    List<ModelInferRequest> all = new ArrayList<>();
+    try (JobInput input =
+            JobInputs.open(
+                file,
+                "",
+                () -> List.of(names),
+                InputStream.nullInputStream(),
+                model::build,
+                warning -> {});
+        JobInput.Items items = input.from(0)) {
+      for (ModelInferRequest item = items.next(); item != null; item = items.next()) {
+        all.add(item);
+      }
+    }
+    return all;
+  }
+
+  private String matrix(String table, String... names) throws IOException {
+    return items(table, "X:FP32[-1,2]", names).stream()
+        .map(item -> item.getInputs(0).getContents().getFp32ContentsList())
+        .toList()
+        .toString();
+  }
+
+  @Test
+  void takesTheModelsColumnsByName() throws IOException {
+    assertThat(matrix("id,b,a b\nx,1.5,2\ny,,True\n", "a_b", "b"))
+        .isEqualTo("[[2.0, 1.5], [1.0, NaN]]");
+  }
+
+  @Test
+  void takesAllColumnsWithOrWithoutAHeader() throws IOException {
+    assertThat(matrix("a,b\n1,2\n")).isEqualTo("[[1.0, 2.0]]");
+    assertThat(matrix("1,2\n3,4\n")).isEqualTo("[[1.0, 2.0], [3.0, 4.0]]");
+    assertThat(matrix("1,5;2,5\n3;4\n")).isEqualTo("[[1.5, 2.5], [3.0, 4.0]]");
+  }
+
+  @Test
+  void givesEachInputItsColumn() throws IOException {
+    ModelInferRequest row = items("city,age\nOslo,31\n", "age:FP64[-1,1] city:BYTES[-1,1]").get(0);
+
+    assertThat(row.getInputs(0).getShapeList()).containsExactly(1L, 1L);
+    assertThat(row.getInputs(0).getContents().getFp64Contents(0)).isEqualTo(31);
+    assertThat(row.getInputs(1).getContents().getBytesContents(0).toStringUtf8()).isEqualTo("Oslo");
+  }
+
+  @Test
+  void namesWhatDoesNotFitBeforeAnythingIsSent() {
+    assertThatThrownBy(() -> matrix("id,a,b\n1,2,3\n"))
+        .hasMessageContaining("has 3 columns")
+        .hasMessageContaining("--columns");
+    assertThatThrownBy(() -> matrix("a,b\n1,2\n", "a", "c"))
+        .hasMessageContaining("column named 'c'");
+    assertThatThrownBy(() -> matrix("a,b\n1,2\n3,many\n"))
+        .hasMessageContaining("in.csv:3: column 'b': 'many'");
+    assertThatThrownBy(() -> items("a\n1.5\n", "a:INT64[-1,1]"))
+        .hasMessageContaining("not a whole number");
+  }
+}
