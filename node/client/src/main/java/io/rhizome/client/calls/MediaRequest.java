@@ -2,6 +2,7 @@
 package io.rhizome.client.calls;
 
 import com.google.protobuf.ByteString;
+import io.rhizome.node.protocol.FileInputs;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc.GRPCInferenceServiceBlockingStub;
 import io.rhizome.node.protocol.inference.InferTensorContents;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
@@ -48,7 +49,9 @@ public final class MediaRequest {
   }
 
   /** All files as elements of the model's only input, which must be BYTES. */
-  public static ModelInferRequest.Builder of(ModelMetadataResponse model, List<ByteString> files) {
+  public static ModelInferRequest.Builder of(
+      ModelMetadataResponse declared, List<ByteString> files) {
+    ModelMetadataResponse model = FileInputs.assumeIfUndeclared(declared);
     if (!takesFiles(model)) {
       throw new ConfigException(
           "model '"

@@ -2,7 +2,9 @@
 package io.rhizome.node.core.engines;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -69,6 +71,10 @@ public final class EnginePaths {
   private static final Pattern INFER =
       Pattern.compile("/v2/models/[^/]+(/versions/\\w[\\w.-]*)?/infer/?");
 
+  /** KServe's first protocol. */
+  private static final Pattern PREDICT =
+      Pattern.compile("/v1/models/([A-Za-z0-9][\\w.-]*):predict");
+
   private static final Pattern METADATA = Pattern.compile("/v2/models/[^/]+");
 
   /** Paths that an engine answers without running the model. */
@@ -94,6 +100,15 @@ public final class EnginePaths {
           "/v1/responses");
 
   private EnginePaths() {}
+
+  /** Returns the model that a path of KServe's first protocol names; empty for any other path. */
+  public static Optional<String> modelOfPredict(String path) {
+    if (!path.endsWith(":predict")) {
+      return Optional.empty();
+    }
+    Matcher predict = PREDICT.matcher(path);
+    return predict.matches() ? Optional.of(predict.group(1)) : Optional.empty();
+  }
 
   /** Returns whether a request asks for vectors, which only equal weights make comparable. */
   public static boolean embeds(EngineRequest request) {
@@ -151,7 +166,10 @@ public final class EnginePaths {
     }
     return isOpenAi(path)
         ? isListed(path, INFERENCE) || isListed(path, added)
-        : OLLAMA.contains(path) || LLAMA_CPP.contains(path) || INFER.matcher(path).matches();
+        : OLLAMA.contains(path)
+            || LLAMA_CPP.contains(path)
+            || INFER.matcher(path).matches()
+            || modelOfPredict(path).isPresent();
   }
 
   private static boolean isListed(String path, List<String> patterns) {

@@ -31,7 +31,9 @@ public record EngineRequest(String method, String path, Map<String, String> head
    */
   public static final String CONTINUE_QUERY = "?_method=continue";
 
-  private static final Pattern MODEL_IN_PATH = Pattern.compile("(/v2/models/)[^/?]+(.*)");
+  private static final Pattern MODEL_IN_PATH =
+      Pattern.compile(
+          "(/v2/models/|/v1/models/(?=[^/?]+:predict))[^/?]+?((?::predict)?(?:[/?].*)?)");
 
   /** OpenAI's first API, which LocalAI still has, names the model in the path and in the body. */
   private static final Pattern ENGINE_IN_PATH = Pattern.compile("(/v1/engines/)[^/?]+(/.*)");

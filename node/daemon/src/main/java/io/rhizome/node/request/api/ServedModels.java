@@ -8,6 +8,7 @@ import io.rhizome.node.core.members.FarMembers;
 import io.rhizome.node.core.models.ManifestResolver;
 import io.rhizome.node.core.models.store.ReadyModels;
 import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.protocol.FileInputs;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.RequestHead;
 import io.rhizome.node.protocol.inference.DataType;
@@ -60,10 +61,12 @@ public final class ServedModels {
   public static final String COLUMNS = "columns";
 
   private static final List<String> EXTENSIONS =
-      List.of("binary_tensor_data", "classification", "model_configuration", "model_repository", "statistics");
-
-  /** Models of engines speak OpenAI's API and have no tensors. */
-  private static final String ENGINE_PLATFORM = "openai";
+      List.of(
+          "binary_tensor_data",
+          "classification",
+          "model_configuration",
+          "model_repository",
+          "statistics");
 
   private final ReadyModels models;
   private final ManifestResolver manifests;
@@ -188,7 +191,7 @@ public final class ServedModels {
       return CompletableFuture.completedFuture(
           ModelMetadataResponse.newBuilder()
               .setName(wanted.model())
-              .setPlatform(ENGINE_PLATFORM)
+              .setPlatform(FileInputs.ENGINE_PLATFORM)
               .addVersions(Long.toString(EngineResidency.VERSION))
               .build());
     }

@@ -3,6 +3,7 @@ package io.rhizome.node.request.ingress;
 
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.request.api.json.AttachedModel;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.engines.StreamHandle;
@@ -107,7 +108,9 @@ public final class Ingress {
 
   private Cancellable infer(
       Sender sender, TensorBody body, @Nullable ResponseParts earlyParts, Reply reply) {
-    return new TensorIngress(parts, sampled, composed, sender, body, earlyParts, reply).run();
+    return new TensorIngress(
+            parts, openInference, sampled, composed, sender, body, earlyParts, reply)
+        .run();
   }
 
   /**
@@ -128,7 +131,7 @@ public final class Ingress {
       String name, String version, Caller caller) throws MalformedException {
     Target target = parts.served().names().current(name, 0);
     return parts.served().isOfOpenInferenceServer(target.model())
-        ? openInference.metadata(target, caller)
+        ? openInference.describe(target, caller).thenApply(AttachedModel::metadata)
         : parts.served().metadata(name, version);
   }
 }

@@ -5,11 +5,10 @@ import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.engines.DeferredCall;
 import io.rhizome.node.core.engines.EngineRequest;
-import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
-import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.api.json.AttachedModel;
 import io.rhizome.node.request.api.json.OpenInferenceJson;
 import io.rhizome.node.request.serving.InboundStream;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
@@ -20,12 +19,26 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Calls attached servers of the Open Inference Protocol. Converts JSON off the event loops. */
 final class OpenInferenceRequests {
   private static final int MAX_METADATA_BYTES = 256 << 10;
 
+  /**
+   * A camera's frames would each ask for the model again. A changed model is noticed after this
+   * time.
+   */
+  private static final long KNOWN_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private static final int MAX_KNOWN = 64;
+
   private final Ingress.Dependencies parts;
+  private final Map<String, Known> known = new ConcurrentHashMap<>();
+
+  private record Known(AttachedModel model, long askedNanos) {}
 
   OpenInferenceRequests(Ingress.Dependencies parts) {
     this.parts = parts;
@@ -34,12 +47,16 @@ final class OpenInferenceRequests {
   /**
    * Converts an encoded {@code ModelInferRequest} for a version of the server, or 0 for its
    * default.
+   *
+   * @param model null unless the request has files
    */
-  EngineRequest request(Target target, long version, byte[] message)
+  EngineRequest request(Target target, long version, byte[] given, @Nullable AttachedModel model)
       throws MalformedException, RefusedException {
     InFlightBytes.Hold hold = parts.serving().inFlightBytes().hold();
     try {
-      RefusedException.reserveOrThrow(hold, message.length);
+      // Base64 is a third longer, and exists twice while the message is built.
+      RefusedException.reserveOrThrow(hold, (model == null ? 1L : 4L) * given.length);
+      byte[] message = model == null ? given : model.encodeFiles(given);
       EngineRequest json =
           OpenInferenceJson.request(target.model(), message, parts.maxBytes(), hold);
       String path =
@@ -72,8 +89,26 @@ final class OpenInferenceRequests {
     }
   }
 
+  /** As {@link #describe}, with an answer that may be a few seconds old. */
+  CompletableFuture<AttachedModel> describeRecently(Target target, Caller caller) {
+    long nowNanos = parts.runtime().nanos();
+    Known recent = known.get(target.model());
+    if (recent != null && nowNanos - recent.askedNanos() < KNOWN_NANOS) {
+      return CompletableFuture.completedFuture(recent.model());
+    }
+    return describe(target, caller)
+        .thenApply(
+            model -> {
+              if (known.size() >= MAX_KNOWN) {
+                known.clear();
+              }
+              known.put(target.model(), new Known(model, nowNanos));
+              return model;
+            });
+  }
+
   /** Asks a server for the tensors of a model. */
-  CompletableFuture<ModelMetadataResponse> metadata(Target target, Caller caller) {
+  CompletableFuture<AttachedModel> describe(Target target, Caller caller) {
     Request request = new RequestHints(Priority.STANDARD, "").request(target, 0, caller);
     DeferredCall call = new DeferredCall();
     InFlightBytes.Hold hold = parts.serving().inFlightBytes().hold();
@@ -92,12 +127,7 @@ final class OpenInferenceRequests {
         .thenApply(
             body -> {
               try {
-                ModelMetadataResponse.Builder model =
-                    OpenInferenceJson.metadata(body).setName(request.model());
-                if (model.getVersionsCount() == 0) {
-                  model.addVersions(Long.toString(EngineResidency.VERSION));
-                }
-                return model.build();
+                return AttachedModel.parse(request.model(), body);
               } catch (IOException e) {
                 throw malformed(e);
               }

@@ -4,6 +4,7 @@ package io.rhizome.node.request.ingress;
 import com.google.protobuf.ByteString;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.ParserThreads;
+import io.rhizome.node.request.api.json.AttachedModel;
 import io.rhizome.node.core.access.AccessException;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.MalformedException;
@@ -19,6 +20,7 @@ import io.rhizome.node.request.serving.names.TrialRequest;
 import io.rhizome.node.request.serving.reply.Reply;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +32,7 @@ final class TensorIngress {
   private static final byte[] NOT_ENCODED = {};
 
   private final Ingress.Dependencies parts;
+  private final OpenInferenceRequests server;
   private final SampledReplies sampled;
   private final Map<String, ? extends ComposedModel> composed;
   private final TensorBody body;
@@ -43,8 +46,12 @@ final class TensorIngress {
   private byte[] message = NOT_ENCODED;
   private boolean takesTensors = true;
 
+  /** The attached server's model; null unless the request has files for it. */
+  private @Nullable AttachedModel takerOfFiles;
+
   TensorIngress(
       Ingress.Dependencies parts,
+      OpenInferenceRequests server,
       SampledReplies sampled,
       Map<String, ? extends ComposedModel> composed,
       Sender sender,
@@ -52,6 +59,7 @@ final class TensorIngress {
       @Nullable ResponseParts earlyParts,
       Reply reply) {
     this.parts = parts;
+    this.server = server;
     this.sampled = sampled;
     this.composed = composed;
     this.body = body;
@@ -71,6 +79,7 @@ final class TensorIngress {
         this::encode,
         this::findProtocol,
         this::embedFrame,
+        this::findEncodingOfFiles,
         this::send);
     return request.call::cancel;
   }
@@ -92,7 +101,10 @@ final class TensorIngress {
     if (target.version() <= 1 && request.calledAs().isEmpty()) {
       pipeline = composed.get(target.model());
     }
-    if (body.needsMetadata()) {
+    if (body.needsMetadata() && isForServer()) {
+      steps.await(
+          server.describeRecently(target, request.caller()), found -> metadata = found.metadata());
+    } else if (body.needsMetadata()) {
       steps.await(
           pipeline == null ? fittingMetadata() : parts.served().metadata(target.model(), ""),
           found -> metadata = found);
@@ -158,6 +170,22 @@ final class TensorIngress {
     }
   }
 
+  private boolean isForServer() {
+    return pipeline == null && parts.served().isOfOpenInferenceServer(request.target().model());
+  }
+
+  /** A server that does not describe its model gets files as binary data. */
+  private void findEncodingOfFiles() throws MalformedException {
+    if (!takesTensors && isForServer() && AttachedModel.hasFiles(message)) {
+      steps.await(
+          server
+              .describeRecently(request.target(), request.caller())
+              .thenApply(Optional::of)
+              .exceptionally(failure -> Optional.empty()),
+          found -> takerOfFiles = found.orElse(null));
+    }
+  }
+
   private void send() throws MalformedException, RefusedException, AccessException {
     if (pipeline != null) {
       Reply permitted = new PermittedReply(reply, request.handOver());
@@ -166,7 +194,7 @@ final class TensorIngress {
               request.steps(), message, body.frame(), request.deadlineNanos(), permitted));
     } else if (takesTensors) {
       sendAsItIs();
-    } else if (parts.served().isOfOpenInferenceServer(request.target().model())) {
+    } else if (isForServer()) {
       sendToServer();
     } else {
       sendAsPrompt();
@@ -184,14 +212,14 @@ final class TensorIngress {
 
   /** Converts the request for an attached server of the Open Inference Protocol. */
   private void sendToServer() throws MalformedException, RefusedException {
-    OpenInferenceRequests server = new OpenInferenceRequests(parts);
     Target target = request.target();
     CollectedAnswer answer = collectAnswer();
     TrialRequest trial = request.others().trial();
     long version = request.serverVersion();
     Target answering = version == 0 ? target : new Target(target.model(), version, target.alias());
     InboundStream inbound =
-        request.inbound(server.request(target, version, message), request.deadlineNanos());
+        request.inbound(
+            server.request(target, version, message, takerOfFiles), request.deadlineNanos());
     answer.replyWith(
         server.response(answer, answering, RequestHead.idIn(message)),
         sampled.around(reply, inbound.request(), message));

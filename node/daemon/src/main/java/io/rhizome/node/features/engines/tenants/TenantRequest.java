@@ -92,7 +92,7 @@ final class TenantRequest {
           "field 'keep_alive' is 0, but tenant '%s' may not unload a model that others share; run `ollama stop` on the engine's machine"
               .formatted(requester.tenant()));
     }
-    boolean tensors = request.path().startsWith("/v2/");
+    boolean tensors = request.path().startsWith("/v2/") || request.path().startsWith("/v1/models/");
     byte[] body = request.body();
     int jsonBytes = tensors ? jsonBytes() : body.length;
     if (jsonBytes == 0

@@ -6,6 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.executor.steps.YuvImage;
+import io.rhizome.node.protocol.FileInputs;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
@@ -49,8 +50,11 @@ public sealed interface StepInput {
         ModelMetadataResponse model, int maxBytes, InFlightBytes.Hold hold)
         throws MalformedException, RefusedException {
       List<TensorMetadata> inputs = model.getInputsList();
-      if (inputs.isEmpty()) {
-        // A language model declares no inputs.
+      if (inputs.isEmpty()
+          || (fields.isEmpty()
+              && inputs.stream()
+                  .anyMatch(input -> input.getName().equals(TextGeneration.PROMPT)))) {
+        // A language model declares no inputs, or in Triton a prompt and several optional ones.
         inputs =
             List.of(
                 TensorMetadata.newBuilder()
@@ -86,8 +90,9 @@ public sealed interface StepInput {
   record Picture(YuvImage image, String camera) implements StepInput {
     @Override
     public ModelInferRequest.Builder toRequest(
-        ModelMetadataResponse model, int maxBytes, InFlightBytes.Hold hold)
+        ModelMetadataResponse declared, int maxBytes, InFlightBytes.Hold hold)
         throws MalformedException {
+      ModelMetadataResponse model = FileInputs.assumeIfUndeclared(declared);
       if (model.getInputsCount() != 1 || !model.getInputs(0).getDatatype().equals("BYTES")) {
         throw new MalformedException(
             "the input is an image, but model '%s' takes %s"

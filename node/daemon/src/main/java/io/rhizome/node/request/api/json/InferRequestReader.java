@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InferRequestReader {
   /** Limits names as for engines: a factory keeps thousands of them for its later parsers. */
-  private static final JsonFactory JSON =
+  static final JsonFactory JSON =
       JsonFactory.builder()
           // Interning the million names that fit into a body takes many seconds.
           .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.api.json;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rhizome.node.base.memory.InFlightBytes;
@@ -13,7 +11,6 @@ import io.rhizome.node.protocol.inference.InferParameter;
 import io.rhizome.node.protocol.inference.ModelInferRequest;
 import io.rhizome.node.protocol.inference.ModelInferRequest.InferInputTensor;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
-import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.serving.tensors.InferenceCodec;
 import io.rhizome.store.Datatype;
@@ -29,8 +26,6 @@ import java.util.TreeMap;
 public final class OpenInferenceJson {
   /** The header with the length of the JSON before binary tensor data. */
   public static final String JSON_BYTES = "inference-header-content-length";
-
-  private static final ObjectMapper JSON = new ObjectMapper();
 
   private OpenInferenceJson() {}
 
@@ -60,7 +55,7 @@ public final class OpenInferenceJson {
           .setDatatype(input.datatype().name())
           .addAllShape(input.shape())
           .putAllParameters(request.getInputs(i).getParametersMap());
-      binary.put(input.name(), !hasJsonForm(input, raw));
+      binary.put(input.name(), !hasJsonForm(input.name(), input.datatype(), raw));
     }
     InferResponseWriter writer =
         new InferResponseWriter(
@@ -84,15 +79,15 @@ public final class OpenInferenceJson {
     return new EngineRequest("POST", "/v2/models/" + model + "/infer", headers, body.toByteArray());
   }
 
-  private static boolean hasJsonForm(Tensor input, ByteString raw) throws MalformedException {
+  static boolean hasJsonForm(String input, Datatype datatype, ByteString raw)
+      throws MalformedException {
     try {
-      JsonForm.check(input.name(), input.datatype().name(), raw);
-      return input.datatype() != Datatype.FP16 && input.datatype() != Datatype.BF16;
+      JsonForm.check(input, datatype.name(), raw);
+      return datatype != Datatype.FP16 && datatype != Datatype.BF16;
     } catch (MalformedException notText) {
       return false;
     } catch (IOException e) {
-      throw new MalformedException(
-          "input " + Excerpt.of(input.name()) + " ends within an element", e);
+      throw new MalformedException("input " + Excerpt.of(input) + " ends within an element", e);
     }
   }
 
@@ -115,21 +110,5 @@ public final class OpenInferenceJson {
           .putAllParameters(tensor.getParametersMap());
     }
     return response;
-  }
-
-  /** Parses the platform and the tensors in a server's model metadata. */
-  public static ModelMetadataResponse.Builder metadata(byte[] body) throws IOException {
-    JsonNode json = JSON.readTree(body);
-    ModelMetadataResponse.Builder model =
-        ModelMetadataResponse.newBuilder().setPlatform(json.path("platform").asText(""));
-    json.path("versions").forEach(version -> model.addVersions(version.asText()));
-    json.path("inputs").forEach(tensor -> describe(tensor, model.addInputsBuilder()));
-    json.path("outputs").forEach(tensor -> describe(tensor, model.addOutputsBuilder()));
-    return model;
-  }
-
-  private static void describe(JsonNode json, ModelMetadataResponse.TensorMetadata.Builder tensor) {
-    tensor.setName(json.path("name").asText()).setDatatype(json.path("datatype").asText());
-    json.path("shape").forEach(dimension -> tensor.addShape(dimension.asLong()));
   }
 }

@@ -21,6 +21,8 @@ import java.util.Map;
 
 /** Turns a tensor's elements in JSON into the raw little-endian form, one by one as they come. */
 final class RawTensor {
+  static final String BASE64_FIELD = "b64";
+
   private static final int FIRST_BYTES = 256;
 
   /** The non-finite numbers, as in responses. MLServer's clients send null for a missing one. */
@@ -38,6 +40,7 @@ final class RawTensor {
   private ByteBuffer raw = ByteBuffer.allocate(0).order(ByteOrder.LITTLE_ENDIAN);
   private final ListShape lists = new ListShape();
   private long elements;
+  private boolean takesBase64;
 
   /**
    * Creates an empty tensor.
@@ -63,12 +66,33 @@ final class RawTensor {
     if (json.currentToken() != JsonToken.START_ARRAY) {
       throw new MalformedException(where + " must be a list, nested or flat");
     }
-    boolean regular = lists.begin();
-    while (lists.isOpen()) {
-      JsonToken token = json.nextToken();
+    addValue(json);
+  }
+
+  /**
+   * Begins a list of rows, which {@link #addValue} adds one by one. A byte string may then be
+   * Base64.
+   */
+  void beginRows() {
+    takesBase64 = lists.begin();
+  }
+
+  /** Ends the list of rows, and returns the lengths of all nested lists. */
+  List<Long> endRows() {
+    var unused = lists.end();
+    return lists.lengths();
+  }
+
+  /** Adds the element or list at the current token and leaves the parser on its end. */
+  void addValue(JsonParser json) throws IOException, MalformedException, RefusedException {
+    int depth = 0;
+    for (JsonToken token = json.currentToken(); ; token = json.nextToken()) {
+      boolean regular;
       if (token == JsonToken.START_ARRAY) {
+        depth++;
         regular = lists.begin();
       } else if (token == JsonToken.END_ARRAY) {
+        depth--;
         regular = lists.end();
       } else {
         regular = lists.element();
@@ -79,6 +103,9 @@ final class RawTensor {
         throw new MalformedException(
             "%s has nested lists that differ in length or depth, at element %d"
                 .formatted(where, elements));
+      }
+      if (depth == 0) {
+        return;
       }
     }
   }
@@ -123,6 +150,10 @@ final class RawTensor {
       case FP32 -> reserve(4).putFloat(real32(json, token));
       case FP64 -> reserve(8).putDouble(real64(json, token));
       case BYTES -> {
+        if (takesBase64 && (token == JsonToken.START_OBJECT || token == JsonToken.FIELD_NAME)) {
+          addBase64(json);
+          return;
+        }
         if (token != JsonToken.VALUE_STRING) {
           throw wrong(json, "a string");
         }
@@ -133,6 +164,20 @@ final class RawTensor {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         reserve(Integer.BYTES + utf8.length).putInt(utf8.length).put(utf8);
       }
+    }
+  }
+
+  /** Adds {@code {"b64": "..."}}, from its start or from the name of its field. */
+  private void addBase64(JsonParser json) throws IOException, MalformedException, RefusedException {
+    String field =
+        json.currentToken() == JsonToken.FIELD_NAME ? json.currentName() : json.nextFieldName();
+    if (!BASE64_FIELD.equals(field) || json.nextToken() != JsonToken.VALUE_STRING) {
+      throw wrong(json, "a string, or {\"b64\": \"...\"}");
+    }
+    byte[] bytes = json.getBinaryValue();
+    reserve(Integer.BYTES + bytes.length).putInt(bytes.length).put(bytes);
+    if (json.nextToken() != JsonToken.END_OBJECT) {
+      throw wrong(json, "an object with only the field b64");
     }
   }
 

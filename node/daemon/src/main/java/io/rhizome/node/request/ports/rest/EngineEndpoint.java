@@ -8,12 +8,14 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.core.engines.ErrorResponse;
 import io.rhizome.node.core.engines.ResponseOrigin;
 import io.rhizome.node.request.api.openai.LanguageModels;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.text.Excerpt;
+import java.util.Optional;
 
 /**
  * The requests of OpenAI's, Anthropic's and Ollama's APIs whose body names a model: an engine that
@@ -42,6 +44,10 @@ final class EngineEndpoint implements HttpService {
 
   @Override
   public HttpResponse serve(ServiceRequestContext ctx, HttpRequest http) {
+    Optional<String> predictor = EnginePaths.modelOfPredict(ctx.path());
+    if (predictor.isPresent()) {
+      return new InferEndpoint(parts).serve(ctx, http, predictor.get(), "");
+    }
     if (namesUnknownResponse(ctx)) {
       ErrorResponse unknown =
           ResponseOrigin.notFound(

@@ -14,11 +14,15 @@ import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.protobuf.ProtoUtils;
 import io.rhizome.node.base.runtime.ParserThreads;
 import io.rhizome.node.core.engines.DeferredCall;
+import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.json.InferResponseWriter;
 import io.rhizome.node.request.api.json.OutputForms;
+import io.rhizome.node.request.api.json.PredictionsWriter;
+import io.rhizome.node.request.ingress.IngressBody;
+import io.rhizome.node.request.ingress.TensorBody;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
 import io.rhizome.node.request.serving.reply.ServingError;
@@ -42,6 +46,10 @@ final class InferCall implements Reply {
   private final RequestHeaders headers;
   private final String model;
   private final String version;
+
+  /** True for KServe's first protocol, with instances and predictions. */
+  private final boolean predicts;
+
   private final CompletableFuture<HttpResponse> answer = new CompletableFuture<>();
   private final DeferredCall call = new DeferredCall();
   private Supplier<OutputForms> forms = () -> new OutputForms(false, new TreeMap<>());
@@ -57,6 +65,7 @@ final class InferCall implements Reply {
     this.headers = headers;
     this.model = model;
     this.version = version;
+    this.predicts = EnginePaths.modelOfPredict(ctx.path()).isPresent();
   }
 
   /** Returns the response. A client that leaves cancels the request. */
@@ -71,8 +80,7 @@ final class InferCall implements Reply {
       return;
     }
     try {
-      HttpTensorBody tensors = new HttpTensorBody(headers, body, model, version, parts.body());
-      forms = tensors::outputForms;
+      TensorBody tensors = toTensors(body);
       // From here on, the request's own deadline applies.
       ctx.clearRequestTimeout();
       call.set(
@@ -83,10 +91,20 @@ final class InferCall implements Reply {
     }
   }
 
+  private TensorBody toTensors(BodyReader.Body body) throws MalformedException {
+    if (predicts) {
+      BodyUnpacker.requireKnown(headers);
+      return new InstancesBody(new IngressBody.Name(model, 0), body, parts.body());
+    }
+    HttpTensorBody tensors = new HttpTensorBody(headers, body, model, version, parts.body());
+    forms = tensors::outputForms;
+    return tensors;
+  }
+
   @Override
   public void answer(InputStream response) {
     try (response) {
-      if (response.available() <= ParserThreads.SMALL_BYTES) {
+      if (!predicts && response.available() <= ParserThreads.SMALL_BYTES) {
         write(() -> small(RESPONSES.parse(response)));
       } else {
         answerLarge(response);
@@ -141,15 +159,10 @@ final class InferCall implements Reply {
       throws IOException, MalformedException {
     boolean sent = false;
     try {
-      InferResponseWriter body = new InferResponseWriter(message, forms.get());
-      List<ByteString> binaries = forms.get().binaries(message);
-      long jsonBytes =
-          binaries.isEmpty() ? -1 : InferResponseWriter.jsonBytes(message, forms.get());
-      ResponseHeadersBuilder head = head(jsonBytes);
-      if (!binaries.isEmpty()) {
-        head.contentLength(jsonBytes + binaries.stream().mapToLong(ByteString::size).sum());
-      }
-      HttpResponse response = sender.send(head.build(), body::next);
+      HttpResponse response =
+          predicts
+              ? sender.send(head(-1).build(), new PredictionsWriter(message)::next)
+              : inPieces(message, sender);
       sent = true;
       return response;
     } finally {
@@ -157,6 +170,18 @@ final class InferCall implements Reply {
         sender.hold().release();
       }
     }
+  }
+
+  private HttpResponse inPieces(ModelInferResponse message, PieceSender sender)
+      throws IOException, MalformedException {
+    InferResponseWriter body = new InferResponseWriter(message, forms.get());
+    List<ByteString> binaries = forms.get().binaries(message);
+    long jsonBytes = binaries.isEmpty() ? -1 : InferResponseWriter.jsonBytes(message, forms.get());
+    ResponseHeadersBuilder head = head(jsonBytes);
+    if (!binaries.isEmpty()) {
+      head.contentLength(jsonBytes + binaries.stream().mapToLong(ByteString::size).sum());
+    }
+    return sender.send(head.build(), body::next);
   }
 
   /** Builds the response headers. {@code jsonBytes} is negative without binary tensors. */

@@ -21,9 +21,9 @@ import io.rhizome.node.request.serving.TraceContext;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Serves {@code POST /v2/models/{model}[/versions/{version}]/infer}. Converts the body to the
- * equivalent gRPC message and writes the response in the requested formats. An image body becomes
- * the model's only input.
+ * Serves {@code POST /v2/models/{model}[/versions/{version}]/infer}, and KServe's {@code
+ * /v1/models/{model}:predict}. Converts the body to the equivalent gRPC message and writes the
+ * response in the requested formats. An image body becomes the model's only input.
  *
  * <p>The timeout is Triton's {@code parameters.timeout} in microseconds, or the node's default. It
  * starts when the whole request has arrived.
@@ -72,17 +72,45 @@ final class InferEndpoint implements HttpService {
 
   @Override
   public HttpResponse serve(ServiceRequestContext ctx, HttpRequest http) {
-    String model = String.valueOf(ctx.pathParam("model"));
-    String version = ctx.pathParams().getOrDefault("version", "");
+    return serve(
+        ctx,
+        http,
+        String.valueOf(ctx.pathParam("model")),
+        ctx.pathParams().getOrDefault("version", ""));
+  }
+
+  /** Serves a request of either protocol for a model. The version may be empty. */
+  HttpResponse serve(ServiceRequestContext ctx, HttpRequest http, String model, String version) {
     // A version in the path is the engine's own, which an alias does not cover.
     String resolved = version.isEmpty() ? parts.served().names().current(model, 0).model() : model;
     if (parts.served().isOfOpenInferenceServer(resolved)) {
-      TensorServerCall inference = new TensorServerCall(parts, ctx, http.headers(), model);
-      var unused = parts.read(ctx, http).whenComplete(inference::received);
-      return inference.response();
+      return serveByServer(ctx, http, model, version);
     }
     InferCall call = new InferCall(parts, ctx, http.headers(), model, version);
     var unused = parts.read(ctx, http).whenComplete(call::received);
     return call.response();
+  }
+
+  /** A file must first become a request. Any other body passes as it is. */
+  private HttpResponse serveByServer(
+      ServiceRequestContext ctx, HttpRequest http, String model, String version) {
+    RequestHeaders headers = http.headers();
+    return HttpResponse.of(
+        parts
+            .read(ctx, http)
+            .handle(
+                (body, failure) -> {
+                  if (body != null
+                      && !headers.contains(JSON_BYTES)
+                      && MediaBody.is(headers, body.bytes())) {
+                    InferCall call = new InferCall(parts, ctx, headers, model, version);
+                    call.received(body, null);
+                    return call.response();
+                  }
+                  TensorServerCall inference = new TensorServerCall(parts, ctx, headers, model);
+                  HttpResponse response = inference.response();
+                  inference.received(body, failure);
+                  return response;
+                }));
   }
 }

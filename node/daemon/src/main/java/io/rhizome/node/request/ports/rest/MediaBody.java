@@ -4,6 +4,7 @@ package io.rhizome.node.request.ports.rest;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
 import io.rhizome.node.executor.steps.MediaFormat;
+import io.rhizome.node.protocol.FileInputs;
 import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.request.api.json.InferBody;
@@ -29,7 +30,8 @@ final class MediaBody {
   }
 
   /** Returns whether that model takes an image or a recording. */
-  static boolean fits(ModelMetadataResponse model) {
+  static boolean fits(ModelMetadataResponse declared) {
+    ModelMetadataResponse model = FileInputs.assumeIfUndeclared(declared);
     return model.getInputsCount() == 1
         && model.getInputs(0).getDatatype().equals(Datatype.BYTES.name());
   }
@@ -41,6 +43,6 @@ final class MediaBody {
           "the body is an image or a recording, but model '%s' takes %s; send tensors as JSON"
               .formatted(model.getName(), RawBody.describe(model)));
     }
-    return RawBody.read(model, file, false);
+    return RawBody.read(FileInputs.assumeIfUndeclared(model), file, false);
   }
 }

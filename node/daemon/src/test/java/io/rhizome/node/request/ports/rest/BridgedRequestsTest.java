@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.Patience;
+import io.rhizome.node.core.engines.EnginePaths;
+import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.RequestHead;
@@ -20,6 +22,7 @@ import io.rhizome.node.request.serving.reply.Reply;
 import io.rhizome.node.request.serving.reply.ServingError;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.http.HttpRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -223,6 +226,65 @@ class BridgedRequestsTest {
     call.send(head + "ab");
     call.reply.onCompleted();
     assertThat(client.last.get().getRawOutputContents(0).toStringUtf8()).isEqualTo("ab");
+  }
+
+  /** As KServe 0.21.0 and MLServer 1.7.1 describe a Python model. */
+  @Test
+  void sendsAnImageInBase64ToAServerThatNamesNoPlatform() throws Exception {
+    var response = node.begin(image());
+    answer(200, json("{'name':'own','platform':'','inputs':[],'outputs':[]}"));
+
+    assertThat(answer(200, json("{'outputs':[" + TENSOR + "]}")).body())
+        .contains("input-0", json("'content_type':'base64'"), json("['/9g=']"));
+    assertThat(response.get().statusCode()).isEqualTo(200);
+  }
+
+  @Test
+  void sendsAnImageAsBinaryDataToTriton() throws Exception {
+    var response = node.begin(image());
+    answer(
+        200,
+        json("{'platform':'ensemble','inputs':[{'name':'raw','datatype':'BYTES','shape':[-1]}]}"));
+
+    assertThat(answer(200, json("{'outputs':[" + TENSOR + "]}")).body())
+        .contains("raw", "binary_data_size");
+    assertThat(response.get().statusCode()).isEqualTo(200);
+  }
+
+  private HttpRequest image() {
+    return node.to("/v2/models/triton/infer")
+        .header("content-type", "image/jpeg")
+        .POST(HttpRequest.BodyPublishers.ofByteArray(new byte[] {-1, -40}))
+        .build();
+  }
+
+  @Test
+  void answersKServesFirstProtocolForAModelOfTheMesh() throws Exception {
+    assertThat(predict("echo", "{'instances':[1,2.5,null]}"))
+        .isEqualTo(json("{'predictions':[1.0,2.5,'NaN']}"));
+    assertThat(
+            predict(
+                "minilm",
+                "{'instances':['a',{'text':'b'},{'b64':'Yw=='},{'data':{'b64':'Yw=='}}]}"))
+        .isEqualTo(json("{'predictions':[[0.0,0.5],[1.0,0.5],[2.0,0.5],[3.0,0.5]]}"));
+    assertThat(predict("echo", "{'instances':[]}")).contains("instances is missing or empty");
+    assertThat(predict("echo", "{'instances':[1,[2]]}")).contains("differ in length or depth");
+    assertThat(predict("echo", "{'instances':[{'a':1,'b':2}]}")).contains("one value for each");
+    assertThat(predict("echo", "{'instances':[[1")).contains("error");
+  }
+
+  private String predict(String model, String body) throws Exception {
+    return new String(
+        node.post("/v1/models/" + model + ":predict", json(body).getBytes(UTF_8)).body(), UTF_8);
+  }
+
+  @Test
+  void namesTheModelOfAPredictionAsItsEngineDoes() throws Exception {
+    EngineRequest request =
+        new EngineRequest("POST", "/v1/models/alias:predict", Map.of(), new byte[1]);
+
+    assertThat(EnginePaths.allows(request, List.of())).isTrue();
+    assertThat(request.withModel("own").path()).isEqualTo("/v1/models/own:predict");
   }
 
   @Test

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.api.json;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
+import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.store.Datatype;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Parses a request of KServe's first protocol, {@code {"instances": [...]}}. An instance is one
+ * row: the value of the model's only input, or an object with a value for each input.
+ */
+public final class InstancesReader {
+  private final ModelMetadataResponse model;
+  private final Map<String, RawTensor> inputs = new LinkedHashMap<>();
+  private long rows;
+
+  private InstancesReader(ModelMetadataResponse model, int maxBytes, InFlightBytes.Hold hold) {
+    this.model = model;
+    for (TensorMetadata input : model.getInputsList()) {
+      RawTensor tensor =
+          new RawTensor(
+              "instances of '" + input.getName() + "'",
+              Datatype.valueOf(input.getDatatype()),
+              maxBytes,
+              hold);
+      tensor.beginRows();
+      inputs.put(input.getName(), tensor);
+    }
+  }
+
+  /**
+   * Converts a body to the request for a model.
+   *
+   * @param maxBytes the maximum raw size of a tensor
+   * @param hold accounts for the tensors' memory
+   */
+  public static ModelInferRequest.Builder read(
+      byte[] body, ModelMetadataResponse model, int maxBytes, InFlightBytes.Hold hold)
+      throws MalformedException, RefusedException {
+    if (model.getInputsCount() == 0) {
+      throw new MalformedException(
+          "model '%s' takes no tensors; call it at /v1/chat/completions"
+              .formatted(model.getName()));
+    }
+    InstancesReader reader = new InstancesReader(model, maxBytes, hold);
+    // A parser keeps a string as characters of two bytes.
+    boolean texts =
+        model.getInputsList().stream()
+            .anyMatch(input -> input.getDatatype().equals(Datatype.BYTES.name()));
+    long textBytes = texts ? 2L * body.length : 0;
+    RefusedException.reserveOrThrow(hold, textBytes);
+    try (JsonParser json = InferRequestReader.JSON.createParser(body)) {
+      json.nextToken();
+      JsonObjects.fields("the request's JSON", json, name -> reader.readField(name, json));
+      if (json.nextToken() != null) {
+        throw new MalformedException("the request's JSON goes on after its end");
+      }
+    } catch (JsonProcessingException e) {
+      throw JsonErrors.of(e);
+    } catch (IOException e) {
+      throw new MalformedException("the request's JSON cannot be read: " + e.getMessage(), e);
+    }
+    hold.shrink(textBytes);
+    return reader.build();
+  }
+
+  private void readField(String name, JsonParser json)
+      throws IOException, MalformedException, RefusedException {
+    if (!(name.equals("instances") || name.equals("inputs"))
+        || json.currentToken() != JsonToken.START_ARRAY) {
+      json.skipChildren();
+      return;
+    }
+    for (; json.nextToken() != JsonToken.END_ARRAY; rows++) {
+      if (json.currentToken() == JsonToken.START_OBJECT) {
+        readObject(json);
+      } else if (inputs.size() == 1) {
+        onlyInput().addValue(json);
+      } else {
+        throw notOneValueEach();
+      }
+    }
+  }
+
+  /** The only input may have any name. Beside several inputs, other fields are unused columns. */
+  private void readObject(JsonParser json)
+      throws IOException, MalformedException, RefusedException {
+    Set<RawTensor> seen = new HashSet<>();
+    for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
+      if (inputs.size() == 1 && seen.isEmpty() && name.equals(RawTensor.BASE64_FIELD)) {
+        onlyInput().addValue(json);
+        return;
+      }
+      json.nextToken();
+      RawTensor input = inputs.size() == 1 ? onlyInput() : inputs.get(name);
+      if (input == null) {
+        json.skipChildren();
+      } else if (seen.add(input)) {
+        input.addValue(json);
+      } else {
+        throw notOneValueEach();
+      }
+    }
+    if (seen.size() < inputs.size()) {
+      throw notOneValueEach();
+    }
+  }
+
+  private RawTensor onlyInput() {
+    return inputs.values().iterator().next();
+  }
+
+  private MalformedException notOneValueEach() {
+    return new MalformedException(
+        "instances[%d] must have one value for each of the inputs %s"
+            .formatted(rows, inputs.keySet()));
+  }
+
+  private ModelInferRequest.Builder build() throws MalformedException {
+    if (rows == 0) {
+      throw new MalformedException("instances is missing or empty; expected a list of rows");
+    }
+    ModelInferRequest.Builder request = ModelInferRequest.newBuilder();
+    for (TensorMetadata input : model.getInputsList()) {
+      RawTensor tensor = Objects.requireNonNull(inputs.get(input.getName()));
+      List<Long> shape = tensor.endRows();
+      // A row may be flat, or one value for a column.
+      if (shape.size() < input.getShapeCount() && input.getShapeList().lastIndexOf(-1L) < 1) {
+        shape = new ArrayList<>(input.getShapeList());
+        shape.set(0, rows);
+      }
+      tensor.requireShape(shape);
+      request
+          .addInputsBuilder()
+          .setName(input.getName())
+          .setDatatype(input.getDatatype())
+          .addAllShape(shape);
+      request.addRawInputContents(tensor.bytes());
+    }
+    return request;
+  }
+}

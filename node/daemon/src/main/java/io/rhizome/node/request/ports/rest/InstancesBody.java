@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.request.ports.rest;
+
+import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.request.api.RefusedException;
+import io.rhizome.node.request.api.json.InstancesReader;
+import io.rhizome.node.request.api.json.SizeLimit;
+import io.rhizome.node.request.ingress.TensorBody;
+import io.rhizome.node.request.serving.names.ModelNames.Target;
+
+/** The body of a request in KServe's first protocol. */
+record InstancesBody(Name name, BodyReader.Body body, SizeLimit limit) implements TensorBody {
+  @Override
+  public boolean isLarge() {
+    return body.isLarge();
+  }
+
+  @Override
+  public boolean needsMetadata() {
+    return true;
+  }
+
+  @Override
+  public byte[] encode(Target target, ModelMetadataResponse model)
+      throws MalformedException, RefusedException {
+    return TensorBody.encode(
+        InstancesReader.read(body.bytes(), model, limit.bytes(), body.hold()),
+        target,
+        limit.bytes(),
+        body.hold());
+  }
+
+  @Override
+  public void release() {
+    body.release();
+  }
+}
