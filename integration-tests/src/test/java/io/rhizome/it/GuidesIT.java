@@ -34,8 +34,12 @@ import org.junit.jupiter.api.io.TempDir;
     matches = "true",
     disabledReason = "takes minutes: .ci/nightly guides")
 final class GuidesIT {
-  /** {@link FirstStepsIT} follows the first, and the second needs a cluster. */
-  private static final List<String> ELSEWHERE = List.of("getting-started", "kubernetes");
+  /**
+   * {@link FirstStepsIT} follows the first, and the second needs a cluster. The nightly stage
+   * {@code import} runs the third's commands on models of its own.
+   */
+  private static final List<String> ELSEWHERE =
+      List.of("getting-started", "kubernetes", "own-model");
 
   private static final String CODE = "[0-9a-z]{4}-[0-9a-z]{4}-[0-9a-z]{4}";
 

@@ -89,6 +89,7 @@ public final class Bench {
         new ServeBench(scale),
         new FleetBench(scale),
         new HouseholdBench(scale),
+        new ImportBench(scale.quick()),
         new SoakBench(scale),
         new StormBench(scale, seeds));
   }

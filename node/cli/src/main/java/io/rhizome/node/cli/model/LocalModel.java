@@ -6,6 +6,7 @@ import io.rhizome.node.core.models.loading.ModelFile;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.InferenceException;
+import io.rhizome.node.executor.backend.OptionalInputs;
 import io.rhizome.node.executor.tasks.TaskFiles;
 import io.rhizome.node.manifest.OnnxFile;
 import io.rhizome.store.TensorSpec;
@@ -68,12 +69,14 @@ record LocalModel(
     }
     ModelBundle model;
     List<String> warnings = List.of();
+    List<String> optional = List.of();
     TaskFiles repository = repository(file);
     if (engine.equals(ModelFile.PYTORCH)) {
       model = ModelBundle.torchScript(file, List.of(), List.of());
     } else {
       model = described ? ModelBundle.onnx(file, List.of(), List.of()) : ModelBundle.onnx(file);
       OnnxFile onnx = OnnxFile.read(file);
+      optional = onnx.externalFiles().isEmpty() ? OptionalInputs.find(file) : optional;
       repository = repository.forOnnx(onnx.metadata());
       warnings = onnx.findsOnlyAsciiWords() ? List.of(ASCII_WORDS) : List.of();
     }
@@ -82,7 +85,9 @@ record LocalModel(
         model.files(),
         model.inputs(),
         model.outputs(),
-        Map.of(),
+        optional.isEmpty()
+            ? Map.of()
+            : Map.of(OptionalInputs.PARAMETER, String.join(",", optional)),
         repository,
         warnings);
   }

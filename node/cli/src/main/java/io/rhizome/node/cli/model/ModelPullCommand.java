@@ -86,6 +86,9 @@ final class ModelPullCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     if (!source.contains("://")) {
+      if (importer.publisher.dryRun) {
+        throw new ConfigException("--dry-run is not for Ollama's models; leave it out");
+      }
       return pullIntoOllama();
     }
     HubClient hub =
@@ -127,7 +130,7 @@ final class ModelPullCommand implements Callable<Integer> {
       }
     }
     LoadModelRequest request = LoadModelRequest.newBuilder().setName(source).setPull(true).build();
-    return new ModelLoad(spec, request, false).runOn(publisher.target);
+    return new ModelLoad(spec, request, false).runOn(importer.publisher.target);
   }
 
   /** Downloads the model file, its other parts or external weights, and its task files. */

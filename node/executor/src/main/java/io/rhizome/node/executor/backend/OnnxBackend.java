@@ -128,7 +128,8 @@ public final class OnnxBackend implements Backend {
       throws OrtException, InferenceException {
     try {
       OrtSession session = environment.createSession(file.toString(), options);
-      if (!servesMaps(manifest, session.getOutputInfo())) {
+      if (!servesMaps(manifest, session.getOutputInfo())
+          && OptionalInputs.namesIn(manifest).isEmpty()) {
         return session;
       }
       session.close();
@@ -140,7 +141,7 @@ public final class OnnxBackend implements Backend {
     try {
       Path copy = ScratchFiles.create(SUFFIX);
       try {
-        OnnxRewrite.copy(file, copy);
+        OnnxRewrite.copy(file, copy, OptionalInputs.namesIn(manifest));
         return environment.createSession(copy.toString(), options);
       } finally {
         Files.delete(copy);

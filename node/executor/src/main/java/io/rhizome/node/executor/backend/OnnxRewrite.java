@@ -20,12 +20,17 @@ import java.util.List;
  *       copy names {@code C.UTF-8}, which comes with the C library and changes case alike.
  * </ul>
  *
+ * <p>The copy also lacks the defaults of {@link OptionalInputs}, so that a call can set those
+ * inputs.
+ *
  * <p>The file is mapped, so its weights take no heap. The field numbers are those of {@code
  * onnx.proto}. Only for files that the runtime has parsed.
  */
 final class OnnxRewrite {
-  private static final int MODEL_GRAPH = 7;
+  static final int MODEL_GRAPH = 7;
   private static final int GRAPH_NODE = 1;
+  static final int GRAPH_INITIALIZER = 5;
+  static final int TENSOR_NAME = 8;
   private static final int GRAPH_OUTPUT = 12;
   private static final int GRAPH_VALUE_INFO = 13;
   private static final int NODE_NAME = 3;
@@ -49,17 +54,17 @@ final class OnnxRewrite {
   private static final int FIXED32 = 5;
 
   /** A protobuf field: all its bytes, and those after its tag and length. */
-  private record Field(int number, ByteBuffer whole, ByteBuffer content) {}
+  record Field(int number, ByteBuffer whole, ByteBuffer content) {}
 
   private OnnxRewrite() {}
 
   /** Writes the copy to an empty file. Blocks. */
-  static void copy(Path model, Path target) throws IOException {
+  static void copy(Path model, Path target, List<String> optionalInputs) throws IOException {
     try (FileChannel in = FileChannel.open(model);
         FileChannel out = FileChannel.open(target, StandardOpenOption.WRITE)) {
       for (Field field : fields(in.map(FileChannel.MapMode.READ_ONLY, 0, in.size()))) {
         List<ByteBuffer> pieces =
-            field.number() == MODEL_GRAPH ? graph(field) : List.of(field.whole());
+            field.number() == MODEL_GRAPH ? graph(field, optionalInputs) : List.of(field.whole());
         for (ByteBuffer piece : pieces) {
           while (piece.hasRemaining()) {
             out.write(piece);
@@ -69,12 +74,18 @@ final class OnnxRewrite {
     }
   }
 
-  private static List<ByteBuffer> graph(Field graph) {
+  private static List<ByteBuffer> graph(Field graph, List<String> optionalInputs) {
     List<ByteBuffer> pieces = new ArrayList<>();
     for (Field field : fields(graph.content())) {
       pieces.addAll(
           switch (field.number()) {
             case GRAPH_NODE -> node(field);
+            case GRAPH_INITIALIZER ->
+                optionalInputs.stream()
+                        .map(OnnxRewrite::utf8)
+                        .anyMatch(child(field.content(), TENSOR_NAME)::equals)
+                    ? List.<ByteBuffer>of()
+                    : List.of(field.whole());
             case GRAPH_OUTPUT, GRAPH_VALUE_INFO -> value(field);
             default -> List.of(field.whole());
           });
@@ -121,7 +132,7 @@ final class OnnxRewrite {
   }
 
   /** Follows field numbers into a message. Returns no bytes if a field is absent. */
-  private static ByteBuffer child(ByteBuffer message, int... path) {
+  static ByteBuffer child(ByteBuffer message, int... path) {
     ByteBuffer found = message;
     for (int number : path) {
       found =
@@ -134,7 +145,7 @@ final class OnnxRewrite {
     return found;
   }
 
-  private static List<Field> fields(ByteBuffer message) {
+  static List<Field> fields(ByteBuffer message) {
     List<Field> fields = new ArrayList<>();
     ByteBuffer rest = message.slice();
     while (rest.hasRemaining()) {
@@ -158,7 +169,7 @@ final class OnnxRewrite {
     return fields;
   }
 
-  private static long readVarint(ByteBuffer bytes) {
+  static long readVarint(ByteBuffer bytes) {
     long value = 0;
     for (int shift = 0; ; shift += 7) {
       byte next = bytes.get();

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
-import io.rhizome.node.executor.Reshapes;
-import io.rhizome.node.executor.tasks.TextShapes;
-
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.Reshapes;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
+import io.rhizome.node.executor.backend.OptionalInputs;
 import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.executor.steps.ImageMemory;
 import io.rhizome.node.executor.steps.Postprocess;
@@ -18,6 +17,7 @@ import io.rhizome.node.executor.tasks.ModelTask;
 import io.rhizome.node.executor.tasks.PaddingSample;
 import io.rhizome.node.executor.tasks.RowCost;
 import io.rhizome.node.executor.tasks.TaskType;
+import io.rhizome.node.executor.tasks.TextShapes;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Manifest;
 import io.rhizome.store.TaskSpec;
@@ -46,11 +46,14 @@ final class DeclaredSteps implements AutoCloseable {
   private final Path directory;
   private final Reshapes reshapes;
   private final TopClasses topClasses;
+  private final OptionalInputs optional;
 
-  private DeclaredSteps(Manifest manifest, Path directory, ImageMemory memory) throws IOException {
+  private DeclaredSteps(Manifest manifest, Path directory, ImageMemory memory)
+      throws IOException, InferenceException {
     this.manifest = manifest;
     this.directory = directory;
     this.reshapes = new Reshapes(manifest);
+    this.optional = OptionalInputs.of(manifest, directory);
     this.topClasses = new TopClasses(manifest, directory);
     this.classifier =
         manifest.postprocess().isEmpty()
@@ -99,6 +102,10 @@ final class DeclaredSteps implements AutoCloseable {
     return reshapes;
   }
 
+  OptionalInputs optionalInputs() {
+    return optional;
+  }
+
   TopClasses topClasses() {
     return topClasses;
   }
@@ -128,7 +135,7 @@ final class DeclaredSteps implements AutoCloseable {
    */
   List<Tensor> checkInputs(List<Tensor> given) throws InferenceException {
     if (!areEncoded(given)) {
-      return Tensors.inputs(manifest.inputs(), given);
+      return Tensors.inputs(optional.expected(manifest.inputs(), given), given);
     }
     List<Tensor> flat = TextShapes.flatten(manifest, given);
     return Tensors.inputs(TextShapes.expected(manifest, flat), flat);
@@ -148,8 +155,9 @@ final class DeclaredSteps implements AutoCloseable {
             .anyMatch(
                 tensor ->
                     tensor.datatype() == Datatype.BYTES
-                        || manifest.inputs().stream()
-                            .noneMatch(input -> input.name().equals(tensor.name())));
+                        || (!optional.isOptional(tensor.name())
+                            && manifest.inputs().stream()
+                                .noneMatch(input -> input.name().equals(tensor.name()))));
   }
 
   /**
@@ -158,7 +166,8 @@ final class DeclaredSteps implements AutoCloseable {
    */
   OptionalLong costClass(List<Tensor> given) {
     if (task == null || !areEncoded(given)) {
-      return OptionalLong.of(-1);
+      // An optional input is not one of rows.
+      return given.size() > manifest.inputs().size() ? OptionalLong.empty() : OptionalLong.of(-1);
     }
     boolean anyRows =
         Stream.of(manifest.clientInputs(), manifest.clientOutputs())
@@ -205,7 +214,9 @@ final class DeclaredSteps implements AutoCloseable {
 
   /** Returns the cost of a row of the model's own inputs. */
   RowCost rowCost(List<Tensor> tensors) {
-    return task == null || tensors.get(0).data().remaining() == 0
+    return task == null
+            || tensors.get(0).data().remaining() == 0
+            || tensors.size() > manifest.inputs().size()
         ? RowCost.UNKNOWN
         : task.rowCost(tensors);
   }

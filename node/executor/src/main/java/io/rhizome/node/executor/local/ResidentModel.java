@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.executor.local;
 
-import io.rhizome.node.executor.Reshapes;
-
 import io.rhizome.node.executor.Batching;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.InferenceException.Code;
+import io.rhizome.node.executor.Reshapes;
 import io.rhizome.node.executor.StopSignal;
 import io.rhizome.node.executor.Tensor;
 import io.rhizome.node.executor.Tensors;
@@ -128,7 +127,8 @@ final class ResidentModel {
   List<Tensor> call(List<Tensor> inputs, StopSignal stop) throws InferenceException {
     stop.check();
     Reshapes reshapes = steps.reshapes();
-    List<Tensor> outputs = reshapes.fromModel(model.run(reshapes.toModel(inputs), stop));
+    List<Tensor> all = steps.optionalInputs().complete(reshapes.toModel(inputs));
+    List<Tensor> outputs = reshapes.fromModel(model.run(all, stop));
     String mismatch = Tensors.outputMismatch(manifest.outputs(), outputs);
     if (mismatch != null) {
       throw new InferenceException(

@@ -39,6 +39,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -91,6 +92,29 @@ class OnnxBackendTest {
 
     assertThat(answer.shape()).containsExactly(2L, 3L);
     assertThat(ModelFixtures.floats(answer)).containsExactly(-1, -2, -3, -4, -5, -6);
+  }
+
+  @Test
+  void anOptionalInputHasItsDefaultUnlessARequestSetsIt() throws Exception {
+    assertThat(OptionalInputs.find(ModelFixtures.RESOURCES.resolve("optional.onnx")))
+        .containsExactly("gain");
+    Manifest manifest =
+        manifest(
+            "onnx",
+            "optional.onnx",
+            "x:FP32[-1]",
+            "y:FP32[-1]",
+            Map.of(OptionalInputs.PARAMETER, "gain"));
+    await(executor.load(id("optional"), manifest, ModelFixtures.RESOURCES, Device.CPU));
+    Tensor x = ModelFixtures.floats("x", List.of(1L), 3);
+    Tensor gain = ModelFixtures.floats("gain", List.of(1L), 5);
+
+    assertThat(ModelFixtures.floats(infer(executor, request(id("optional"), x)).outputs().get(0)))
+        .containsExactly(6);
+    assertThat(
+            ModelFixtures.floats(
+                infer(executor, request(id("optional"), gain, x)).outputs().get(0)))
+        .containsExactly(15);
   }
 
   @Test

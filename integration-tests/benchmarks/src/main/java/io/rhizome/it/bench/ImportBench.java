@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.bench;
+
+import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.rhizome.it.Checkout;
+import io.rhizome.it.Command;
+import io.rhizome.it.LocalMesh;
+import io.rhizome.it.PortPlan;
+import io.rhizome.it.ReportTable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+
+/** Counts the models that one command serves, and their answers that differ from the library's. */
+final class ImportBench implements Benchmark {
+  private static final Duration LIMIT = Duration.ofHours(1);
+  private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** A quick run takes only the first. */
+  private static final List<Row> OF_THE_HUB =
+      List.of(
+          new Row("timm", "timm/resnet18.a1_in1k"),
+          new Row("minilm", "sentence-transformers/all-MiniLM-L6-v2"),
+          new Row("reranker", "cross-encoder/ms-marco-MiniLM-L6-v2"),
+          new Row("sentiment", "distilbert/distilbert-base-uncased-finetuned-sst-2-english"),
+          new Row("ner", "dslim/bert-base-NER"),
+          new Row("qa", "distilbert/distilbert-base-cased-distilled-squad"),
+          new Row("wav2vec2", "facebook/wav2vec2-base-960h"),
+          new Row("vit", "google/vit-base-patch16-224"),
+          new Row("detr", "facebook/detr-resnet-50"),
+          new Row("kokoro", "onnx-community/Kokoro-82M-v1.0-ONNX"));
+
+  private static final List<Row> OF_FILES =
+      List.of(
+          new Row("pt2", "pt2.pt2"),
+          new Row("triton", "triton"),
+          new Row("forest", "forest.joblib"),
+          new Row("lightgbm", "lightgbm.txt"),
+          new Row("xgboost", "xgboost.json"),
+          new Row("pipeline", "pipeline.joblib"));
+
+  /** A model's name, and its repository or file. */
+  private record Row(String name, String source) {}
+
+  private final boolean quick;
+
+  ImportBench(boolean quick) {
+    this.quick = quick;
+  }
+
+  @Override
+  public String name() {
+    return "import";
+  }
+
+  @Override
+  public List<String> method() {
+    return """
+        One node runs on loopback, and the command line starts with an empty cache. Each model gets
+        one `model pull` or `model push`, with --trust-code if its file is a pickle or a .pt2.
+        one_command: the models for which that command succeeds.
+        wrong: the answers over REST that differ from the library's by more than 0.001, or 0.01 for an
+        image's score. The inputs are other ones than those of the conversion's own check.
+        """
+        .lines()
+        .toList();
+  }
+
+  @Override
+  public Result run(Checkout checkout) throws IOException, InterruptedException {
+    List<Row> pulled = quick ? OF_THE_HUB.subList(0, 1) : OF_THE_HUB;
+    List<String> served = new ArrayList<>();
+    String compared;
+    try (LocalMesh mesh =
+        LocalMesh.create(checkout, 1, List.of(), PortPlan.free(1, new Random()))) {
+      mesh.startAll();
+      for (Row row : pulled) {
+        if (publish(checkout, mesh, row, "pull", "hf://" + row.source())) {
+          served.add(row.name() + "=" + row.source());
+        }
+      }
+      String python = installLibraries(checkout, mesh);
+      String script = checkout.root().resolve("deploy/models/import_models.py").toString();
+      run(mesh, List.of(python, script, "make", ".")).orThrow();
+      for (Row row : OF_FILES) {
+        if (publish(checkout, mesh, row, "push", row.source())) {
+          served.add(row.name());
+        }
+      }
+      List<String> words =
+          new ArrayList<>(
+              List.of(
+                  python, script, "compare", ".", "http://127.0.0.1:" + mesh.node(1).httpPort()));
+      words.addAll(served);
+      compared = run(mesh, words).orThrow().out();
+    }
+    ReportTable table = new ReportTable("model", "answers", "wrong", "largest difference");
+    List<Map<String, Object>> rows = new ArrayList<>();
+    long wrong = 0;
+    for (String line : compared.lines().filter(line -> line.startsWith("{")).toList()) {
+      JsonNode row = JSON.readTree(line);
+      table.row(
+          row.path("model").asText(), row.path("answers"), row.path("wrong"), row.path("worst"));
+      rows.add(JSON.convertValue(row, new TypeReference<Map<String, Object>>() {}));
+      wrong += row.path("wrong").asLong();
+    }
+    System.out.print(table);
+    int models = pulled.size() + OF_FILES.size();
+    List<Figure> figures =
+        List.of(
+            Figure.counted("models", models),
+            Figure.requiredAtLeast("one_command", served.size(), models).counted(),
+            Figure.none("wrong", rows.size() == served.size() ? (double) wrong : Double.NaN));
+    return new Result(name(), method(), quick, 0, figures, rows);
+  }
+
+  private static boolean publish(
+      Checkout checkout, LocalMesh mesh, Row row, String verb, String source)
+      throws IOException, InterruptedException {
+    List<String> words =
+        new ArrayList<>(
+            List.of(checkout.launcher().toString(), "model", verb, source, "--name", row.name()));
+    words.addAll(
+        List.of("--node", mesh.node(1).address(), "--operator-key", mesh.operatorKey().toString()));
+    if (source.matches(".*\\.(pt2|joblib)")) {
+      words.add("--trust-code");
+    }
+    Command command = run(mesh, words);
+    System.out.print(command.err() + command.out());
+    return command.exit() == 0;
+  }
+
+  /** Makes an environment with all libraries for the originals, and returns its interpreter. */
+  private static String installLibraries(Checkout checkout, LocalMesh mesh)
+      throws IOException, InterruptedException {
+    Path cached = mesh.directory().resolve("cache/rhizome/python/uv/bin/uv");
+    String uv = Files.exists(cached) ? cached.toString() : "uv";
+    Path lists = checkout.root().resolve("node/cli/src/main/resources/convert");
+    String python = mesh.directory().resolve("libraries/bin/python").toString();
+    run(mesh, List.of(uv, "venv", "--no-project", "--python", ">=3.11,<3.14", "libraries"))
+        .orThrow();
+    run(
+            mesh,
+            List.of(
+                uv,
+                "pip",
+                "install",
+                "--python",
+                python,
+                "-r",
+                lists + "/networks.txt",
+                "-r",
+                lists + "/tables.txt",
+                "onnxruntime"))
+        .orThrow();
+    return python;
+  }
+
+  private static Command run(LocalMesh mesh, List<String> command)
+      throws IOException, InterruptedException {
+    List<String> words =
+        new ArrayList<>(List.of("env", "XDG_CACHE_HOME=" + mesh.directory().resolve("cache")));
+    words.addAll(command);
+    return Command.run(mesh.directory(), LIMIT, words);
+  }
+}
