@@ -33,7 +33,7 @@ final class GuideReader {
   GuideReader(Terminal terminal) {
     this.terminal = terminal;
     skip("^sudo apt|^deploy/(install|package)|^mvn ", "HomeIT and the stage `packages` install");
-    skip("pip install|^ollama (pull|run) ", "it downloads");
+    skip("pip install|^ollama (pull|run) |^docker run |hf://", "it downloads");
   }
 
   /** Puts the reader's own value in place of a text in all commands. */
@@ -73,6 +73,7 @@ final class GuideReader {
       }
       printed.append(run(command));
     }
+    terminal.awaitNodes();
     return printed.toString();
   }
 

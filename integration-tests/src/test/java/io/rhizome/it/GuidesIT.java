@@ -86,6 +86,12 @@ final class GuidesIT {
     return printed.toString();
   }
 
+  private static String python() {
+    String python = System.getenv("RHIZOME_GUIDES_PYTHON");
+    assumeTrue(python != null, "RHIZOME_GUIDES_PYTHON names no Python; see .ci/nightly");
+    return python;
+  }
+
   private String follow(String guide) throws IOException {
     return reader.follow(root.resolve("docs/guides/" + guide + ".md"));
   }
@@ -118,10 +124,9 @@ final class GuidesIT {
 
   @Test
   void cameras() throws IOException {
-    String python = System.getenv("RHIZOME_OPENAI_PYTHON");
-    assumeTrue(python != null, "RHIZOME_OPENAI_PYTHON names no Python with numpy and onnx");
+    String python = python();
     assertThat(ProgramHost.missing("ffmpeg", "mosquitto", "mosquitto_sub")).isEmpty();
-    type("PATH=$PATH:/usr/sbin mosquitto -q &");
+    type("PATH=$PATH:/usr/sbin mosquitto 2>/dev/null &");
     reader
         .replace("venv/bin/python", python)
         .replace("{rtsp: \"rtsp://127.0.0.1:8554/door\"}", "{file: door.mp4, loop: true}")
@@ -176,6 +181,8 @@ final class GuidesIT {
       reader
           .insteadOf("^rhizome join " + CODE, command -> pair(second, command))
           .insteadOf("^rhizome connect " + CODE, command -> pair(third, command))
+          .skip("^rhizome model load", "a mock engine has no files to copy")
+          .before("^rhizome up --", command -> type("kill %1", "wait"))
           .before(
               "^curl",
               command -> {
@@ -224,16 +231,45 @@ final class GuidesIT {
                     aboard,
                     command
                             .replace("sudo ", "")
-                            .replace("--service", "ship-%1$d --name ship-%1$d --up")
+                            .replace("--service", "aboard-%1$d --name aboard-%1$d --up")
                         + " &"))
         .before(
-            "^rhizome node certify",
+            "^rhizome model push",
             command -> {
               awaitMembers(5);
               return "";
             });
 
-    assertThat(follow("fleet")).contains("ship-1", "ship-2", "digits");
+    assertThat(follow("fleet")).contains("aboard-1", "aboard-2", "digits");
+  }
+
+  @Test
+  void ownModel() throws IOException {
+    String python = python();
+    Files.writeString(
+        home.resolve("train.py"),
+        """
+    import joblib, pandas
+    from sklearn.linear_model import LogisticRegression
+    rows = pandas.DataFrame({"months": range(40), "calls": [i % 7 for i in range(40)]}, dtype=float)
+    joblib.dump(LogisticRegression().fit(rows, (rows.months < 20).astype(int)), "churn.joblib")
+    rows.to_csv("customers.csv", index=False)
+    """);
+    type("PATH=" + Path.of(python).getParent() + ":$PATH", "python train.py", "rhizome up &");
+    reader
+        .skip("^rhizome infer sentiment", "its model is a download")
+        .before(
+            "^rhizome engine add", command -> repeat("curl -s 127.0.0.1:8080/v2/models", "digits"))
+        .before("^rhizome infer own-digits", command -> repeat("rhizome model ls", "own-digits"));
+
+    follow("own-model");
+
+    assertThat(Files.readAllLines(home.resolve("scored.csv"))).hasSize(41);
+  }
+
+  private String repeat(String command, String awaited) {
+    terminal.repeatUntil(command + " || true", Pattern.compile(awaited));
+    return "";
   }
 
   /** Starts a node in each terminal, in place of its service. The command takes their number. */
