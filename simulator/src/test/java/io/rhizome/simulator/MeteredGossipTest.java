@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -234,6 +235,49 @@ class MeteredGossipTest {
         }
       }
     }
+  }
+
+  @Test
+  void shipsOfTwoNodesBecomeLeavesWhileTheyRunAndOutliveTheirSpeaker() {
+    SitesMesh mesh = new SitesMesh(1);
+    mesh.metered = (from, to) -> true;
+    mesh.addSite("hq", 3);
+    for (int i = 0; i < 5; i++) {
+      mesh.addSite(SHIP + i, 2);
+    }
+    mesh.settle();
+    mesh.leaves = site -> site.startsWith(SHIP);
+    mesh.simulation.run(ofMinutes(2));
+    assertThat(mesh.outside("hq")).allSatisfy(node -> assertThat(node.view().members()).hasSize(5));
+    assertThat(mesh.bytesPerSecond("ship1", ofMinutes(3))).isLessThan(BUDGET_BYTES_PER_SECOND);
+    assertThat(mesh.falseDeaths).isEmpty();
+
+    List<SimNode> speaker = List.of(mesh.inside("ship1").get(0));
+    speaker.forEach(mesh.simulation::crash);
+    mesh.await(
+        "the office knows", ofSeconds(30), () -> allSee(mesh.inside("hq"), speaker, Status.DEAD));
+    loadModel(mesh.inside("ship1").get(0));
+    loadModel(mesh.inside("hq").get(2));
+    mesh.simulation.run(ofSeconds(3));
+    assertThat(mesh.inside("hq")).allSatisfy(node -> assertThat(node.view().models()).hasSize(2));
+    assertThat(mesh.inside("ship2"))
+        .allSatisfy(node -> assertThat(node.view().models()).hasSize(1));
+
+    List<SimNode> ship = mesh.inside("ship2");
+    mesh.uplink("ship2").loss(1);
+    mesh.await(
+        "the outage",
+        ofSeconds(90),
+        () ->
+            allSee(mesh.inside("hq"), ship, Status.DEAD)
+                && allSee(ship, mesh.inside("hq"), Status.DEAD));
+    mesh.uplink("ship2").loss(0);
+    mesh.await(
+        "the return",
+        ofSeconds(30),
+        () ->
+            allSee(mesh.inside("hq"), ship, Status.ALIVE)
+                && allSee(ship, mesh.inside("hq"), Status.ALIVE));
   }
 
   private static SitesMesh shipAnd(long seed, int own, int sites, int nodesEach) {

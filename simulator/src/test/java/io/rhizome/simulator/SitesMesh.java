@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /** A simulated mesh of sites, each with a LAN and one uplink. */
 final class SitesMesh {
@@ -28,6 +29,9 @@ final class SitesMesh {
 
   /** Decides whether a node of the first site takes its link to the second for metered. */
   BiPredicate<String, String> metered = (from, to) -> false;
+
+  /** Decides whether a site is a leaf. */
+  Predicate<String> leaves = site -> false;
 
   private final Map<NodeId, String> siteOf = new TreeMap<>();
   private final Map<String, SimUplink> uplinks = new TreeMap<>();
@@ -85,6 +89,11 @@ final class SitesMesh {
           @Override
           public boolean isMetered(NodeId peer) {
             return metered.test(site, siteOf(peer));
+          }
+
+          @Override
+          public boolean isLeaf(String name) {
+            return leaves.test(name);
           }
         });
     return node;
