@@ -12,7 +12,7 @@ public final class Reach {
   /** The kinds of outage that change no path between nodes. */
   private static final Set<String> STAND_INS = Set.of("engine", "broker", "sink", "receiver");
 
-  /** docs/reference/joining.md: calls find a relay in about 15 s, plus the link's allowance. */
+  /** docs/reference/timeouts.md: a connection may wait 15 s, plus the link's allowance. */
   private static final Duration RELAY_TIME = Duration.ofSeconds(20);
 
   /** The same across a thin link, on which paths are checked once a minute. */

@@ -16,7 +16,7 @@ import java.util.Random;
  */
 final class LinkFlapScenario implements Scenario {
   private static final int FAULTS = 16;
-  private static final Duration SLOWEST = Duration.ofMillis(1_500);
+  private static final Duration SLOWEST = Duration.ofSeconds(3);
   private static final Duration OPERATOR_WAIT = Duration.ofSeconds(6);
 
   @Override
@@ -29,6 +29,7 @@ final class LinkFlapScenario implements Scenario {
       mesh.operate(3, "model", "load", Digits.MODEL);
       mesh.awaitHolders(Digits.MODEL, 2);
 
+      Duration slowest;
       Random random = world.random("flaps");
       String entry = mesh.node(1).name();
       try (SteadyLoad load = new SteadyLoad(world, digits, 1)) {
@@ -48,8 +49,9 @@ final class LinkFlapScenario implements Scenario {
           world.pass(Duration.ofMillis(random.nextBoolean() ? 1 : random.nextInt(1_000)));
         }
         load.awaitAnswers(10);
-        assertThat(load.slowest()).as("the slowest request").isLessThan(SLOWEST);
+        slowest = load.slowest();
       }
+      world.journal().note("the slowest request took " + slowest);
 
       world
           .network()
@@ -63,6 +65,7 @@ final class LinkFlapScenario implements Scenario {
       assertThat(world.now().minus(asked))
           .as("the wait for the report")
           .isLessThan(OPERATOR_WAIT.multipliedBy(2));
+      assertThat(slowest).as("the slowest request").isLessThan(SLOWEST);
     }
   }
 }

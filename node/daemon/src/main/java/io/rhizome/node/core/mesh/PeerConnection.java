@@ -251,10 +251,12 @@ final class PeerConnection implements PathWatch {
     moves.forEach(Runnable::run);
   }
 
-  /** Doubts the connection if nothing has arrived in the life of a call that was given up. */
+  /** Doubts the connection if a call that was given up has lately heard nothing. */
   void onCallGivenUp(long startedNanos) {
-    if (readNanos() - startedNanos <= 0
-        && nanoClock.getAsLong() - startedNanos > MIN_SILENCE_NANOS + 2 * link.get().rttNanos()) {
+    long nowNanos = nanoClock.getAsLong();
+    long silentNanos = Math.min(nowNanos - startedNanos, nowNanos - readNanos());
+    if (silentNanos > MIN_SILENCE_NANOS
+        && silentNanos > MIN_SILENCE_NANOS + 2 * link.get().rttNanos()) {
       onTrouble();
     }
   }

@@ -57,6 +57,7 @@ final class ProbeSchedule {
 
   ProbeSchedule(long nowNanos) {
     detours = new Turn(nowNanos);
+    latestStartNanos = nowNanos;
   }
 
   /** Returns the time until a path may be probed; {@link Long#MAX_VALUE} while its probe runs. */
@@ -67,8 +68,8 @@ final class ProbeSchedule {
     }
     long nanos =
         Math.max(turn.earliestNanos - nowNanos, turn.hastened ? 0 : turn.dueNanos - nowNanos);
-    if (turns.values().stream().anyMatch(other -> other.running > 0)) {
-      Duration headStart = Duration.ofNanos(HEAD_START_NANOS + 4 * link.rttNanos());
+    if (turn.running == 0 && turns.values().stream().anyMatch(other -> other.running > 0)) {
+      Duration headStart = Duration.ofNanos(HEAD_START_NANOS + 2 * link.rttNanos());
       nanos =
           Math.max(
               nanos,
@@ -81,10 +82,13 @@ final class ProbeSchedule {
 
   void onStarted(long nowNanos, PeerPath path, boolean isDetour, LinkProfile link) {
     Turn turn = Objects.requireNonNull(turns.get(path));
-    turn.running++;
+    // A repeated probe takes no head start, or the paths after it would never get their turn. Nor
+    // does the one that asks the peer to dial, since it shares the link of the direct paths.
+    if (turn.running++ == 0 && (path.isDirect() || isDetour)) {
+      latestStartNanos = nowNanos;
+    }
     turn.hastened = false;
     turn.earliestNanos = nowNanos + MIN_GAP_NANOS * (link.isMetered() ? METERED_GAP_FACTOR : 1);
-    latestStartNanos = nowNanos;
     if (isDetour && ++detourProbes % PathRanking.MAX_RELAYS == 0) {
       detours.pause(nowNanos, link);
     }

@@ -190,14 +190,17 @@ class PathTableTest {
   }
 
   @Test
-  void racesTheNextPathWhileAProbeHangs() {
+  void racesTheNextPathsWhileAProbeHangsAndIsRepeated() {
     table.onFailed(nowNanos, DIRECT, PathFault.SILENT);
     List<PeerPath> started = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
+      table.onFailed(nowNanos, DIRECT, PathFault.SILENT);
       tick().forEach(probe -> started.add(probe.path()));
     }
 
-    assertThat(started).containsExactly(DIRECT, REVERSE);
+    assertThat(started)
+        .containsExactly(
+            DIRECT, REVERSE, PeerPath.through(id(2), PeerPaths.detours(view(), peer).get(0)));
   }
 
   @Test

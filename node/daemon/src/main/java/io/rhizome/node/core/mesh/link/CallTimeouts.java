@@ -47,11 +47,6 @@ public final class CallTimeouts implements ClientInterceptor {
   /** An upload is assumed to last as long as it would at 16 kbit/s. */
   private static final long UPLOAD_NANOS_PER_BYTE = 500_000;
 
-  private static final long BACKLOG_NANOS_PER_BYTE = 8_000;
-
-  /** Flow control keeps more than a window of 1 MiB from being under way. */
-  private static final long MAX_BACKLOG_NANOS = (1 << 20) * BACKLOG_NANOS_PER_BYTE;
-
   private static final long LAN_RTT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final Supplier<LinkProfile> link;
@@ -68,9 +63,6 @@ public final class CallTimeouts implements ClientInterceptor {
 
   private long uploadEndNanos;
 
-  /** The time at which the writes so far have left at 1 Mbit/s. Confined like the above. */
-  private long backlogEndNanos;
-
   /** Runs a task later; throws {@link RejectedExecutionException} after a shutdown. */
   @FunctionalInterface
   interface Scheduler {
@@ -85,7 +77,7 @@ public final class CallTimeouts implements ClientInterceptor {
     this.nanoTime = nanoTime;
     this.transferNanos = nanoTime.getAsLong();
     this.uploadEndNanos = transferNanos;
-    this.backlogEndNanos = transferNanos;
+
     this.readNanos = transferNanos;
   }
 
@@ -103,7 +95,7 @@ public final class CallTimeouts implements ClientInterceptor {
 
   /** True if a large write may still be on its way. Call it on the channel's event loop. */
   public boolean isUploading() {
-    return nanoTime.getAsLong() - backlogEndNanos < 0;
+    return nanoTime.getAsLong() - uploadEndNanos < 0;
   }
 
   /** Notes that the channel has a new connection. */
@@ -128,8 +120,6 @@ public final class CallTimeouts implements ClientInterceptor {
       long now = nanoTime.getAsLong();
       long leftNanos = Math.max(0, uploadEndNanos - now) + bytes * UPLOAD_NANOS_PER_BYTE;
       uploadEndNanos = now + Math.min(leftNanos, MAX_SILENCE_NANOS);
-      long backlogNanos = Math.max(0, backlogEndNanos - now) + bytes * BACKLOG_NANOS_PER_BYTE;
-      backlogEndNanos = now + Math.min(backlogNanos, MAX_BACKLOG_NANOS);
     }
   }
 
