@@ -199,7 +199,7 @@ final class VoterPlanner {
    * each other and pay for every byte, so even a single other node is the better set of voters.
    */
   private Predicate<NodeId> unfitToVote() {
-    Predicate<NodeId> atLeaf = id -> links.prices().get().isLeaf(site(id));
+    Predicate<NodeId> atLeaf = id -> links.prices().get().isInFleet(site(id));
     long now = nanoTime.getAsLong();
     boolean hasCore =
         usableSince.entrySet().stream()

@@ -30,10 +30,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -52,6 +54,14 @@ public final class SiteAccounts implements SitePrices {
   private final Map<String, Sample> samples = new ConcurrentHashMap<>();
   private final Map<String, BackgroundRates> background = new ConcurrentHashMap<>();
   private final SiteBudget budget;
+  private final PolicyStore policy;
+
+  /**
+   * Voters must follow each other to hand over their votes, so their sites are no leaves until
+   * then.
+   */
+  private volatile Set<String> voterSites;
+
   private volatile SiteTerms terms;
   private volatile MonthlyUsage usage;
 
@@ -73,6 +83,8 @@ public final class SiteAccounts implements SitePrices {
     this.site = traffic.site();
     this.files = new UsageFiles(directory);
     this.clock = clock;
+    this.policy = policy;
+    voterSites = findVoterSites();
     this.budget = new SiteBudget(self);
     ParsedResources<SiteTerms.Site> sites =
         new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse);
@@ -103,11 +115,21 @@ public final class SiteAccounts implements SitePrices {
 
   @Override
   public boolean isLeaf(String name) {
+    return terms.isLeaf(name) && !voterSites.contains(name);
+  }
+
+  @Override
+  public boolean isInFleet(String name) {
     return terms.isLeaf(name);
+  }
+
+  private Set<String> findVoterSites() {
+    return policy.status().voters().stream().map(traffic::siteOf).collect(Collectors.toSet());
   }
 
   /** Accounts for the traffic since the last call, which was so long ago. */
   synchronized void sample(long elapsedNanos) {
+    voterSites = findVoterSites();
     if (!usage.month().equals(month())) {
       save();
       usage = restoreMonth();

@@ -41,6 +41,7 @@ final class SiteAccountsTest {
   private final TestPolicy policy = new TestPolicy(0);
   private final Path directory;
   private Instant now = Instant.parse("2026-12-25T12:00:00Z");
+  private String voterSite = "office";
 
   SiteAccountsTest(@TempDir Path directory) {
     this.directory = directory;
@@ -62,7 +63,7 @@ final class SiteAccountsTest {
 
     Host(int number) {
       id = IDS.get(number);
-      traffic = new LinkTraffic(SITES.get(number), peer -> SITES.get(IDS.indexOf(peer)));
+      traffic = new LinkTraffic(SITES.get(number), peer -> IDS.contains(peer) ? SITES.get(IDS.indexOf(peer)) : voterSite);
       accounts =
           new SiteAccounts(
               id,
@@ -277,5 +278,19 @@ final class SiteAccountsTest {
         .containsExactly("ship");
     assertThat(office.accounts.countsFor(IDS.get(2)).getCountsList()).hasSize(4);
     assertThat(office.accounts.mayCall(IDS.get(0))).isFalse();
+  }
+
+@Test
+  void aSiteBecomesALeafOnlyOnceItHasHandedOverItsVote() {
+    for (String leaf : List.of("ship", "ship2", "ship3", "ship4")) { policy.put("Site", leaf, "{\"uplink\": {\"pricePerGb\": 8}}"); }
+    voterSite = "ship2";
+    SiteAccounts accounts = new Host(3).accounts;
+    assertThat(accounts.isLeaf("ship2")).isFalse();
+    assertThat(accounts.isInFleet("ship2")).isTrue();
+
+    voterSite = "office";
+    accounts.sample(SECOND);
+
+    assertThat(accounts.isLeaf("ship2")).isTrue();
   }
 }

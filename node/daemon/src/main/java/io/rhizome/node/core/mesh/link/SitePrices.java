@@ -19,4 +19,9 @@ public interface SitePrices {
   default boolean isLeaf(String site) {
     return false;
   }
+
+  /** True if a site is a leaf, or will be one once none of its nodes votes. */
+  default boolean isInFleet(String site) {
+    return isLeaf(site);
+  }
 }
