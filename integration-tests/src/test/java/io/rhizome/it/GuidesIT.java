@@ -233,12 +233,14 @@ final class GuidesIT {
                             .replace("sudo ", "")
                             .replace("--service", "aboard-%1$d --name aboard-%1$d --up")
                         + " &"))
-        .before(
-            "^rhizome model push",
+        .insteadOf(
+            "^rhizome site add",
             command -> {
-              awaitMembers(5);
+              type(command + " &");
+              terminal.repeatUntil("cat token", Pattern.compile("\\S{80}"));
               return "";
-            });
+            })
+        .before("^rhizome model push", command -> type("wait $!"));
 
     assertThat(follow("fleet")).contains("aboard-1", "aboard-2", "digits");
   }

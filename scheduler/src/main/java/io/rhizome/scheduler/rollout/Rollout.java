@@ -220,7 +220,9 @@ public final class Rollout {
     boolean last = progress.wave() == plan.lastWave();
     long limitNanos =
         last && sites.isEmpty() ? plan.analysis().durationNanos() : plan.skipAfterNanos();
-    if (idleNanos >= limitNanos && (!last || progress.passed() > 0)) {
+    // A small fleet may leave no site for a later share.
+    boolean empty = !last && progress.passed() > 0 && plan.waves().get(progress.wave()).isEmpty();
+    if ((empty || idleNanos >= limitNanos) && (!last || progress.passed() > 0)) {
       endWave(progress.passed(), RolloutProgress.SKIPPED, waitingFor);
     }
   }

@@ -18,6 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -37,6 +38,12 @@ final class RolloutMesh {
   private final VirtualTime time = new VirtualTime();
   private final EventQueue events = new EventQueue(time);
   private RolloutPlan plan = PLAN;
+  private Set<NodeId> remote = Set.of();
+
+  /**
+   * The pairs of sites between which a call was made, each as the caller's letter and the peer's.
+   */
+  final Set<String> calls = new TreeSet<>();
 
   RolloutMesh(long seed, int nodesPerSite) {
     random = new Random(seed);
@@ -48,6 +55,22 @@ final class RolloutMesh {
 
   List<Machine> at(String sites) {
     return machines.stream().filter(machine -> sites.contains(machine.site)).toList();
+  }
+
+  /** Makes the sites a and b remote, and lets shares select these waves. */
+  void useFleet(List<List<String>> waves) {
+    remote = at("ab").stream().map(machine -> machine.id).collect(Collectors.toSet());
+    plan =
+        new RolloutPlan(
+            1,
+            2,
+            waves,
+            PLAN.percent(),
+            PLAN.skipAfterNanos(),
+            ANALYSIS,
+            Integer.MAX_VALUE,
+            Set.of(0, 1));
+    machines.forEach(Machine::restart);
   }
 
   /** Changes the plan as an approval does: every node goes on from its progress. */
@@ -167,14 +190,23 @@ final class RolloutMesh {
       Rollout.Effects effects =
           rollout.onRound(
               nowNanos(),
-              new RolloutView(hosts.get(machines.indexOf(this)), living, hosts.size(), Set.of()),
+              new RolloutView(
+                  hosts.get(machines.indexOf(this)),
+                  living,
+                  hosts.size(),
+                  Set.of(),
+                  remote::contains),
               sample(random, picked.size() - canaries, baselineErrorRate, 20),
               sample(random, canaries, canaryErrorRate, canaryMillis),
               compare());
       save();
       machines.stream()
           .filter(peer -> effects.peers().contains(peer.id))
-          .forEach(peer -> send(peer, () -> peer.send(this, () -> {})));
+          .forEach(
+              peer -> {
+                calls.add(site + peer.site);
+                send(peer, () -> peer.send(this, () -> {}));
+              });
       Operation operation = effects.operation();
       if (operation != null) {
         Rollout caller = rollout;

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.rhizome.scheduler.rollout.RolloutMesh.Machine;
+import io.rhizome.scheduler.rollout.RolloutProgress.Phase;
+import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
@@ -228,5 +230,18 @@ final class RolloutTest {
           node.restart();
         });
     mesh.settle("abc", good ? COMPLETED : REVERTED, good ? 2 : 1);
+  }
+
+  @RepeatedTest(SEEDS)
+  void aFleetPassesWithoutAnAbsentShipWhichFollowsLaterAndShipsCallOnlyTheOffice() {
+    mesh.useFleet(List.of(List.of("a", "b"), List.of()));
+    mesh.at("b").forEach(machine -> machine.alive = false);
+
+    mesh.settle("ac", Phase.COMPLETED, 2);
+    mesh.at("b").forEach(RolloutMesh.Machine::restart);
+    mesh.settle("abc", Phase.COMPLETED, 2);
+
+    assertThat(mesh.calls).containsExactly("aa", "ac", "bb", "bc", "cc");
+    assertThat(mesh.machines).allMatch(machine -> machine.disk.wasSkipped(1));
   }
 }

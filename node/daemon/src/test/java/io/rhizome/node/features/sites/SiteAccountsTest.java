@@ -63,7 +63,10 @@ final class SiteAccountsTest {
 
     Host(int number) {
       id = IDS.get(number);
-      traffic = new LinkTraffic(SITES.get(number), peer -> IDS.contains(peer) ? SITES.get(IDS.indexOf(peer)) : voterSite);
+      traffic =
+          new LinkTraffic(
+              SITES.get(number),
+              peer -> IDS.contains(peer) ? SITES.get(IDS.indexOf(peer)) : voterSite);
       accounts =
           new SiteAccounts(
               id,
@@ -280,9 +283,11 @@ final class SiteAccountsTest {
     assertThat(office.accounts.mayCall(IDS.get(0))).isFalse();
   }
 
-@Test
+  @Test
   void aSiteBecomesALeafOnlyOnceItHasHandedOverItsVote() {
-    for (String leaf : List.of("ship", "ship2", "ship3", "ship4")) { policy.put("Site", leaf, "{\"uplink\": {\"pricePerGb\": 8}}"); }
+    for (String leaf : List.of("ship", "ship2", "ship3", "ship4")) {
+      policy.put("Site", leaf, "{\"uplink\": {\"pricePerGb\": 8}}");
+    }
     voterSite = "ship2";
     SiteAccounts accounts = new Host(3).accounts;
     assertThat(accounts.isLeaf("ship2")).isFalse();
