@@ -132,8 +132,13 @@ final class VersionSearch {
     }
   }
 
-  /** The sum of the parts' targets. */
+  /**
+   * The sum of the parts' targets. A site misses no more copies than it has living nodes without
+   * one.
+   */
   PlacementPlan.Target target() {
+    Map<ReplicaSearch, Integer> siteNodes = new LinkedHashMap<>();
+    siteParts.values().forEach(part -> siteNodes.merge(part, 1, Integer::sum));
     int copies = 0;
     int missing = 0;
     double requestsPerSecond = 0;
@@ -141,11 +146,16 @@ final class VersionSearch {
     for (ReplicaSearch part : parts) {
       PlacementPlan.Target target = part.target();
       copies += target.copies();
-      missing += target.missing();
+      int lacking =
+          Math.min(
+              target.missing(), siteNodes.getOrDefault(part, Integer.MAX_VALUE) - target.copies());
+      missing += lacking;
       requestsPerSecond += target.requestsPerSecond();
-      target
-          .obstacles()
-          .forEach((obstacle, nodes) -> obstacles.merge(obstacle, nodes, Integer::sum));
+      if (lacking > 0) {
+        target
+            .obstacles()
+            .forEach((obstacle, nodes) -> obstacles.merge(obstacle, nodes, Integer::sum));
+      }
     }
     return new PlacementPlan.Target(version.key, copies, missing, requestsPerSecond, obstacles);
   }

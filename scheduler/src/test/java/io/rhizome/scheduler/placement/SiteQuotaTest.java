@@ -61,7 +61,9 @@ class SiteQuotaTest {
     assertThat(holdingSites()).isEqualTo("abbh");
     PlacementPlan.Target target = mesh.plan(onEachShip(2, 2)).targets().get(0);
     assertThat(target.copies()).isEqualTo(3);
-    assertThat(target.missing()).isEqualTo(1);
+    assertThat(target.missing()).isZero();
+    mesh.node("a2").memory = 0;
+    assertThat(mesh.plan(onEachShip(2, 2)).targets().get(0).missing()).isEqualTo(1);
   }
 
   @Test

@@ -14,6 +14,7 @@ import io.rhizome.node.base.text.Names;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.placement.PlacementRule;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -185,6 +186,9 @@ final class CopyCounts {
       PlacementRule rule, MembershipView members) {
     return members.members().values().stream()
         .filter(member -> member.status().usable() && policy.obstacleToCount(rule, member) == null)
+        .filter(
+            member ->
+                Collections.disjoint(policy.labels(member).keySet(), Set.of("paused", "drained")))
         .collect(Collectors.toMap(Member::id, policy::labels));
   }
 

@@ -13,7 +13,8 @@ import java.util.TreeMap;
 
 /**
  * The copies of one version under a rule with per-site quotas. A site is asked for no more copies
- * than it has nodes in reach, so that an absent node is one problem, and not one for each model.
+ * than it has nodes that can take one, so that an absent or paused node is one problem, and not one
+ * for each model.
  *
  * @param wanted the sum of the sites' minimums, and of that of the other nodes
  * @param shortSites the sites that lack copies, in alphabetical order
