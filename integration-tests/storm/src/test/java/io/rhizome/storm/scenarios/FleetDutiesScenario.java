@@ -49,6 +49,9 @@ final class FleetDutiesScenario implements Scenario {
           () -> assertThat(mesh.copies(1, "m", 1, "READY")).containsExactly(1, 4, 5, 6, 7, 8));
       theOfficeHearsOfAShipsProblemWithoutAskingIt(mesh);
       aRolloutByShareCatchesUpWithAShipThatWasAway(mesh);
+      mesh.operate(1, "site", "rm", "d", "--force");
+      assertThat(mesh.json(1, "site", "ls").findValuesAsText("site"))
+          .containsExactly("a", "b", "c", "h");
     }
   }
 

@@ -10,7 +10,6 @@ import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.enrollment.TokenBody;
 import io.rhizome.node.core.resources.CanonicalJson;
 import io.rhizome.node.core.resources.Kind;
@@ -116,13 +115,7 @@ final class SiteAddCommand implements Callable<Integer> {
   private Instant offerToken(PrintWriter err) throws IOException {
     TokenCreateCommand token = new TokenCreateCommand();
     try (PolicyView view = policy.open()) {
-      long joined =
-          view.snapshot().list(EnrollmentKind.NODE.text()).values().stream()
-              .filter(
-                  node ->
-                      site.equals(EntryBody.parse(node.key(), node.body()).labels().get("site")))
-              .count();
-      token.uses = (int) (nodes - joined);
+      token.uses = nodes - SiteCommand.nodesAt(site, view).size();
       for (Map.Entry<Resource, TokenBody> earlier : tokens(view).entrySet()) {
         if (token.uses > 0 && !isSpent(earlier.getValue())) {
           err.println(
