@@ -42,7 +42,10 @@ public final class OwnAddress implements AutoCloseable {
   private volatile String host;
   private volatile List<String> others = List.of();
 
-  /** The kinds of the usable addresses, in the order of their interfaces. Empty if there is one. */
+  /**
+   * The kinds of the usable addresses, in the order of their interfaces. Empty if the default route
+   * has the only one.
+   */
   private volatile Map<InetAddress, Interfaces.Kind> kinds = Map.of();
 
   /** A configured address that this machine has had itself; null if there is none. */
@@ -172,7 +175,7 @@ public final class OwnAddress implements AutoCloseable {
             .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())
             .distinct()
             .toList();
-    if (usable.size() < 2) {
+    if (usable.isEmpty() || (usable.size() == 1 && usable.contains(interfaces.routed(false)))) {
       kinds = Map.of();
     } else if (!usable.equals(List.copyOf(kinds.keySet()))) {
       Map<InetAddress, Interfaces.Kind> found = new LinkedHashMap<>();
@@ -228,7 +231,8 @@ public final class OwnAddress implements AutoCloseable {
 
   private Optional<InetAddress> choose(boolean six) {
     InetAddress routed = interfaces.routed(six);
-    if (routed != null) {
+    // Linux keeps the routes of an interface whose cable is pulled.
+    if (routed != null && (six || kinds.isEmpty() || kinds.containsKey(routed))) {
       return Optional.of(preferLocal(routed));
     }
     List<InetAddress> usable =

@@ -79,6 +79,15 @@ class OwnAddressTest {
   }
 
   @Test
+  void anInterfaceWithoutACableGivesWayAlthoughItKeepsTheDefaultRoute() {
+    machine.routed = address("192.168.1.9");
+    machine.all = List.of(address("100.64.0.10"));
+
+    assertThat(new OwnAddress(machine, false, List.of(), NodeRuntime.system()).host())
+        .isEqualTo("100.64.0.10");
+  }
+
+  @Test
   void theDefaultRouteDecides() {
     machine.routed = address("192.168.1.9");
     machine.all = List.of(address("10.0.0.1"), address("192.168.1.9"));
