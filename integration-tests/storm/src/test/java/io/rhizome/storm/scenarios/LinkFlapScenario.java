@@ -13,6 +13,9 @@ import java.util.Random;
  * The links from an entry to its two holders fail in turn, one way or both, each within a second of
  * the last one's end. No request fails or waits long. Then the entry is cut off, and still answers
  * its operator.
+ *
+ * <p>The slowest request does not meet its bound yet, so only {@code -Dscenarios=LinkFlap} plays
+ * this.
  */
 final class LinkFlapScenario implements Scenario {
   private static final int FAULTS = 16;
