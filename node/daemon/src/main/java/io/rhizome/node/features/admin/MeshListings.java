@@ -44,7 +44,7 @@ final class MeshListings {
       Member member = view.members().get(known.id());
       nodes.add(
           member != null && member.status().usable()
-              ? describe(view, member, loads.get(known.id()), paths.apply(known.id()))
+              ? describe(view, member, known, loads.get(known.id()), paths.apply(known.id()))
               : describeAbsent(known, seen.get(known.id()))
                   .setSelf(known.id().equals(view.self()))
                   .build());
@@ -64,7 +64,11 @@ final class MeshListings {
   }
 
   private static NodeInfo describe(
-      MembershipView view, Member member, @Nullable NodeLoad known, MeshChannels.PathText path) {
+      MembershipView view,
+      Member member,
+      KnownMember admitted,
+      @Nullable NodeLoad known,
+      MeshChannels.PathText path) {
     NodeInfo.Builder info =
         NodeInfo.newBuilder()
             .setNodeId(member.id().toString())
@@ -72,6 +76,8 @@ final class MeshListings {
             .setIncarnation(member.incarnation())
             .setMeshAddress(member.state().mesh().toString())
             .setApiAddress(member.state().api().toString())
+            // Gossip may tell of a member before its labels arrive.
+            .putAllLabels(admitted.labels())
             .putAllLabels(member.state().labels())
             .setRttMicros(
                 member.rttNanos() < 0 ? -1 : TimeUnit.NANOSECONDS.toMicros(member.rttNanos()))
