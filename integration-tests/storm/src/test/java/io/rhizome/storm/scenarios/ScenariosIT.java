@@ -15,18 +15,19 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Plays the scenarios in two worlds at once. They share worlds because the start of a JVM costs
+ * Plays the scenarios in three worlds at once. They share worlds because the start of a JVM costs
  * more than most of them. {@code -Dscenarios=A,B} plays only those, and {@code -Dseed=N} another
  * seed.
  */
 final class ScenariosIT {
   private static final long SEED = Long.getLong("seed", 1);
 
-  /** The scenarios of each world, divided so that both take about as long. */
+  /** The scenarios of each world, divided so that none takes much longer. */
   private static final List<String> WORLDS =
       List.of(
           "VoterLoss,PolicyRecovery,FirstMachine,Enrollment,Retirement,Reports,DamagedFiles,Idle,LateNat,Firewall",
-          "Comeback,Placement,DefaultPlacement,Rollouts,ColdModel,SiteLimits,BrokenLink,Leave,VoterDisk,Founding");
+          "Comeback,Placement,DefaultPlacement,Rollouts,ColdModel,SiteLimits,BrokenLink,Leave,VoterDisk,Founding",
+          "FleetDuties");
 
   @TestFactory
   List<DynamicTest> scenariosPass() {
