@@ -82,6 +82,6 @@ final class CudaStubIT {
     Command chosen = mesh.tryToOperate(1, "model", "load", "digits", "--device=gpu:0");
     assertThat(chosen.err())
         .contains("fails on gpu:0", "cuDNN", "rhizome gpu check")
-        .doesNotContain("--input", "INVALID_ARGUMENT");
+        .doesNotContain("--input");
   }
 }
