@@ -248,7 +248,10 @@ def add_lightgbm_tree(trees: Trees, root: dict[str, Any], target: int, share: fl
 
 
 def round_down(threshold: float) -> Any:
-    """Returns the 32-bit threshold that splits all 32-bit numbers as the 64-bit one does."""
+    """Returns the 32-bit threshold that splits numbers as the 64-bit one splits their shortest decimals.
+
+    A value such as 26.1 often lies on a threshold, and must not cross it when it is rounded to 32 bits.
+    """
     with numpy.errstate(over="ignore"):
         nearest = numpy.float32(threshold)
-    return numpy.nextafter(nearest, numpy.float32(-numpy.inf)) if float(nearest) > threshold else nearest
+    return numpy.nextafter(nearest, numpy.float32(-numpy.inf)) if float(str(nearest)) > threshold else nearest

@@ -237,7 +237,8 @@ class Conversion:
         ]
 
     def to_original(self, values: list[Any]) -> Any:
-        values = [one if one.dtype == object else one.astype(float) for one in values]
+        # A 32-bit input stands for its shortest decimal, which is what a client has written.
+        values = [one if one.dtype == object else one.astype(str).astype(float) for one in values]
         if not self.names and self.columns[0].name == "text":
             return values[0]
         if not self.names:
