@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -66,6 +67,29 @@ final class CopyWithdrawal {
     this.membership = membership;
     this.peers = peers;
     this.blocking = blocking;
+  }
+
+  /**
+   * Returns an operator's unload and removal.
+   *
+   * @param findHolders makes a leaf see the other leaves, whose copies count and are withdrawn too
+   */
+  Models.Removals byHand(Supplier<CompletableFuture<Void>> findHolders) {
+    return new Models.Removals(after(findHolders, this::unload), after(findHolders, this::remove));
+  }
+
+  private BiFunction<String, Long, CompletableFuture<Integer>> after(
+      Supplier<CompletableFuture<Void>> findHolders,
+      BiFunction<String, Long, CompletableFuture<Integer>> operation) {
+    return (model, version) -> {
+      if (!policy.hasStandbys(model)) {
+        return operation.apply(model, version);
+      }
+      CompletableFuture<Void> found = findHolders.get();
+      return found.isDone()
+          ? operation.apply(model, version)
+          : found.thenComposeAsync(none -> operation.apply(model, version), blocking);
+    };
   }
 
   /** Unloads a version, or all for 0, and completes with the number that this node served. */

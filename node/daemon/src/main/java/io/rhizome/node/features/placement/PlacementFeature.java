@@ -4,7 +4,6 @@ package io.rhizome.node.features.placement;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.mesh.PeerService;
-import io.rhizome.node.core.models.Models;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.request.api.NamedModels;
@@ -84,7 +83,7 @@ public final class PlacementFeature implements Feature {
             new PlacementControl(driver, rules, replicas, facts, node.advertisement()),
             new NamedModels(node.models(), node.names(), node.serving().missing()));
     node.models().setLoadRules(rules::loadRules);
-    node.models().setByHand(new Models.Removals(withdrawal::unload, withdrawal::remove));
+    node.models().setByHand(withdrawal.byHand(node.members().far()::findAll));
     OldVersions old =
         new OldVersions(node.models(), rules, node.policy(), node.membership(), holders);
     node.models().room().setPolicy(old::expendable, old::isHeldElsewhere, this::recordDeletion);

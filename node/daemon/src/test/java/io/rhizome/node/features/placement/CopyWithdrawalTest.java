@@ -33,6 +33,7 @@ import io.rhizome.store.state.StateDirectory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -97,6 +98,15 @@ class CopyWithdrawalTest {
     peerCopy = copy(Replica.State.STORED, false);
     withdrawal.repeatMissed();
     awaitRequest(true);
+  }
+
+  @Test
+  void aLeafFindsTheOtherLeavesBeforeItRemovesAModel() {
+    CompletableFuture<Void> found = new CompletableFuture<>();
+    CompletableFuture<Integer> removed = withdrawal.byHand(() -> found).remove().apply("m", 0L);
+    assertThat(removed).isNotDone();
+    found.complete(null);
+    await().until(removed::isDone);
   }
 
   @Test
