@@ -196,6 +196,11 @@ public final class Holders {
     return wanted(serving, version);
   }
 
+  /** True if a cold holder loads a version, or any for 0, once its warm holders are lost. */
+  public boolean hasSpares(long version) {
+    return !wantedSpares(version).isEmpty();
+  }
+
   /** The spare holders of a version, or of all versions for 0. */
   SortedMap<Long, List<NodeId>> wantedSpares(long version) {
     return wanted(spares, version);

@@ -20,6 +20,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -105,7 +106,9 @@ public final class FarMembers {
   public record Fetched(long version, SortedMap<NodeId, Member> members, boolean complete) {}
 
   /** The models of the members that gossip follows, at one version of its view. */
-  private record Followed(long version, Map<String, List<Residency>> byName) {}
+  private record Followed(long version, Map<String, List<Copy>> byName) {}
+
+  private record Copy(Member holder, Residency held) {}
 
   private static final class Answer {
     List<Member> members = List.of();
@@ -174,25 +177,36 @@ public final class FarMembers {
 
   /**
    * Finds holders of a model that no followed member serves. Does not wait if one stores it, since
-   * a request can load it there.
+   * its manifest and files can come from there.
    *
    * @param version the version counter; 0 for any
    */
   public CompletableFuture<Void> findModel(String model, long version) {
+    return findModel(model, version, member -> true, true);
+  }
+
+  /**
+   * Finds holders for a request, unless a followed member may serve it.
+   *
+   * @param allowed tests whether policy lets a member run the request
+   * @param storedSuffices true if the caller need not wait while an allowed member stores the model
+   */
+  public CompletableFuture<Void> findModel(
+      String model, long version, Predicate<Member> allowed, boolean storedSuffices) {
     if (!mayExist() || model.isEmpty() || model.length() > RecordKey.MAX_MODEL_BYTES) {
       return DONE;
     }
     boolean stored = false;
-    for (Residency held : followedModels().getOrDefault(model, List.of())) {
-      if (version == 0 || held.version() == version) {
-        if (held.state().isServed()) {
+    for (Copy copy : followedModels().getOrDefault(model, List.of())) {
+      if ((version == 0 || copy.held().version() == version) && allowed.test(copy.holder())) {
+        if (copy.held().state().isServed()) {
           return DONE;
         }
         stored = true;
       }
     }
     CompletableFuture<Void> found = find(new Question(Subject.MODEL, model, version));
-    return stored ? DONE : found;
+    return stored && storedSuffices ? DONE : found;
   }
 
   /** Finds a holder of each model that only other leaves have, for a list of models. */
@@ -209,13 +223,19 @@ public final class FarMembers {
     return find(new Question(Subject.ALL, "", 0));
   }
 
-  private Map<String, List<Residency>> followedModels() {
+  private Map<String, List<Copy>> followedModels() {
     MembershipView view = gossiped.get();
     Followed known = followed;
     if (known.version() != view.version()) {
       known =
           new Followed(
-              view.version(), view.models().collect(Collectors.groupingBy(Residency::model)));
+              view.version(),
+              view.members().values().stream()
+                  .filter(member -> member.status().usable())
+                  .flatMap(
+                      member ->
+                          member.state().models().stream().map(held -> new Copy(member, held)))
+                  .collect(Collectors.groupingBy(copy -> copy.held().model())));
       followed = known;
     }
     return known.byName();

@@ -13,21 +13,27 @@ import io.rhizome.mesh.v1.MeetingPoints;
 import io.rhizome.node.core.members.FarMembers.Question;
 import io.rhizome.node.core.members.Sighting;
 import io.rhizome.node.core.members.SightingMessages;
+import io.rhizome.scheduler.Place;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Selects the members of other leaves that answer a leaf's question. Thread-safe. */
 final class DirectoryAnswers {
-  /** The holders of one version. A request can go on to two others if one fails. */
+  /**
+   * The holders of one version at each kind of place. A request can go on to two others if one
+   * fails.
+   */
   static final int HOLDERS = 3;
 
   static final int MEETING_POINTS = 3;
@@ -35,6 +41,7 @@ final class DirectoryAnswers {
   private final Supplier<MembershipView> membership;
   private final Supplier<SortedMap<NodeId, Sighting>> sightings;
   private final Predicate<String> isLeaf;
+  private final Function<Member, Place> places;
 
   private record Version(String model, long version) {
     static Version of(Residency held) {
@@ -42,13 +49,26 @@ final class DirectoryAnswers {
     }
   }
 
+  /** The facts by which a route may exclude a holder. Their number does not grow with a fleet. */
+  private record PlaceKind(String tier, String zone, int securityLevel, boolean encrypted) {
+    static final PlaceKind ANY = of(Place.UNKNOWN);
+
+    static PlaceKind of(Place place) {
+      return new PlaceKind(place.tier(), place.zone(), place.securityLevel(), place.encrypted());
+    }
+  }
+
+  private record Group(Version version, PlaceKind kind) {}
+
   DirectoryAnswers(
       Supplier<MembershipView> membership,
       Supplier<SortedMap<NodeId, Sighting>> sightings,
-      Predicate<String> isLeaf) {
+      Predicate<String> isLeaf,
+      Function<Member, Place> places) {
     this.membership = membership;
     this.sightings = sightings;
     this.isLeaf = isLeaf;
+    this.places = places;
   }
 
   /** Answers a caller at a site. Each caller gets other holders, and the same ones each time. */
@@ -62,6 +82,7 @@ final class DirectoryAnswers {
                 Collectors.partitioningBy(
                     member -> isLeaf.test(siteOf(member)) && !siteOf(member).equals(site)));
     List<Sighting> far = byFar.getOrDefault(true, List.of());
+    MembershipView view = membership.get();
     Map<NodeId, List<Residency>> found = new HashMap<>();
     switch (question.subject()) {
       case ALL -> far.forEach(member -> found.put(member.id(), member.state().models()));
@@ -75,6 +96,12 @@ final class DirectoryAnswers {
               held ->
                   held.model().equals(question.name())
                       && (question.version() == 0 || held.version() == question.version()),
+              member ->
+                  view.member(member.id())
+                      .filter(known -> known.status().usable())
+                      .map(places)
+                      .map(PlaceKind::of)
+                      .orElse(PlaceKind.ANY),
               HOLDERS,
               found);
       case CATALOGUE -> {
@@ -88,11 +115,11 @@ final class DirectoryAnswers {
         addHolders(
             far.stream().filter(member -> member.presence().isPresent()).toList(),
             held -> !followed.contains(Version.of(held)),
+            member -> PlaceKind.ANY,
             1,
             found);
       }
     }
-    MembershipView view = membership.get();
     FindMembersResponse.Builder response = FindMembersResponse.newBuilder();
     for (Sighting member : far) {
       List<Residency> models = found.get(member.id());
@@ -110,16 +137,23 @@ final class DirectoryAnswers {
   private static void addHolders(
       List<Sighting> members,
       Predicate<Residency> wanted,
+      Function<Sighting, PlaceKind> kinds,
       int limit,
       Map<NodeId, List<Residency>> found) {
-    Map<Version, Integer> counts = new HashMap<>();
+    Map<Group, Integer> counts = new HashMap<>();
+    Set<Version> named = new HashSet<>();
     for (int rank = 0; rank <= 2; rank++) {
       for (Sighting member : members) {
         for (Residency held : member.state().models()) {
           int ownRank = !member.presence().isPresent() ? 2 : held.state().isServed() ? 0 : 1;
-          if (ownRank == rank
-              && wanted.test(held)
-              && counts.merge(Version.of(held), 1, Integer::sum) <= (rank == 2 ? 1 : limit)) {
+          if (ownRank != rank || !wanted.test(held)) {
+            continue;
+          }
+          Version version = Version.of(held);
+          boolean isNew = named.add(version);
+          if (rank == 2
+              ? isNew
+              : counts.merge(new Group(version, kinds.apply(member)), 1, Integer::sum) <= limit) {
             found.computeIfAbsent(member.id(), first -> new ArrayList<>()).add(held);
           }
         }

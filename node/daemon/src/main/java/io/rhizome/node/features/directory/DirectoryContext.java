@@ -7,6 +7,7 @@ import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.features.FeatureContext;
+import io.rhizome.node.request.routing.PolicyRouting;
 import io.rhizome.node.request.serving.Serving;
 import io.rhizome.store.state.StateDirectory;
 import java.util.concurrent.Executor;
@@ -28,4 +29,6 @@ public interface DirectoryContext extends FeatureContext {
   Models models();
 
   Serving serving();
+
+  PolicyRouting routing();
 }

@@ -37,7 +37,8 @@ public final class DirectoryFeature implements Feature {
         new DirectoryAnswers(
             node.membership(),
             node.members().sightings()::current,
-            site -> node.channels().links().prices().isLeaf(site));
+            site -> node.channels().links().prices().isLeaf(site),
+            member -> node.routing().place(member, member));
     return List.of(
         PeerService.of(new DirectoryService(answers, client)).blockingOn(node.blocking()));
   }

@@ -136,10 +136,15 @@ final class EnteringRequest {
     }
   }
 
-  /** At a leaf, makes the next step wait for the holders of a model that only other leaves have. */
+  /**
+   * At a leaf, makes the next step wait for the holders of a model that only other leaves serve.
+   */
   void findFarHolders(RequestSteps steps) {
+    if (!parts.served().far().mayExist()) {
+      return;
+    }
     CompletableFuture<Void> found =
-        parts.served().far().findModel(target.model(), target.version());
+        parts.serving().findFarHolders(hints.request(governedTarget(), 0, caller));
     if (!found.isDone()) {
       steps.await(found, none -> {});
     }

@@ -42,6 +42,7 @@ import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;
 import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
+import io.rhizome.scheduler.RouteRules;
 import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.prompts.CacheReport;
 import io.rhizome.scheduler.prompts.EngineCache;
@@ -547,6 +548,18 @@ public final class Serving {
         load.serviceNanos(),
         Math.max(0, clock.getAsLong() - arrivedNanos),
         retryNanos);
+  }
+
+  /** At a leaf, finds far holders unless a followed member may serve the request. Never fails. */
+  public CompletableFuture<Void> findFarHolders(Request request) {
+    RouteRules rules = routing.rules(request).closedFor("");
+    return missing()
+        .far()
+        .findModel(
+            request.model(),
+            request.version(),
+            member -> rules.objectionToRun(routing.place(member, member)) == null,
+            rules.loadOnDemand() || holders(request.model()).hasSpares(request.version()));
   }
 
   /** Returns the view with the loads that matter for the request's model. */

@@ -96,6 +96,14 @@ final class FarMembersTest implements FarMembers.Directory {
   }
 
   @Test
+  void aRequestWaitsIfNoFollowedCopyMayServeIt() {
+    assertThat(far.findModel("near", 0, member -> true, false)).isDone();
+    assertThat(far.findModel("near", 0, member -> false, true)).isNotDone();
+    assertThat(far.findModel("cold", 0, member -> true, true)).isDone();
+    assertThat(far.findModel("cold", 0, member -> true, false)).isNotDone();
+  }
+
+  @Test
   void requestsShareOneQuestionAndKeepTheAnswerIfItsRenewalFails() {
     CompletableFuture<Void> first = far.findModel("rare", 0);
     assertThat(far.findModel("rare", 0)).isNotDone();

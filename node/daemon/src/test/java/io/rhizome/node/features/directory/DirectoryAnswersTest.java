@@ -14,6 +14,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.members.FarMembers.Question;
 import io.rhizome.node.core.members.FarMembers.Subject;
 import io.rhizome.node.core.members.Sightings;
+import io.rhizome.scheduler.Place;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,13 @@ final class DirectoryAnswersTest {
       new DirectoryAnswers(
           this::view,
           new Sightings(this::view, node -> true, () -> 0)::current,
-          site -> site.startsWith("ship"));
+          site -> site.startsWith("ship"),
+          DirectoryAnswersTest::place);
+
+  private static Place place(Member member) {
+    String site = member.state().labels().getOrDefault("site", "");
+    return new Place("sea", site, "edge", site.equals("ship-eu") ? "eu" : "us", 0);
+  }
 
   private MembershipView view() {
     return new MembershipView(OFFICE, members.size(), members);
@@ -86,6 +93,14 @@ final class DirectoryAnswersTest {
         .extracting(Member::status)
         .containsExactly(Member.Status.DEAD);
     assertThat(find(Subject.MODEL, "typo")).isEmpty();
+  }
+
+  @Test
+  void namesHoldersOfEachResidencyZone() {
+    add("ship-eu", Member.Status.ALIVE, List.of(OFFICE), "afloat");
+    assertThat(find(Subject.MODEL, "afloat"))
+        .extracting(member -> place(member).zone())
+        .containsExactlyInAnyOrder("us", "us", "us", "eu");
   }
 
   @Test
