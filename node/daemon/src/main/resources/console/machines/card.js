@@ -64,6 +64,7 @@ export function MachineCard({ node, mesh }) {
   // If the machine does not list its engines, gossip still names their models.
   const others = node.info.models.filter((model) => !engines.data || !isAttached(model));
   const isServed = (name) => node.up && others.some((model) => model.name === name && model.state === "READY");
+  const togglePause = () => action.run("pause", { paused: !paused, free_memory: !paused });
   const detach = ({ url }) => confirm(`Detach ${url} from ${node.name}?`) && action.run("detach", { url });
   const attach = (close) => html`
     <${AttachDialog} node=${node} onAttached=${engines.refresh} onClose=${close} />
@@ -136,7 +137,7 @@ export function MachineCard({ node, mesh }) {
               node.up &&
               html`
                 <${DialogButton} text="Attach an engine" show=${attach} />
-                <button aria-disabled=${action.busy} onClick=${() => action.run("pause", { paused: !paused })}>
+                <button aria-disabled=${action.busy} onClick=${togglePause}>
                   ${paused ? "Resume" : "Pause"}
                 </button>
               `

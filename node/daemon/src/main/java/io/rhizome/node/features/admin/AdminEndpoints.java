@@ -128,10 +128,11 @@ public final class AdminEndpoints {
   }
 
   private CompletableFuture<JsonNode> pause(ServiceRequestContext ctx, JsonNode body) {
+    RequestFields fields = new RequestFields(body, "paused", "free_memory");
     PauseNodeRequest request =
         PauseNodeRequest.newBuilder()
-            .setPaused(new RequestFields(body, "paused").flag("paused"))
-            .setFreeMemory(true)
+            .setPaused(fields.flag("paused"))
+            .setFreeMemory(fields.flag("free_memory"))
             .build();
     return routes.call(
         withProof(ctx, AdminServiceGrpc.getPauseNodeMethod(), request)::pauseNode, request);
