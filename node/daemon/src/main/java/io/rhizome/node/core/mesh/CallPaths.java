@@ -65,7 +65,6 @@ final class CallPaths implements FailoverCall.Paths {
                 : driver.pool().get(nowNanos, path, lane);
         if (made != null) {
           connection = made;
-
           startedNanos = nowNanos;
           move = onBetterPath;
           made.addWaiting(nowNanos, onBetterPath);
@@ -93,7 +92,7 @@ final class CallPaths implements FailoverCall.Paths {
       return List.of();
     }
     PathRanking ranking = driver.table().ranking(nowNanos, view, member);
-    List<PeerPath> paths = ranking.forCalls();
+    List<PeerPath> paths = ranking.toTry();
     if (options.getOption(MeshChannels.DIRECT_ONLY)) {
       return paths.get(0).isDirect()
           ? paths.stream().filter(PeerPath::isDirect).toList()

@@ -30,6 +30,7 @@ public final class MemberAddresses {
         ? List.of()
         : Stream.of(label.split(",", -1))
             .limit(MAX_OTHERS)
+            .filter(host -> host.indexOf('[') < 0 && host.indexOf('%') < 0)
             .filter(host -> isRemote(NetUtil.createInetAddressFromIpAddressString(host)))
             .toList();
   }

@@ -61,6 +61,26 @@ record PathRanking(
         : direct;
   }
 
+  /**
+   * Returns the paths that one call tries in turn. Of the addresses that ignore probes it tries at
+   * most one, and only as its first, because each costs the whole time-out to connect.
+   */
+  List<PeerPath> toTry() {
+    List<PeerPath> paths = forCalls();
+    if (paths.size() == 1) {
+      return paths;
+    }
+    PeerPath first = paths.stream().filter(PeerPath::isDirect).findFirst().orElse(null);
+    return paths.stream().filter(path -> !ignoresProbes(path) || path.equals(first)).toList();
+  }
+
+  private boolean ignoresProbes(PeerPath path) {
+    return path.isDirect()
+        && findings.get(path) instanceof Finding.Fails fails
+        && fails.failedProbes() > 0
+        && fails.fault() == PathFault.UNREACHABLE;
+  }
+
   /** Returns the paths that a call tries unprobed, once the peer's host has ignored it. */
   List<PeerPath> lastResorts() {
     List<PeerPath> detours = detours();
@@ -123,11 +143,13 @@ record PathRanking(
     }
     long leastRttNanos =
         paths.stream().mapToLong(this::rttNanos).filter(nanos -> nanos > 0).min().orElse(0);
+    boolean hasSeveralAddresses = paths.stream().filter(PeerPath::isDirect).count() > 1;
     return paths.stream()
         .sorted(
             Comparator.comparing(this::standing)
                 .thenComparing(path -> rttNanos(path) > 2 * leastRttNanos + MARGIN_NANOS)
                 .thenComparing(this::leadsIntoDoubt)
+                .thenComparing(path -> hasSeveralAddresses && ignoresProbes(path))
                 .thenComparingLong(this::failedNanos))
         .toList();
   }

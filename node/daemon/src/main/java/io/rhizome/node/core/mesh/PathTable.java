@@ -91,6 +91,9 @@ public final class PathTable {
     /** The end of the time in which a ping on a direct path may still be answered. */
     volatile long doubtedUntilNanos;
 
+    /** The direct paths at the last tick; none if the peer can only dial out. */
+    volatile List<PeerPath> direct = List.of();
+
     final ProbeSchedule schedule;
     @Nullable Setting setting;
     @Nullable Reachability reachability;
@@ -182,10 +185,23 @@ public final class PathTable {
         : paths.stream().filter(path -> !path.isDirect()).map(PeerPath::firstHop).toList();
   }
 
-  /** True if probes have found the peer's host to ignore or stall calls, and no path works. */
+  /**
+   * True if probes have found the peer's host to ignore or stall calls, and no path works. Each of
+   * its addresses must have failed a probe, since a machine often has one that never answers.
+   */
   public boolean isBlocked(NodeId peer) {
+    PeerState state = peers.get(peer);
+    if (state == null) {
+      return false;
+    }
+    Map<PeerPath, Finding> findings = state.findings;
+    for (PeerPath path : state.direct) {
+      if (!(findings.get(path) instanceof Finding.Fails fails) || fails.failedProbes() == 0) {
+        return false;
+      }
+    }
     boolean ignored = false;
-    for (Finding finding : findings(peer).values()) {
+    for (Finding finding : findings.values()) {
       if (!(finding instanceof Finding.Fails fails)) {
         return false;
       }
@@ -431,6 +447,7 @@ public final class PathTable {
       state.schedule.hastenAll(nowNanos);
     }
     state.served = served;
+    state.direct = peer.relaying().dialsOutOnly() ? List.of() : ranking.direct();
     if (best.isDirect() && ranking.works(best)) {
       state.forget((path, finding) -> !path.isDirect());
     }

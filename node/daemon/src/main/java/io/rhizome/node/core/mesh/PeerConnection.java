@@ -4,6 +4,7 @@ package io.rhizome.node.core.mesh;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoop;
@@ -122,14 +123,22 @@ final class PeerConnection implements PathWatch {
             new ChannelInboundHandlerAdapter() {
               @Override
               public void channelActive(ChannelHandlerContext context) {
-                if (made instanceof EpollSocketChannel linux) {
-                  connectRttNanos = TimeUnit.MICROSECONDS.toNanos(linux.tcpInfo().rtt());
-                }
+                connectRttNanos = rttNanos(made);
                 context.fireChannelActive();
                 context.pipeline().remove(this);
               }
             });
     return made;
+  }
+
+  private static long rttNanos(Channel socket) {
+    try {
+      return socket instanceof EpollSocketChannel linux
+          ? TimeUnit.MICROSECONDS.toNanos(linux.tcpInfo().rtt())
+          : 0;
+    } catch (ChannelException e) {
+      return 0; // The socket has closed, or an emulated kernel lacks TCP_INFO.
+    }
   }
 
   PeerPath path() {

@@ -82,7 +82,7 @@ class PathTableTest {
 
   private void giveVpnAddress() {
     SortedMap<String, String> labels = new TreeMap<>(peer.state().labels());
-    labels.put(MemberAddresses.LABEL, "100.64.0.2,127.0.0.1,no address");
+    labels.put(MemberAddresses.LABEL, "100.64.0.2,127.0.0.1,no address,[fd00::2],fd00::2%1");
     peer = peer.withState(peer.state().withLabels(labels));
   }
 
@@ -292,6 +292,36 @@ class PathTableTest {
     faults.remove(DIRECT);
     pass(16);
     assertThat(paths()).startsWith(DIRECT);
+  }
+
+  @Test
+  void anAddressThatNeverAnswersDoesNotMakeItsPeerBlocked() {
+    giveVpnAddress();
+    faults.put(VPN, PathFault.UNREACHABLE);
+    pass(10);
+
+    peer = via(peer, id(7));
+    tick();
+    assertThat(table.isBlocked(id(2))).as("after gossip has lost a packet").isFalse();
+    table.onFailed(nowNanos, DIRECT, PathFault.SILENT);
+    assertThat(table.isBlocked(id(2))).as("after one late ping").isFalse();
+  }
+
+  @Test
+  void aCallToACrashedPeerDoesNotWaitAtAnAddressThatNeverAnswers() {
+    relays = 0;
+    giveVpnAddress();
+    faults.put(VPN, PathFault.UNREACHABLE);
+    pass(10);
+
+    faults.put(DIRECT, PathFault.REFUSED);
+    table.onFailed(nowNanos, DIRECT, PathFault.REFUSED);
+    assertThat(table.ranking(nowNanos, view(), peer).toTry()).containsExactly(DIRECT);
+
+    breakPath(DIRECT);
+    pass(20);
+    assertThat(table.ranking(nowNanos, view(), peer).toTry()).hasSize(1);
+    assertThat(table.isBlocked(id(2))).isTrue();
   }
 
   @Test
