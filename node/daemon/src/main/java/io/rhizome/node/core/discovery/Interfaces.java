@@ -22,7 +22,7 @@ public interface Interfaces {
     WIRELESS,
     /** A VPN, such as WireGuard or Tailscale. */
     TUNNEL,
-    /** A bridge for containers or virtual machines, whose address many machines have. */
+    /** The loopback interface, or a bridge for guests. Many machines have its address. */
     INTERNAL
   }
 

@@ -226,13 +226,28 @@ public final class OwnAddress implements AutoCloseable {
   private Optional<InetAddress> towardsSeeds() {
     List<InetAddress> sources =
         seeds.stream().map(interfaces::routedTo).filter(Objects::nonNull).distinct().toList();
-    return sources.size() == 1 ? Optional.of(sources.get(0)) : Optional.empty();
+    return sources.size() == 1 && !givesWay(sources.get(0))
+        ? Optional.of(sources.get(0))
+        : Optional.empty();
+  }
+
+  /**
+   * True if the interface of a route's source is down, and another one may lead to peers. Linux
+   * keeps the routes of an interface whose cable is pulled.
+   */
+  private boolean givesWay(InetAddress source) {
+    List<InetAddress> up = interfaces.all();
+    return !up.contains(source)
+        && up.stream()
+            .filter(other -> other.getClass().equals(source.getClass()))
+            .filter(other -> !other.isLoopbackAddress() && !other.isLinkLocalAddress())
+            .anyMatch(other -> kinds.get(other) != Interfaces.Kind.INTERNAL);
   }
 
   private Optional<InetAddress> choose(boolean six) {
     InetAddress routed = interfaces.routed(six);
-    // Linux keeps the routes of an interface whose cable is pulled.
-    if (routed != null && (six || kinds.isEmpty() || kinds.containsKey(routed))) {
+    if (routed != null
+        && (six || kinds.isEmpty() || kinds.containsKey(routed) || !givesWay(routed))) {
       return Optional.of(preferLocal(routed));
     }
     List<InetAddress> usable =

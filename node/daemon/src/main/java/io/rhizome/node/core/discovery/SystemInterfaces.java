@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.discovery;
 
-import io.rhizome.node.core.resources.Kind;
 import java.io.UncheckedIOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -25,7 +24,7 @@ public final class SystemInterfaces implements Interfaces {
   // The names that Linux, macOS and the JDK on Windows give to interfaces.
   private static final Pattern INTERNAL =
       Pattern.compile(
-          "(docker|podman|br-|virbr|lx[cd]br|incusbr|veth|cni|flannel|cali|cilium|kube-|vboxnet|vmnet|bridge1).*");
+          "(docker|podman|br-|virbr|lx[cd]br|incusbr|veth|cni|flannel|cali|cilium|kube-|vboxnet|vmnet|bridge1).*|lo0?(:.*)?");
   private static final Pattern TUNNEL =
       Pattern.compile("(u?tun|tap|wg|tailscale|zt|nordlynx|proton|ipsec|ppp).*");
   private static final Pattern WIRELESS = Pattern.compile("(wl|ww|wireless).*");

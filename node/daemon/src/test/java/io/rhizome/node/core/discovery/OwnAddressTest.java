@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.base.runtime.NodeRuntime;
-import io.rhizome.node.core.resources.Kind;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -85,6 +84,31 @@ class OwnAddressTest {
 
     assertThat(new OwnAddress(machine, false, List.of(), NodeRuntime.system()).host())
         .isEqualTo("100.64.0.10");
+  }
+
+  @Test
+  void anInterfaceWithoutACableGivesWayAlthoughItKeepsTheRouteToTheSeeds() {
+    machine.routes = Map.of(address("10.0.0.1"), address("10.0.0.9"));
+    machine.routed = address("192.168.1.9");
+    machine.all = List.of(address("192.168.1.9"));
+    List<Endpoint> seeds = List.of(new Endpoint("10.0.0.1", 7700));
+
+    assertThat(new OwnAddress(machine, false, seeds, NodeRuntime.system()).host())
+        .isEqualTo("192.168.1.9");
+  }
+
+  @Test
+  void neitherABridgeNorAnAddressOnLoopbackStandsInForAnInterfaceWithoutACable() {
+    machine.routed = address("192.168.1.9");
+    machine.all = List.of(address("10.255.255.254"), address("172.17.0.1"));
+    machine.kinds =
+        Map.of(
+            address("10.255.255.254"), SystemInterfaces.kindOf("lo", false),
+            address("172.17.0.1"), SystemInterfaces.kindOf("docker0", false));
+    OwnAddress own = new OwnAddress(machine, false, List.of(), NodeRuntime.system());
+
+    assertThat(own.host()).isEqualTo("192.168.1.9");
+    assertThat(own.others()).isEmpty();
   }
 
   @Test
