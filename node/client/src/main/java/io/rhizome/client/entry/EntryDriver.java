@@ -382,6 +382,10 @@ public final class EntryDriver<C> implements AutoCloseable {
     serial.executeLater(this::advance);
   }
 
+  boolean isSameNode(Entry one, Entry other) {
+    return known.isSameNode(one, other);
+  }
+
   String site(Entry entry) {
     return known.site(entry);
   }

@@ -78,6 +78,18 @@ final class KnownEntries {
         && (seedId == null || Objects.equals(seedId, entry.id()));
   }
 
+  /** Returns whether two entries are addresses of one node, as far as that is known. */
+  boolean isSameNode(Entry one, Entry other) {
+    return one.equals(other)
+        || nodeOf(one).filter(id -> nodeOf(other).equals(Optional.of(id))).isPresent();
+  }
+
+  private Optional<NodeId> nodeOf(Entry entry) {
+    return Optional.ofNullable(entry.id())
+        .or(() -> Optional.ofNullable(seedId))
+        .or(() -> learned().stream().filter(this::isSeed).findFirst().map(Entry::id));
+  }
+
   /** Returns whether a start can do without the given address. */
   boolean areRemembered() {
     return entries().size() > 1 || (seedId != null && known.getNodesCount() > 0);

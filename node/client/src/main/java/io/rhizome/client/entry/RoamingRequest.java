@@ -220,7 +220,7 @@ public final class RoamingRequest<C> {
       return false;
     }
     refusedBy = entry;
-    return next().filter(other -> !other.equals(entry)).isPresent();
+    return next().filter(other -> !driver.isSameNode(other, entry)).isPresent();
   }
 
   private List<String> unaskedSites() {
@@ -241,7 +241,8 @@ public final class RoamingRequest<C> {
         .or(
             () ->
                 driver.best(
-                    (entry, site) -> !entry.equals(refused) && !sitesWithoutJob.contains(site)))
+                    (entry, site) ->
+                        !driver.isSameNode(entry, refused) && !sitesWithoutJob.contains(site)))
         .or(() -> any);
   }
 

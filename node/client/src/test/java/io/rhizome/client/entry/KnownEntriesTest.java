@@ -69,6 +69,25 @@ final class KnownEntriesTest {
   }
 
   @Test
+  void knowsWhichEntriesAreAddressesOfOneNode() {
+    ListEntriesResponse.Builder answer = ListEntriesResponse.newBuilder();
+    answer
+        .getListBuilder()
+        .addNodes(
+            EntryNode.newBuilder()
+                .setId(id("seed"))
+                .setAddress("seed:8001")
+                .addOtherAddresses("100.64.0.2:8001"))
+        .addNodes(EntryNode.newBuilder().setId(id("a")).setAddress("a:1"));
+    Entry seed = known.entries().get(0);
+    known.learn(seed, answer.build());
+
+    assertThat(known.entries().stream().filter(entry -> known.isSameNode(entry, seed)))
+        .map(Entry::toString)
+        .containsExactly("seed:8001", "100.64.0.2:8001");
+  }
+
+  @Test
   void keepsAnUnlistedNodeUntilTheMeshHasRemovedIt() {
     learn("a:1", "b:1");
     learn("a:1");
