@@ -2,7 +2,6 @@
 package io.rhizome.node.cli.access;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.NodeAnswer;
 import io.rhizome.node.cli.options.NodeChoice;
@@ -11,11 +10,9 @@ import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.PolicyNames;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
-import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
@@ -122,10 +119,15 @@ public final class CertifyCommand implements Callable<Integer> {
       MeshAuthority authority = MeshAuthority.loadOrCreate(directory);
       List<Change> changes = new ArrayList<>();
       SortedMap<String, Set<String>> certified = new TreeMap<>();
+      AdvertisedHosts advertised = new AdvertisedHosts(up);
       for (Resource node : chosen) {
         Roster.Entry entry = EntryBody.parse(node.key(), node.body());
         Set<String> known =
-            hosts(entry, up, renewed.getOrDefault(entry.id(), new LinkedHashSet<>(hosts)));
+            hosts(
+                entry,
+                up,
+                advertised,
+                renewed.getOrDefault(entry.id(), new LinkedHashSet<>(hosts)));
         NodeCertificate made = new NodeCertificate(entry.id(), issue(authority, entry, known));
         ResourceKey key = NodeCertificate.key(entry.id());
         changes.add(Change.put(key, made.body(), view.version(key)));
@@ -225,16 +227,12 @@ public final class CertifyCommand implements Callable<Integer> {
     return wanted.stream().map(name -> known.enrolled(EnrollmentKind.NODE, name)).toList();
   }
 
-  private Set<String> hosts(Roster.Entry node, List<NodeInfo> up, Set<String> further) {
+  private Set<String> hosts(
+      Roster.Entry node, List<NodeInfo> up, AdvertisedHosts advertised, Set<String> further) {
     Set<String> all = new LinkedHashSet<>();
     for (NodeInfo info : up) {
       if (info.getNodeId().equals(node.id().toString())) {
-        all.add(Endpoint.parse(info.getApiAddress()).host());
-        all.add(Endpoint.parse(info.getMeshAddress()).host());
-        // A name or a public address needs the operator's word, since the node could claim any.
-        MemberAddresses.otherHosts(info.getLabelsMap()).stream()
-            .filter(OwnAddress::isPrivate)
-            .forEach(all::add);
+        all.addAll(advertised.of(info));
       }
     }
     all.addAll(further);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
-import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.cli.options.NodeAnswer;
@@ -66,26 +65,20 @@ final class DeliveredCertificates {
     Collection<Resource> all = policy.list(NodeCertificate.KIND).values();
     Map<String, NodeInfo> nodes =
         up.stream().collect(Collectors.toMap(NodeInfo::getNodeId, node -> node));
+    AdvertisedHosts advertised = new AdvertisedHosts(up);
     Map<NodeInfo, Resource> surplus = new LinkedHashMap<>();
     for (Resource issued :
         all.stream().sorted(Comparator.comparingLong(Resource::version)).toList()) {
       NodeInfo node = nodes.get(issued.key().name());
       if (surplus.size() < all.size() - kept
           && node != null
-          && namesOnlyItsAddresses(issued, node)) {
+          && advertised
+              .of(node)
+              .containsAll(HostNames.hostsIn(decode(issued), NodeId.parse(node.getNodeId())))) {
         surplus.put(node, issued);
       }
     }
     return surplus;
-  }
-
-  private static boolean namesOnlyItsAddresses(Resource issued, NodeInfo node) {
-    List<String> advertised =
-        List.of(
-            Endpoint.parse(node.getApiAddress()).host(),
-            Endpoint.parse(node.getMeshAddress()).host());
-    return advertised.containsAll(
-        HostNames.hostsIn(decode(issued), NodeId.parse(node.getNodeId())));
   }
 
   /** A node with a full disk has its certificate only in memory. */

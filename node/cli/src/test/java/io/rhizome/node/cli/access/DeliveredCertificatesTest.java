@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Roster;
@@ -61,6 +62,17 @@ class DeliveredCertificatesTest {
 
     assertThat(DeliveredCertificates.surplus(snapshot, up, 3)).containsOnlyKeys(up.get(1));
     assertThat(DeliveredCertificates.surplus(snapshot, up, 4)).isEmpty();
+  }
+
+  @Test
+  void aFurtherAddressThatTheNodeAnnouncesKeepsNoCertificateInPolicy() throws IOException {
+    NodeInfo node =
+        certify("vpn", "100.64.0.1").toBuilder()
+            .putLabels(MemberAddresses.LABEL, "100.64.0.1")
+            .build();
+
+    assertThat(DeliveredCertificates.surplus(new PolicySnapshot(1, policy), List.of(node), 0))
+        .containsOnlyKeys(node);
   }
 
   @Test

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.access;
+
+import io.rhizome.gossip.Endpoint;
+import io.rhizome.node.core.discovery.OwnAddress;
+import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.v1.NodeInfo;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The hosts that the certificates of nodes name without the operator's word. */
+final class AdvertisedHosts {
+  /** The number of nodes that announce each host. */
+  private final Map<String, Long> announcers;
+
+  AdvertisedHosts(List<NodeInfo> up) {
+    announcers =
+        up.stream()
+            .flatMap(node -> Stream.concat(main(node), further(node)).distinct())
+            .collect(Collectors.groupingBy(host -> host, Collectors.counting()));
+  }
+
+  /**
+   * Returns a node's main addresses, and the further ones that are private and its alone. A node
+   * can announce any further address, and could otherwise pose as a public server or as a member.
+   */
+  Set<String> of(NodeInfo node) {
+    return Stream.concat(
+            main(node),
+            further(node)
+                .filter(OwnAddress::isPrivate)
+                .filter(host -> announcers.getOrDefault(host, 0L) <= 1))
+        .collect(Collectors.toCollection(LinkedHashSet::new));
+  }
+
+  private static Stream<String> main(NodeInfo node) {
+    return Stream.of(node.getApiAddress(), node.getMeshAddress())
+        .map(address -> Endpoint.parse(address).host());
+  }
+
+  private static Stream<String> further(NodeInfo node) {
+    return MemberAddresses.otherHosts(node.getLabelsMap()).stream();
+  }
+}
