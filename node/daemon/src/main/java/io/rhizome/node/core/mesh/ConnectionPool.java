@@ -243,17 +243,31 @@ final class ConnectionPool implements AutoCloseable {
     connections.forEach(
         (key, connection) -> {
           if (connection.hasFailed(nowNanos)
-              || isIdle(nowNanos, connection)
+              || isIdle(nowNanos, connection, key.lane())
               || needless.test(connection)) {
             retire(key, connection);
           }
         });
   }
 
-  private boolean isIdle(long nowNanos, PeerConnection connection) {
+  private boolean isIdle(long nowNanos, PeerConnection connection, Lane lane) {
     long idleNanos = connection.idleNanos(nowNanos);
-    return idleNanos > IDLE_NANOS
-        && (idleNanos > METERED_IDLE_NANOS || !links.to(connection.path().peer()).isMetered());
+    if (idleNanos <= IDLE_NANOS) {
+      return false;
+    }
+    NodeId peer = connection.path().peer();
+    boolean withLeaf =
+        links.prices().isLeaf(links.traffic().site())
+            || links.prices().isLeaf(links.traffic().siteOf(peer));
+    return idleNanos > idleLimitNanos(lane, links.to(peer).isMetered(), withLeaf);
+  }
+
+  /**
+   * The time for which an unused connection stays open. A whole fleet fetches a new model at once,
+   * and then needs those connections no more.
+   */
+  static long idleLimitNanos(Lane lane, boolean metered, boolean withLeaf) {
+    return metered && !(withLeaf && lane == Lane.BULK) ? METERED_IDLE_NANOS : IDLE_NANOS;
   }
 
   /** Returns all connections, also those that only finish their calls. */
