@@ -187,7 +187,10 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
             OpenCircuitRequest.newBuilder()
                 .setTarget(ByteString.copyFrom(path.peer().bytes()))
                 .build(),
-            PeerCalls.within(OPEN_CIRCUIT_TIME).withOption(MeshChannels.DIRECT_ONLY, true))
+            PeerCalls.within(OPEN_CIRCUIT_TIME)
+                .withOption(MeshChannels.DIRECT_ONLY, true)
+                // The call may leave a stalled connection. An unused circuit expires.
+                .withOption(MeshChannels.REPEATABLE, true))
         .thenApply(response -> new RelayTicket(response.getTicket()));
   }
 
