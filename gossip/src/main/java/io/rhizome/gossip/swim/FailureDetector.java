@@ -27,6 +27,9 @@ import java.util.function.Predicate;
  * probes that cross metered links.
  */
 final class FailureDetector {
+  /** The least time after which TCP on Linux sends a lost packet again. */
+  private static final long RETRANSMISSION_NANOS = 200_000_000L;
+
   /** The expected number of members that immediately probe a new suspect. */
   private static final int VERIFIERS = 32;
 
@@ -212,7 +215,23 @@ final class FailureDetector {
     if (!peer.metered) {
       probes.onRoundTrip(nanos);
     }
-    recordRoundTrip(peer, nanos);
+    recordRoundTrip(
+        peer,
+        link == PacketSource.Link.DATAGRAM || peer.metered
+            ? nanos
+            : withoutOutage(peer.rttNanos, nanos));
+  }
+
+  /**
+   * Limits a sample that was taken on a stream. TCP delivers a ping that waited out an outage, and
+   * that sample would lengthen all time-outs for the peer just when its link is unreliable.
+   *
+   * @param knownNanos the smoothed round trip; negative if there is none
+   */
+  static long withoutOutage(long knownNanos, long sampleNanos) {
+    return knownNanos < 0
+        ? sampleNanos
+        : Math.min(sampleNanos, 2 * knownNanos + RETRANSMISSION_NANOS);
   }
 
   private void recordRoundTrip(Peer peer, long nanos) {
