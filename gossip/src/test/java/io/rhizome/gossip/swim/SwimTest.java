@@ -466,7 +466,7 @@ class SwimTest {
         0,
         Reachability.DIRECT,
         Coordinate.ORIGIN,
-        new Relaying(true, List.of()));
+        new Relaying(true, List.of(), true));
   }
 
   private void meet(int... nodes) {
