@@ -14,8 +14,7 @@ import java.util.Random;
  * the last one's end. No request fails or waits long. Then the entry is cut off, and still answers
  * its operator.
  *
- * <p>The slowest request does not meet its bound yet, so only {@code -Dscenarios=LinkFlap} plays
- * this.
+ * <p>The slowest request depends on the seed, so only {@code -Dscenarios=LinkFlap} plays this.
  */
 final class LinkFlapScenario implements Scenario {
   private static final int FAULTS = 16;
