@@ -2,11 +2,11 @@
 package io.rhizome.storm.agent;
 
 import io.rhizome.storm.jvm.Scheduler;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 
 /** Ends a world whose running thread waits or spins in a way that the scheduler does not see. */
 final class Watchdog {
-  private static final long LIMIT_MILLIS = TimeUnit.MINUTES.toMillis(2);
+  private static final Duration PERIOD = Duration.ofMinutes(1);
 
   private Watchdog() {}
 
@@ -21,8 +21,8 @@ final class Watchdog {
       long seen;
       do {
         seen = Scheduler.history();
-        Thread.sleep(LIMIT_MILLIS);
-      } while (seen != Scheduler.history());
+        Thread.sleep(PERIOD.toMillis());
+      } while (seen != Scheduler.history() || movesOnceItGetsAProcessor(seen));
     } catch (InterruptedException e) {
       return;
     }
@@ -31,5 +31,24 @@ final class Watchdog {
         new IllegalStateException("no virtual time passes while " + stuck.getName() + " is here");
     where.setStackTrace(stuck.getStackTrace());
     throw Scheduler.broken(where);
+  }
+
+  /**
+   * Waits out a busy machine, on which a campaign at the lowest priority may not run for minutes.
+   */
+  private static boolean movesOnceItGetsAProcessor(long seen) throws InterruptedException {
+    ProcessorTimes first = ProcessorTimes.read();
+    ProcessorTimes now = first;
+    ProcessorTimes before;
+    do {
+      before = now;
+      Thread.sleep(PERIOD.toMillis());
+      if (seen != Scheduler.history()) {
+        return true;
+      }
+      now = ProcessorTimes.read();
+    } while (now.starvedSince(before, PERIOD)
+        && now.run().minus(first.run()).compareTo(PERIOD) < 0);
+    return false;
   }
 }
