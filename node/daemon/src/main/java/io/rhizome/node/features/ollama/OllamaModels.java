@@ -97,9 +97,24 @@ public final class OllamaModels {
                 "'%s' is only on machines that are away: %s; start one of them"
                     .formatted(model, Holder.names(holders(model))));
           }
-          copy(copies.find(holders), target, step);
+          PeerCopies.Source source = copies.find(holders);
+          requireNoOtherSpelling(target, source.name().toString());
+          copy(source, target, step);
         },
         progress);
+  }
+
+  /** The mesh tells {@code Mine} from {@code mine}. Ollama does not, and would overwrite it. */
+  private static void requireNoOtherSpelling(OllamaApi target, String name)
+      throws ModelException, InterruptedException {
+    for (String listed : OllamaApi.await(target.names())) {
+      if (!listed.equals(name) && OllamaName.isSame(listed, name)) {
+        throw new ModelException(
+            ModelException.Code.LOCAL_FAULT,
+            "a copy of %s would replace %s in this machine's Ollama; rename or delete that first"
+                .formatted(name, listed));
+      }
+    }
   }
 
   /**
@@ -240,12 +255,29 @@ public final class OllamaModels {
 
   /** Deletes a model from this node's Ollamas, and returns their number. */
   public CompletableFuture<Integer> remove(String name) {
-    return onEach(name, held -> remove(meshName(name), held));
+    String model = meshName(name);
+    return onEach(name, held -> name.equals(model) ? remove(model, held) : removeNamed(name, held));
   }
 
   /** Does what {@code ollama rm} does, in this machine's Ollama only. */
   CompletableFuture<Void> removeOnThisMachine(String name) {
-    return onThisMachine(name, held -> remove(meshName(name), held));
+    return onThisMachine(name, held -> removeNamed(name, held));
+  }
+
+  /**
+   * Deletes a model only if Ollama itself calls it so. Different models, such as {@code a:1b} and
+   * {@code a-1b:latest}, can have one name in the mesh.
+   */
+  private CompletableFuture<Void> removeNamed(String name, Held held) {
+    String ownName = held.model().ownName();
+    if (OllamaName.isSame(name, ownName)) {
+      return remove(meshName(name), held);
+    }
+    return CompletableFuture.failedFuture(
+        new ModelException(
+            ModelException.Code.NOT_FOUND,
+            "nothing was deleted, because %s stands for Ollama's model %s here; give that name if you mean it"
+                .formatted(Excerpt.of(name), Excerpt.of(ownName))));
   }
 
   private static CompletableFuture<Void> remove(String model, Held held) {

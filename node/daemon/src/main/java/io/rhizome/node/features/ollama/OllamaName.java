@@ -40,6 +40,15 @@ record OllamaName(String host, String namespace, String model, String tag) {
     return NAME.matcher(text).matches();
   }
 
+  /** Returns whether Ollama takes two names for the same model. It ignores their case. */
+  static boolean isSame(String one, String other) {
+    try {
+      return parse(one).toString().equalsIgnoreCase(parse(other).toString());
+    } catch (ModelException e) {
+      return false;
+    }
+  }
+
   /** Leaves out Ollama's default host and namespace, as {@code ollama list} does. */
   static String shorten(String text) {
     return DEFAULTS.matcher(text).replaceFirst("");

@@ -31,6 +31,14 @@ class OllamaFilesTest {
   }
 
   @Test
+  void tellsApartModelsThatShareANameInTheMesh() {
+    assertThat(OllamaName.isSame("Mine", "registry.ollama.ai/library/mine:latest")).isTrue();
+    assertThat(OllamaName.isSame("a:1b", "a-1b:latest")).isFalse();
+    assertThat(OllamaName.isSame("owner/a", "owner-a")).isFalse();
+    assertThat(OllamaName.isSame("a b", "a")).isFalse();
+  }
+
+  @Test
   void refusesNamesAndDigestsThatLeaveTheDirectory() {
     for (String name : List.of("../a/b", "a/../b", "a:..", "/a", "a\\b", "a/b/c/d", "", "a b")) {
       assertThatThrownBy(() -> OllamaName.parse(name)).hasMessageContaining("is not the name");
