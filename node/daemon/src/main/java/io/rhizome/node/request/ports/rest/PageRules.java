@@ -41,6 +41,15 @@ public record PageRules(
         List.copyOf(origins), hosts.stream().map(PageRules::withoutPort).toList(), localApps, true);
   }
 
+  /**
+   * Returns whether Ollama's defaults would admit a request with these headers, whatever origins
+   * the node's owner has named.
+   */
+  static boolean isOfLocalApp(@Nullable String origin, @Nullable String authority) {
+    return (origin == null || isLocal(origin))
+        && (authority == null || isLoopback(withoutPort(authority)));
+  }
+
   boolean isNamed(String origin) {
     return origins.contains("*") || origins.stream().anyMatch(origin::equalsIgnoreCase);
   }

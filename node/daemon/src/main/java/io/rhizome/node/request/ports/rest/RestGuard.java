@@ -107,10 +107,13 @@ public final class RestGuard {
   /**
    * Returns whether an authorized request is that of a program on this machine, without a key. Only
    * a port that trusts loopback can tell, because no other keeps out the pages in a browser here.
+   * Pages of {@code http.corsOrigins} do not count, because they were let in for inference.
    */
   public static boolean isOnThisMachine(ServiceRequestContext ctx) {
     PortAuthenticator port = credentials(ctx).port();
-    return (port.trustsLoopback() || !port.keysByDefault())
+    RequestHeaders headers = ctx.request().headers();
+    return PageRules.isOfLocalApp(headers.get(HttpHeaderNames.ORIGIN), headers.authority())
+        && (port.trustsLoopback() || !port.keysByDefault())
         && caller(ctx).role() == null
         && PortAuthenticator.isLoopback(source(ctx));
   }

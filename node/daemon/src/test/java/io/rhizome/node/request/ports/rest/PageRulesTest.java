@@ -4,12 +4,22 @@ package io.rhizome.node.request.ports.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PageRulesTest {
   private final List<PageRules> atHome =
       List.of(PageRules.ofNode(List.of(), true), PageRules.ofGateway(List.of(), List.of(), true));
+
+  @Test
+  void takesNoOtherSiteOrHostForALocalApp() {
+    assertThat(PageRules.isOfLocalApp(null, "127.0.0.1:8000")).isTrue();
+    assertThat(PageRules.isOfLocalApp(null, "[::1]:8000")).isTrue();
+    assertThat(PageRules.isOfLocalApp("https://site.example", "127.0.0.1:8000")).isFalse();
+    assertThat(PageRules.isOfLocalApp(null, "ai.example")).isFalse();
+    assertThat(PageRules.isOfLocalApp(null, "host.docker.internal:8000")).isFalse();
+  }
 
   @ParameterizedTest
   @ValueSource(
@@ -26,6 +36,7 @@ class PageRulesTest {
         "http://[::1]:80"
       })
   void allowsWhatOllamaAllowsOnlyForLocalApps(String origin) {
+    assertThat(PageRules.isOfLocalApp(origin, "localhost:8000")).isTrue();
     assertThat(atHome).allMatch(rules -> rules.allowsOrigin(origin));
     assertThat(PageRules.ofGateway(List.of(), List.of(), false).allowsOrigin(origin)).isFalse();
   }
