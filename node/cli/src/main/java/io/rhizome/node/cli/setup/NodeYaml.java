@@ -127,8 +127,8 @@ record NodeYaml(
           port: %d
           # To turn TLS off:
           # plaintext: true
-          # Clients of a reverse proxy on this machine need API keys.
-          proxiedClients: keys
+          # Makes the clients of a reverse proxy on this machine need API keys.
+          %sproxiedClients: keys
           # Origins allowed by CORS; none by default.
           # corsOrigins:
           #   - https://app.example.org
@@ -174,6 +174,8 @@ record NodeYaml(
                 advertise.isEmpty() ? "" : NodeConfig.Listen.parseAdvertised(advertise, 1).host()),
             scalar(clientBind),
             ports.http(),
+            // Only a founder knows that its mesh is new, and so has no clients without keys yet.
+            roster.isEmpty() ? "# " : "",
             seeds.isEmpty()
                 ? "  []"
                 : seeds.stream()

@@ -46,6 +46,7 @@ class JoinBindingTest {
     NodeConfig config = NodeConfig.load(file, Map.of(), new TreeMap<>());
 
     assertThat(config.mesh().bind()).isEqualTo(mesh);
+    assertThat(config.http().proxiedClients()).isEqualTo("warn");
     assertThat(List.of(config.api().bind(), config.http().bind())).containsOnly(clients);
     assertThat(List.of(config.apiPlaintext(), config.http().plaintext()))
         .containsOnly(clients.equals("127.0.0.1"));
