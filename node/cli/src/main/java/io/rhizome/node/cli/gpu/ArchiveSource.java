@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.gpu;
 
-import io.rhizome.node.cli.hub.HubClient;
-import io.rhizome.node.cli.output.TransferDisplay;
+import io.rhizome.store.FileTrees;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
+import java.util.stream.Stream;
 
 /** Supplies archives whose digests it has verified. */
 interface ArchiveSource {
@@ -28,7 +27,7 @@ interface ArchiveSource {
                   .formatted(
                       file,
                       Files.exists(file) ? "not the expected file" : "missing",
-                      download.address()));
+                      download.packageName()));
         }
         files.add(file);
       }
@@ -36,26 +35,48 @@ interface ArchiveSource {
     };
   }
 
-  /** Downloads the archives into a folder, and resumes those of an earlier run. */
-  static ArchiveSource ofWeb(Path folder, PrintWriter err) {
+  /** Runs a client's command to its end. */
+  @FunctionalInterface
+  interface Runner {
+    void run(List<String> command) throws IOException;
+  }
+
+  /** Downloads the archives into a folder. Keeps those that an earlier run has completed. */
+  static ArchiveSource ofClients(Path folder, Runner runner) {
     return downloads -> {
-      // No variable of a model hub applies, so no token is sent.
-      HubClient web = HubClient.of(Map.of(), "", err::println);
-      TransferDisplay display = TransferDisplay.on(err, "");
-      long totalBytes = downloads.stream().mapToLong(Download::bytes).sum();
-      long doneBytes = 0;
-      List<Path> files = new ArrayList<>();
-      for (Download download : downloads) {
-        long before = doneBytes;
-        files.add(
-            web.fetch(
-                download.address(),
-                download.checksum(),
-                folder,
-                (bytes, total) -> display.sent(before + bytes, totalBytes)));
-        doneBytes += download.bytes();
+      Path scratch = folder.resolve("unfinished").toAbsolutePath();
+      for (PackageClient client : PackageClient.values()) {
+        List<Download> missing = new ArrayList<>();
+        for (Download download : downloads) {
+          Path file = folder.resolve(download.fileName());
+          if (download.client() == client
+              && !(Files.exists(file) && download.checksum().matches(file))) {
+            missing.add(download);
+          }
+        }
+        for (List<Download> batch : client.batches(missing)) {
+          FileTrees.delete(scratch);
+          try {
+            runner.run(client.command(batch, Files.createDirectories(scratch)));
+            moveArchives(batch, scratch, folder);
+          } finally {
+            FileTrees.delete(scratch);
+          }
+        }
       }
-      return files;
+      return ofFolder(folder).get(downloads);
     };
+  }
+
+  private static void moveArchives(List<Download> downloads, Path from, Path to)
+      throws IOException {
+    List<String> names = downloads.stream().map(Download::fileName).toList();
+    List<Path> found;
+    try (Stream<Path> files = Files.walk(from)) {
+      found = files.filter(file -> names.contains(file.getFileName().toString())).toList();
+    }
+    for (Path file : found) {
+      Files.move(file, to.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
+    }
   }
 }

@@ -5,7 +5,6 @@ import io.rhizome.node.cli.hub.Checksum;
 import io.rhizome.node.executor.devices.GpuLibrary;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
@@ -14,8 +13,16 @@ import java.util.Objects;
  * A published archive that holds a part of a library. This release pins each by its digest.
  *
  * @param platform a platform as the packages name it, such as {@code linux-x86_64}
+ * @param packageName the package with its version, as its client takes it
  */
-record Download(GpuLibrary library, String platform, long bytes, Checksum checksum, URI address) {
+record Download(
+    GpuLibrary library,
+    String platform,
+    long bytes,
+    Checksum checksum,
+    PackageClient client,
+    String packageName,
+    String fileName) {
   /** Returns the downloads of all platforms. */
   static List<Download> pinned() throws IOException {
     try (InputStream in =
@@ -31,13 +38,10 @@ record Download(GpuLibrary library, String platform, long bytes, Checksum checks
                       fields[1],
                       Long.parseLong(fields[2]),
                       Checksum.sha256(fields[3]),
-                      URI.create(fields[4])))
+                      PackageClient.valueOf(fields[4]),
+                      fields[5],
+                      fields[6]))
           .toList();
     }
-  }
-
-  String fileName() {
-    String path = address.getPath();
-    return path.substring(path.lastIndexOf('/') + 1);
   }
 }

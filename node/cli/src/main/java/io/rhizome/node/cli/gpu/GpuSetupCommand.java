@@ -165,7 +165,7 @@ final class GpuSetupCommand implements Callable<Integer> {
     var unused = announce(plan, plan.libraries(), folder);
     if (!dryRun) {
       confirm();
-      var files = ArchiveSource.ofWeb(folder, spec.commandLine().getErr()).get(plan.downloads());
+      var files = ArchiveSource.ofClients(folder, PackageClient::run).get(plan.downloads());
       out().println("saved " + files.size() + " files; use them with `rhizome gpu setup --from`");
     }
     return 0;
@@ -189,7 +189,7 @@ final class GpuSetupCommand implements Callable<Integer> {
     }
     ArchiveSource source =
         from == null
-            ? ArchiveSource.ofWeb(store.downloads(), spec.commandLine().getErr())
+            ? ArchiveSource.ofClients(store.downloads(), PackageClient::run)
             : ArchiveSource.ofFolder(from);
     for (GpuLibrary library : missing) {
       store.install(library, source.get(plan.downloadsOf(library)));
@@ -208,9 +208,9 @@ final class GpuSetupCommand implements Callable<Integer> {
     for (GpuLibrary library : plan.libraries()) {
       List<Download> downloads = plan.downloadsOf(library);
       long bytes = downloads.stream().mapToLong(Download::bytes).sum();
-      String origin = from == null ? downloads.get(0).address().getHost() : from.toString();
+      String origin = from == null ? " with " + downloads.get(0).client().title() : " from " + from;
       boolean isWanted = wanted.contains(library);
-      String state = isWanted ? size(bytes) + " from " + origin : "is installed";
+      String state = isWanted ? size(bytes) + origin : "is installed";
       out().println("  %-38s %s".formatted(library.title(), state));
       totalBytes += isWanted ? bytes : 0;
     }

@@ -4,19 +4,14 @@ package io.rhizome.node.cli.gpu;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.sun.net.httpserver.HttpServer;
 import io.rhizome.node.cli.hub.Checksum;
 import io.rhizome.node.executor.devices.GpuLibrary;
 import io.rhizome.node.executor.trial.GpuTrial;
 import io.rhizome.store.Digest;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
@@ -42,13 +37,15 @@ class GpuSetupTest {
     return file;
   }
 
-  private static Download download(byte[] content, int port) {
+  private static Download download(byte[] content) {
     return new Download(
         GpuLibrary.CUDA,
         "linux-x86_64",
         content.length,
         Checksum.sha256(HexFormat.of().formatHex(Digest.newSha256().digest(content))),
-        URI.create("http://127.0.0.1:" + port + "/a.whl"));
+        PackageClient.PIP,
+        "a==1",
+        "a-1-py3-none-any.whl");
   }
 
   private static List<String> names(Path folder) throws IOException {
@@ -122,30 +119,26 @@ class GpuSetupTest {
   @Test
   void savesAFolderThatAnotherMachineAcceptsUnlessItIsChanged() throws Exception {
     byte[] content = {1, 2, 3};
-    HttpServer server =
-        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext(
-        "/",
-        call -> {
-          call.sendResponseHeaders(200, content.length);
-          call.getResponseBody().write(content);
-          call.close();
-        });
-    server.start();
-    int port = server.getAddress().getPort();
-    List<Download> wanted = List.of(download(content, port));
-    ArchiveSource web = ArchiveSource.ofWeb(directory, new PrintWriter(new StringWriter()));
+    List<List<String>> commands = new ArrayList<>();
+    ArchiveSource web =
+        ArchiveSource.ofClients(
+            directory,
+            command -> {
+              commands.add(command);
+              Files.write(directory.resolve("unfinished/a-1-py3-none-any.whl"), content);
+            });
+    List<Download> wanted = List.of(download(content));
     ArchiveSource folder = ArchiveSource.ofFolder(directory);
-    try {
-      assertThatThrownBy(() -> web.get(List.of(download(new byte[] {4}, port))))
-          .hasMessageContaining("not the expected file");
-      assertThatThrownBy(() -> folder.get(wanted)).hasMessageContaining("a.whl is missing");
-      assertThat(web.get(wanted)).isEqualTo(folder.get(wanted));
-    } finally {
-      server.stop(0);
-    }
 
-    Files.write(directory.resolve("a.whl"), new byte[] {1, 2, 4});
+    assertThatThrownBy(() -> folder.get(wanted)).hasMessageContaining("any.whl is missing");
+    assertThatThrownBy(() -> web.get(List.of(download(new byte[] {4}))))
+        .hasMessageContaining("not the expected file");
+    assertThat(web.get(wanted)).isEqualTo(folder.get(wanted));
+    assertThat(commands).hasSize(1);
+    assertThat(commands.get(0)).contains("--platform=any", "a==1");
+    assertThat(names(directory)).containsExactly("a-1-py3-none-any.whl");
+
+    Files.write(directory.resolve("a-1-py3-none-any.whl"), new byte[] {1, 2, 4});
     assertThatThrownBy(() -> folder.get(wanted)).hasMessageContaining("not the expected file");
   }
 
