@@ -20,6 +20,10 @@ import java.util.stream.Stream;
 /**
  * The Python environments that {@code uv} makes for conversions, one for each list of requirements.
  * Several commands may use the cache at once. Blocks.
+ *
+ * <p>The current folder may be that of an untrusted model. So uv runs in the cache, where it finds
+ * no {@code uv.toml} of the model, and pip runs isolated, so that no {@code pip.py} takes its
+ * place.
  */
 final class CachedPythons {
   /** Both sets of packages, and two more releases of scikit-learn. */
@@ -38,7 +42,7 @@ final class CachedPythons {
   private final Consumer<String> report;
 
   CachedPythons(Path cache, Programs programs, Consumer<String> report) {
-    this.cache = cache;
+    this.cache = cache.toAbsolutePath();
     this.programs = programs;
     this.report = report;
   }
@@ -82,12 +86,14 @@ final class CachedPythons {
       throws IOException, InterruptedException {
     String uv = findUv(own);
     FileTrees.delete(folder);
-    if (!succeeds(uv, "venv", "--no-project", "--python", PYTHON_VERSIONS, folder.toString())) {
+    String inCache = "--directory=" + cache;
+    if (!succeeds(
+        uv, "venv", inCache, "--no-project", "--python", PYTHON_VERSIONS, folder.toString())) {
       return false;
     }
     String list = Files.writeString(folder.resolve("requirements.txt"), requirements).toString();
     String python = interpreter(folder).toString();
-    return succeeds(uv, "pip", "install", "--no-build", "--python", python, "-r", list);
+    return succeeds(uv, "pip", "install", inCache, "--no-build", "--python", python, "-r", list);
   }
 
   private String findUv(List<String> own) throws IOException, InterruptedException {
@@ -100,7 +106,7 @@ final class CachedPythons {
     }
     for (String python : own) {
       if (succeeds(
-          python, "-m", "pip", "install", "--upgrade", "--target", folder.toString(), UV)) {
+          python, "-I", "-m", "pip", "install", "--upgrade", "--target", folder.toString(), UV)) {
         return cached;
       }
     }

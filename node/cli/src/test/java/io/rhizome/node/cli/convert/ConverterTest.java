@@ -113,6 +113,19 @@ class ConverterTest {
   }
 
   @Test
+  void installersReadNothingFromTheCurrentFolder() throws Exception {
+    failing.addAll(List.of("uv", cache.resolve("python/uv/bin/uv") + " --version"));
+
+    convert("");
+
+    assertThat(commands).anyMatch(line -> line.startsWith("python3 -I -m pip install"));
+    assertThat(commands)
+        .filteredOn(line -> line.contains("uv venv") || line.contains("uv pip"))
+        .hasSize(2)
+        .allMatch(line -> line.contains(" --directory=" + cache.resolve("python") + " "));
+  }
+
+  @Test
   void namesUvIfItCanNeitherBeFoundNorInstalled() {
     failing.addAll(List.of("uv", cache.toString(), "python"));
 
