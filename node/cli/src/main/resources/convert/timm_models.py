@@ -57,7 +57,8 @@ def describe_task(job: Job, settings: dict[str, Any], labels: list[str]) -> None
     keeps_ratio = settings["crop_mode"] == "center"
     processor = {
         "image_processor_type": "TimmImageProcessor",
-        "size": {"shortest_edge": min(scaled.values())} if keeps_ratio else scaled,
+        # Not "size", so that nodes of release 0.4 refuse the model. They would leave out the crop.
+        "timm_size": {"shortest_edge": min(scaled.values())} if keeps_ratio else scaled,
         "crop_size": {"height": height, "width": width},
         "resample": PILLOW_FILTERS[settings["interpolation"]],
         "image_mean": settings["mean"],

@@ -28,6 +28,13 @@ final class ImageProcessor {
   private static final double BYTE = 1 / 255.0;
   private static final int CHANNELS = 3;
   private static final String SIZE = "size";
+
+  /**
+   * The size in the file of a converted timm model. A node of release 0.4 does not know timm's
+   * crop. It finds no {@code size} and refuses the model, where it would else squash the images.
+   */
+  private static final String TIMM_SIZE = "timm_size";
+
   private static final String CROP_SHARE = "crop_pct";
 
   private final ImageProcessorKind kind;
@@ -86,7 +93,7 @@ final class ImageProcessor {
   }
 
   private String sizes() {
-    JsonNode size = config.get(SIZE);
+    JsonNode size = config.get(config.has(TIMM_SIZE) ? TIMM_SIZE : SIZE);
     boolean square = size.isNumber() && kind.defaultsToSquare();
     if (square || size.isArray() || size.has("height")) {
       int height = side(size, "height", 0);

@@ -43,6 +43,8 @@ class MediaSettingsTest {
           PoolFormerImageProcessor   | 'size':224                          | resize(248,bicubic) crop(224,224)
           LevitImageProcessor        | 'size':{'shortest_edge':224}        | resize(256,bicubic) crop(224,224)
           MobileNetV2ImageProcessor  | 'size':null                         | resize(256,bilinear) crop(224,224)
+          TimmImageProcessor         | 'timm_size':{'shortest_edge':235}   | resize(235,bicubic) crop(224,224)
+          TimmImageProcessor         | 'timm_size':{'height':9,'width':8}  | resize(9,8,bicubic) crop(224,224)
           DetrFeatureExtractor       | 'size':600                          | fit(600,1333,bilinear)
           EfficientNetImageProcessor | 'image_std':2,'rescale_offset':true | resize(346,346,bicubic) normalize(0,0,0,2,2,2)
           """)
