@@ -30,6 +30,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The processing steps or task that a manifest declares; see {@link Manifest#clientInputs} and
@@ -37,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe until closed.
  */
 final class DeclaredSteps implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(DeclaredSteps.class);
+
   /** The maximum number of texts, images or recordings per request. Each has a memory overhead. */
   private static final int MAX_ELEMENTS = 16_384;
 
@@ -117,11 +121,13 @@ final class DeclaredSteps implements AutoCloseable {
     }
     try {
       return Optional.of(Example.read(directory.resolve(Example.FILE)));
-    } catch (IllegalArgumentException | IOException e) {
+    } catch (IllegalArgumentException e) {
+      // Until release 0.4, a model could have any file of that name.
+      log.warn("model '{}' is tried without an example: {}", manifest.name(), e.getMessage());
+      return Optional.empty();
+    } catch (IOException e) {
       throw new InferenceException(
-          e instanceof IOException ? Code.LOCAL_FAULT : Code.UNLOADABLE,
-          "model '" + manifest.name() + "': " + e.getMessage(),
-          e);
+          Code.LOCAL_FAULT, "model '" + manifest.name() + "': " + e.getMessage(), e);
     }
   }
 

@@ -137,6 +137,15 @@ class ImportedModelsTest {
   }
 
   @Test
+  void triesZerosIfAStoredModelHasAnotherFileWithTheExamplesName() throws Exception {
+    Files.writeString(folder.resolve(Example.FILE), "{\"text\":\"a note of its author\"}");
+
+    load(Map.of());
+
+    assertThat(floats(received.get(0))).containsOnly(0);
+  }
+
+  @Test
   void replacesAnOutputByItsTopClasses() throws Exception {
     Files.writeString(folder.resolve(TopClasses.labelFile(0)), "cat\r\ndog\r\n");
     load(Map.of());
