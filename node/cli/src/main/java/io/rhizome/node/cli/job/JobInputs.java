@@ -78,6 +78,14 @@ public final class JobInputs {
       // This asks for --column.
       return JobTexts.of(file, TableRows.of(rows.file(), ""), model, warn);
     }
-    return JobTexts.ofColumns(file, rows, new RowInputs(rows.table(), model, matrix.get()));
+    List<String> names = matrix.get();
+    RowInputs inputs = new RowInputs(rows.table(), model, names);
+    if (names.isEmpty() && inputs.hasMatrix()) {
+      // A node of release 0.4 does not tell the names, even if the model has them.
+      warn.accept(
+          "warning: the node names no columns for model '%s', so it gets those of %s in the file's order; for another order, pass --columns"
+              .formatted(model.getName(), file.name()));
+    }
+    return JobTexts.ofColumns(file, rows, inputs);
   }
 }

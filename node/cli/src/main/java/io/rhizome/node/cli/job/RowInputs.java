@@ -59,6 +59,11 @@ final class RowInputs {
     }
   }
 
+  /** Returns whether an input takes several columns, so that their order matters. */
+  boolean hasMatrix() {
+    return columnsByInput.values().stream().anyMatch(columns -> columns.size() > 1);
+  }
+
   private static long width(TensorMetadata input) {
     return input.getShapeList().stream().skip(1).reduce(1L, (product, size) -> product * size);
   }

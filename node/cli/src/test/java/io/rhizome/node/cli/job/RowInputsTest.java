@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RowInputsTest {
   @TempDir Path dir;
+  private final List<String> warnings = new ArrayList<>();
 
   private List<ModelInferRequest> items(String table, String inputs, String... names)
       throws IOException {
@@ -42,7 +43,7 @@ class RowInputsTest {
                 () -> List.of(names),
                 InputStream.nullInputStream(),
                 model::build,
-                warning -> {});
+                warnings::add);
         JobInput.Items items = input.from(0)) {
       for (ModelInferRequest item = items.next(); item != null; item = items.next()) {
         all.add(item);
@@ -69,6 +70,17 @@ class RowInputsTest {
     assertThat(matrix("a,b\n1,2\n")).isEqualTo("[[1.0, 2.0]]");
     assertThat(matrix("1,2\n3,4\n")).isEqualTo("[[1.0, 2.0], [3.0, 4.0]]");
     assertThat(matrix("1,5;2,5\n3;4\n")).isEqualTo("[[1.5, 2.5], [3.0, 4.0]]");
+  }
+
+  @Test
+  void warnsIfOnlyTheFileGivesTheOrderOfTheColumns() throws IOException {
+    matrix("b,a\n1,2\n", "a", "b");
+    items("b,a\n1,2\n", "a:FP32[-1,1] b:FP32[-1,1]");
+    assertThat(warnings).isEmpty();
+
+    matrix("b,a\n1,2\n");
+
+    assertThat(warnings).singleElement().asString().contains("in the file's order", "--columns");
   }
 
   @Test
