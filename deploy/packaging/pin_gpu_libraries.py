@@ -84,7 +84,7 @@ def pin_llama(folder: Path) -> None:
 
 def main(folder: Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
-    print("# Written by deploy/packaging/pin_gpu_libraries.py: library, platform, bytes, SHA-256, client, package, file")
+    print("# Written by deploy/packaging/pin_gpu_libraries.py: library, platform, bytes, digest, client, package, file")
     for platform in WHEEL_TAGS:
         pin_wheel("ONNX_WEBGPU", platform, "onnxruntime-ep-webgpu==0.4.0", folder)
     pin_llama(folder)
