@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * 1,234} can be either, so the reader first shows all values to {@link #observe}.
  */
 public final class SavedNumbers {
+  /** The ways in which pandas, R and spreadsheets write a missing number. */
+  private static final Pattern MISSING = Pattern.compile("(?i)|nan|na|n/a|#n/a|null|none");
+
   private static final Pattern WITH_POINT = pattern("\\.", ",");
   private static final Pattern WITH_COMMA = pattern(",", "\\.");
   private static final Pattern GROUPING = Pattern.compile("[ '’\u00a0\u202f]");
@@ -110,5 +113,10 @@ public final class SavedNumbers {
   private ConfigException refusal(long line, String what, String cell, String cause) {
     return new ConfigException(
         "%s:%d: %s %s %s".formatted(file, line, what, Excerpt.of(cell), cause));
+  }
+
+  /** Returns whether a cell stands for a missing number. */
+  public static boolean isMissing(String cell) {
+    return MISSING.matcher(cell).matches();
   }
 }

@@ -83,8 +83,8 @@ public final class SavedTable {
   }
 
   /**
-   * Takes the first row as the header. If that has only numbers, the table has no header, and its
-   * columns are named {@code column_1} and so on.
+   * Takes the first row as the header. If that has only numbers, missing numbers and truth values,
+   * the table has no header, and its columns are named {@code column_1} and so on.
    */
   public static SavedTable whole(SavedText file) throws IOException {
     long skipped = DECLARED.matcher(file.head()).lookingAt() ? 1 : 0;
@@ -100,7 +100,19 @@ public final class SavedTable {
                                 ? 0
                                 : -row.cells().size()))
             .orElseThrow(() -> new ConfigException(file.name() + ": has no readable rows"));
-    if (first.cells().stream().allMatch(cell -> cell.isEmpty() || SavedNumbers.isNumber(cell))) {
+    if (first.cells().size() > 2
+        && IntStream.range(0, first.cells().size())
+            .allMatch(i -> first.cells().get(i).equals(String.valueOf(i)))) {
+      throw new ConfigException(
+          "%s:%d: 0, 1, 2 may be data, or the header that pandas writes; put a row of names in its place or above it"
+              .formatted(file.name(), first.line()));
+    }
+    if (first.cells().stream()
+        .allMatch(
+            cell ->
+                SavedNumbers.isNumber(cell)
+                    || SavedNumbers.isMissing(cell)
+                    || cell.matches("(?i)true|false"))) {
       List<String> positions =
           IntStream.rangeClosed(1, first.cells().size()).mapToObj(i -> "column_" + i).toList();
       return new SavedTable(file, new Candidate(first.separator(), skipped, positions), 0);

@@ -15,14 +15,10 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** Makes the request for one row of a table: a column for each input, or several for one matrix. */
 final class RowInputs {
-  /** The ways in which pandas, R and spreadsheets write a missing number. */
-  private static final Pattern MISSING = Pattern.compile("(?i)|nan|na|n/a|#n/a|null|none");
-
   private final SavedTable table;
   private final SavedNumbers numbers;
   private final Map<TensorMetadata, List<Integer>> columnsByInput = new LinkedHashMap<>();
@@ -142,7 +138,7 @@ final class RowInputs {
     if (cell.equalsIgnoreCase("true") || cell.equalsIgnoreCase("false")) {
       return cell.equalsIgnoreCase("true") ? 1 : 0;
     }
-    return MISSING.matcher(cell).matches()
+    return SavedNumbers.isMissing(cell)
         ? Double.NaN
         : numbers.parse(
             cell, row.line(), "column " + Excerpt.of(table.columns().get(column)) + ":");

@@ -73,6 +73,13 @@ class RowInputsTest {
   }
 
   @Test
+  void losesNoRowToAHeaderAndScoresNoHeader() throws IOException {
+    assertThat(matrix("NA,true\n3,4\n")).isEqualTo("[[NaN, 1.0], [3.0, 4.0]]");
+    assertThatThrownBy(() -> items("0,1,2\n3,4,5\n", "X:FP32[-1,3]"))
+        .hasMessageContaining("the header that pandas writes");
+  }
+
+  @Test
   void warnsIfOnlyTheFileGivesTheOrderOfTheColumns() throws IOException {
     matrix("b,a\n1,2\n", "a", "b");
     items("b,a\n1,2\n", "a:FP32[-1,1] b:FP32[-1,1]");
