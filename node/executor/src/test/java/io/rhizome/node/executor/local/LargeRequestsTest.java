@@ -177,7 +177,7 @@ class LargeRequestsTest {
   void refusesATextWhoseAttentionDoesNotFitInMemory() throws Exception {
     copy("embedding");
     write("sentence_bert_config.json", "{\"max_seq_length\":8192}");
-    write("config.json", "{\"architectures\":[\"BertModel\"],\"num_attention_heads\":1000000}");
+    write("config.json", "{\"architectures\":[\"BertModel\"],\"num_attention_heads\":10000}");
     load(TOKENS, HIDDEN);
 
     InferenceException failure =

@@ -15,8 +15,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -135,7 +137,10 @@ class HttpClientsTest {
               .replaceAll("\\{\\w+}", "3");
       for (var method : (Iterable<String>) path.getValue()::fieldNames) {
         HttpResponse<byte[]> answer =
-            method.equals("get") ? node.get(real) : node.post(real, new byte[0]);
+            node.send(
+                node.to(real)
+                    .method(method.toUpperCase(Locale.ROOT), HttpRequest.BodyPublishers.noBody())
+                    .build());
         assertThat(new String(answer.body(), ISO_8859_1))
             .as(method + " " + real)
             .doesNotContain("no such path")
