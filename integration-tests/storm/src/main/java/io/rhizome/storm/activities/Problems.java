@@ -100,10 +100,15 @@ public final class Problems implements Activity {
 
   /** Whether the fault leaves no detour between its subjects and the other members. */
   private boolean isolates(Outage outage) {
-    List<MeshNode> inside = subjects(outage);
+    List<MeshNode> subjects = subjects(outage);
     List<MeshNode> outside =
-        stage.members().stream().filter(node -> !inside.contains(node)).toList();
-    return !inside.isEmpty()
+        stage.members().stream()
+            .filter(node -> subjects.stream().allMatch(one -> outage.separates(one, node)))
+            .toList();
+    // A node that has joined since may be inside, and is no subject.
+    List<MeshNode> inside =
+        stage.members().stream().filter(node -> !outside.contains(node)).toList();
+    return !subjects.isEmpty()
         && !outside.isEmpty()
         && inside.stream()
             .allMatch(one -> outside.stream().allMatch(other -> outage.separates(one, other)));

@@ -18,15 +18,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.function.Consumer;
 
 /** Links that carry nothing, carry one way only, are thin, or end at a NAT. */
 public final class LinkFaults {
   private static final long THIN_BITS_PER_SECOND = 256_000;
   private static final double THIN_LOSS = 0.02;
 
-  /** The number of lasting faults that cut each direction of a link. */
-  private final Map<List<MeshNode>, Integer> cuts = new HashMap<>();
+  /** The number of lasting faults that cut each direction of a link, by its hosts' names. */
+  private final Map<List<String>, Integer> cuts = new HashMap<>();
 
   private final Set<String> thin = new HashSet<>();
   private final Set<String> hidden = new HashSet<>();
@@ -51,23 +50,37 @@ public final class LinkFaults {
 
   private Optional<Outage> cutSite(Stage stage, Random random) {
     String site = site(stage, random);
-    return Optional.of(isolate(stage, "site " + site + " is cut off", stage.at(site)));
+    // A machine that has yet to join is behind the site's uplink too.
+    List<MeshNode> side =
+        stage.mesh().nodes().stream().filter(node -> node.site().equals(site)).toList();
+    return Optional.of(
+        isolate(stage, "site " + site + " is cut off", side)
+            .namedBy(ProcessFaults.names(stage.at(site))));
   }
 
   private Optional<Outage> cutNode(Stage stage, Random random) {
     return Stage.pick(stage.members(), random)
-        .map(node -> isolate(stage, node + " is cut off", List.of(node)));
+        .map(
+            node ->
+                isolate(stage, node + " is cut off", List.of(node)).namedBy(List.of(node.name())));
   }
 
   private Outage isolate(Stage stage, String text, List<MeshNode> side) {
-    return cutOff(stage, text, side, () -> {}).namedBy(ProcessFaults.names(side));
+    return cutBothWays(stage, text, side, others(stage, side));
   }
 
-  /** Cuts all links between some nodes and the others. The cure first runs a step of the caller. */
-  Outage cutOff(Stage stage, String text, List<MeshNode> side, Runnable beforeCure) {
-    List<MeshNode> rest =
-        stage.mesh().nodes().stream().filter(node -> !side.contains(node)).toList();
-    return cut(stage, text, side, rest, true, beforeCure);
+  /** Leaves a node only the tunnels of its proxy. The cure first runs a step of the caller. */
+  Outage cutAllButProxy(Stage stage, MeshNode node, Runnable beforeCure) {
+    List<MeshNode> side = List.of(node);
+    List<MeshNode> rest = others(stage, side);
+    List<List<String>> links = new ArrayList<>(linksBetween(side, rest));
+    links.addAll(linksBetween(rest, side));
+    links.removeIf(link -> link.contains(ProxyFault.proxyOf(node)));
+    return cut(stage, node + " reaches only a proxy", links, beforeCure).cuts(side, rest);
+  }
+
+  private static List<MeshNode> others(Stage stage, List<MeshNode> side) {
+    return stage.mesh().nodes().stream().filter(node -> !side.contains(node)).toList();
   }
 
   private Optional<Outage> cutOneWay(Stage stage, Random random) {
@@ -79,10 +92,9 @@ public final class LinkFaults {
             cut(
                     stage,
                     "nothing passes from site " + from + " to site " + to,
-                    stage.at(from),
-                    stage.at(to),
-                    false,
+                    linksBetween(stage.at(from), stage.at(to)),
                     () -> {})
+                .cuts(stage.at(from), stage.at(to))
                 .namedBy(ProcessFaults.names(stage.at(from)))
                 .namedBy(ProcessFaults.names(stage.at(to))));
   }
@@ -92,41 +104,44 @@ public final class LinkFaults {
     Collections.shuffle(nodes, random);
     String text = "the link between " + nodes.get(0) + " and " + nodes.get(1) + " is broken";
     return Optional.of(
-        cut(stage, text, nodes.subList(0, 1), nodes.subList(1, 2), true, () -> {})
+        cutBothWays(stage, text, nodes.subList(0, 1), nodes.subList(1, 2))
             .namedBy(ProcessFaults.names(nodes.subList(0, 2))));
   }
 
-  private Outage cut(
-      Stage stage,
-      String text,
-      List<MeshNode> from,
-      List<MeshNode> to,
-      boolean bothWays,
-      Runnable beforeCure) {
-    Consumer<Integer> count =
-        change -> {
-          count(stage, from, to, change);
-          if (bothWays) {
-            count(stage, to, from, change);
-          }
-        };
-    count.accept(1);
-    return new Outage(
-            "link",
-            text,
-            () -> {
-              beforeCure.run();
-              count.accept(-1);
-            })
-        .cuts(from, to);
+  private Outage cutBothWays(Stage stage, String text, List<MeshNode> one, List<MeshNode> other) {
+    List<List<String>> links = new ArrayList<>(linksBetween(one, other));
+    links.addAll(linksBetween(other, one));
+    return cut(stage, text, links, () -> {}).cuts(one, other);
   }
 
-  private void count(Stage stage, List<MeshNode> from, List<MeshNode> to, int change) {
+  /** Lists the links that carry bytes from some nodes to others, also in a tunnel of either. */
+  private static List<List<String>> linksBetween(List<MeshNode> from, List<MeshNode> to) {
+    List<List<String>> links = new ArrayList<>();
     for (MeshNode one : from) {
       for (MeshNode other : to) {
-        int faults = cuts.merge(List.of(one, other), change, Integer::sum);
-        links(stage).loss(one.name(), other.name(), faults > 0 ? 1 : 0);
+        links.add(List.of(one.name(), other.name()));
+        links.add(List.of(ProxyFault.proxyOf(one), other.name()));
+        links.add(List.of(one.name(), ProxyFault.proxyOf(other)));
       }
+    }
+    return links;
+  }
+
+  private Outage cut(Stage stage, String text, List<List<String>> links, Runnable beforeCure) {
+    count(stage, links, 1);
+    return new Outage(
+        "link",
+        text,
+        () -> {
+          beforeCure.run();
+          count(stage, links, -1);
+        });
+  }
+
+  private void count(Stage stage, List<List<String>> links, int change) {
+    for (List<String> link : links) {
+      int faults = cuts.merge(link, change, Integer::sum);
+      links(stage).loss(link.get(0), link.get(1), faults > 0 ? 1 : 0);
     }
   }
 

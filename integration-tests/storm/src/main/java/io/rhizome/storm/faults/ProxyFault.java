@@ -34,6 +34,11 @@ final class ProxyFault implements Fault {
     this.links = links;
   }
 
+  /** Names a node's proxy. Each node has its own, so that a cut can include its tunnels. */
+  static String proxyOf(MeshNode node) {
+    return "proxy-of-" + node.name();
+  }
+
   @Override
   public Optional<Outage> strike(Stage stage, Random random) throws IOException {
     MeshNode node = Stage.pick(stage.untouched(), random).orElse(null);
@@ -42,14 +47,13 @@ final class ProxyFault implements Fault {
     }
     StandIn proxy =
         proxies.computeIfAbsent(
-            node.site(),
-            site -> new StandIn(stage, "proxy", "proxy-" + site, site, ConnectProxy::listen));
+            proxyOf(node),
+            name -> new StandIn(stage, "proxy", name, node.site(), ConnectProxy::listen));
     Outage off = stage.record(ProcessFaults.cutPower(stage, List.of(node), random));
     node.host().setVariable("HTTPS_PROXY", ConnectProxy.url(proxy.address()));
     CompletableFuture<Void> back =
         stage.world().spawn("proxy", () -> startAndCheck(stage, node, off));
-    return Optional.of(
-        links.cutOff(stage, node + " reaches only a proxy", List.of(node), back::join));
+    return Optional.of(links.cutAllButProxy(stage, node, back::join));
   }
 
   private static void startAndCheck(Stage stage, MeshNode node, Outage off) throws Exception {
