@@ -30,6 +30,10 @@ public final class MeshKeys {
   private static final Logger log = LoggerFactory.getLogger(MeshKeys.class);
   private static final int CALLS_BETWEEN_SEEKS = 10;
   private static final int MAX_DISCARDED = 16;
+
+  /** Bounds the calls of a node that stays without a voter while its peers come and go. */
+  private static final int MAX_ASKED_SUSPECTS = 16;
+
   private static final long STALE_NANOS = 4_000_000_000L;
 
   /** The number of {@link #seek} calls in isolation after which an offered key is discarded. */
@@ -40,10 +44,10 @@ public final class MeshKeys {
   private final List<Endpoint> seeds;
   private final Supplier<List<Endpoint>> leads;
   private final Deque<Bytes> discarded = new ArrayDeque<>();
+  private final Set<Endpoint> askedSuspects = new LinkedHashSet<>();
   private Key policy;
   private Key used;
   private boolean stale;
-  private boolean askedSuspects;
   private int calls;
   private int callsAlone;
 
@@ -112,11 +116,11 @@ public final class MeshKeys {
   /**
    * Requests the mesh key from seeds and leads while the policy is stale. An isolated node asks on
    * every call. Other nodes ask on the first and every tenth, because all their reachable peers may
-   * lack the key too. The first suspects are asked at once: they may be silent because this node is
-   * revoked, which their answer then says. Call from one thread, every few seconds.
+   * lack the key too. Each new suspect is asked at once: it may be silent because it has a newer
+   * key, or because this node is revoked, which its answer then says. Call from one thread, every
+   * few seconds.
    */
   public void seek(PolicyStatus status, Consumer<Set<Endpoint>> ask) {
-
     Set<Endpoint> reachable = new LinkedHashSet<>(); // Includes this node.
     Set<Endpoint> suspects = new LinkedHashSet<>();
     for (Member member : gossip.get().members().values()) {
@@ -134,15 +138,20 @@ public final class MeshKeys {
       addresses.removeAll(reachable);
       ask.accept(addresses);
     }
-    if (!suspects.isEmpty() && areSuspectsDue()) {
-      ask.accept(suspects);
+    Set<Endpoint> due = selectDueSuspects(suspects);
+    if (!due.isEmpty()) {
+      ask.accept(due);
     }
   }
 
-  /** Is true once each time that policy goes stale. */
-  private synchronized boolean areSuspectsDue() {
-    boolean due = stale && !askedSuspects;
-    askedSuspects |= due;
+  /** Returns each suspect once each time that policy goes stale. */
+  private synchronized Set<Endpoint> selectDueSuspects(Set<Endpoint> suspects) {
+    Set<Endpoint> due = new LinkedHashSet<>();
+    for (Endpoint suspect : suspects) {
+      if (stale && askedSuspects.size() < MAX_ASKED_SUSPECTS && askedSuspects.add(suspect)) {
+        due.add(suspect);
+      }
+    }
     return due;
   }
 
@@ -150,7 +159,7 @@ public final class MeshKeys {
     stale = policyStale;
     if (!stale) {
       calls = 0;
-      askedSuspects = false;
+      askedSuspects.clear();
       if (!used.equals(policy)) {
         use(policy);
       }

@@ -104,6 +104,31 @@ class MeshKeysTest {
   }
 
   @Test
+  void asksALaterSuspectTooBecauseTheFirstMayBeBehindANat() {
+    members = 2;
+    peers = Member.Status.SUSPECT;
+    seek(Long.MAX_VALUE);
+    asked.clear();
+
+    members = 3;
+    seek(Long.MAX_VALUE);
+
+    assertThat(asked).containsExactly(Set.of(new Endpoint("192.0.2.3", 7700)));
+  }
+
+  @Test
+  void asksABoundedNumberOfSuspectsUntilPolicyWasFreshAgain() {
+    members = 40;
+    peers = Member.Status.SUSPECT;
+    seek(Long.MAX_VALUE);
+    seek(Long.MAX_VALUE);
+    seek(0);
+    seek(Long.MAX_VALUE);
+
+    assertThat(asked).map(Set::size).filteredOn(size -> size > 0).containsExactly(16, 16);
+  }
+
+  @Test
   void keepsThePolicyKeyWhileAVoterIsReachable() {
     seek(0);
     keys.offer(Long.MAX_VALUE, FALSE_KEY);
