@@ -262,7 +262,7 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     LocalPipeline pipeline = pipelines.get(name);
     if (pipeline != null
         && !stopping
-        && (claim == Claim.RELEASED || sites.candidates(pipeline.spec).contains(from))) {
+        && (claim == Claim.RELEASED || sites.mayClaim(pipeline.spec, from))) {
       long now = node.runtime().nanos();
       // An owner of release 0.3 sends no notes, and outdates ours all the same.
       if (serials != null || claim == Claim.FLOWING) {

@@ -25,9 +25,25 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
 
   /** The usable nodes of a pipeline's site that may become its owner, in rendezvous order. */
   List<NodeId> candidates(PipelineSpec spec) {
+    return candidatesAmong(spec, usableAtSite(spec));
+  }
+
+  /**
+   * Whether the claim of a node counts. A claim shows that its sender runs, even if gossip holds it
+   * for dead, as after a missed key rotation. Otherwise two owners would take the broker's session
+   * from each other in turn.
+   */
+  boolean mayClaim(PipelineSpec spec, NodeId sender) {
+    Stream<Member> deadSender =
+        atSite(spec)
+            .filter(member -> member.id().equals(sender) && member.status() == Member.Status.DEAD);
+    return candidatesAmong(spec, Stream.concat(usableAtSite(spec), deadSender)).contains(sender);
+  }
+
+  private List<NodeId> candidatesAmong(PipelineSpec spec, Stream<Member> members) {
     return Ownership.candidates(
         spec.name(),
-        usableAtSite(spec)
+        members
             .filter(
                 member ->
                     spec.selects(
@@ -42,8 +58,11 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
   }
 
   private Stream<Member> usableAtSite(PipelineSpec spec) {
+    return atSite(spec).filter(member -> member.status().usable());
+  }
+
+  private Stream<Member> atSite(PipelineSpec spec) {
     return membership.get().members().values().stream()
-        .filter(member -> member.status().usable())
         .filter(member -> member.state().labels().getOrDefault("site", "").equals(spec.site()));
   }
 
