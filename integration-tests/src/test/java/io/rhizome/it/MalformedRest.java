@@ -24,7 +24,7 @@ final class MalformedRest {
   private static final String JSON_BYTES = "Inference-Header-Content-Length";
   private static final String INFER = "/v2/models/digits/infer";
   private static final List<String> NO_NUMBERS =
-      List.of("\"x\"", "null", "true", "{}", "\"\"", "1e99", "-1e400", "{\"a\":[1]}");
+      List.of("\"x\"", "false", "true", "{}", "\"\"", "1e99", "-1e400", "{\"a\":[1]}");
 
   private final RandomGenerator random;
   private final ByteString pixels;
