@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.model;
 
+import io.rhizome.client.calls.ModelUpload;
 import io.rhizome.node.cli.convert.Conversion;
 import io.rhizome.node.cli.convert.ConversionCheck;
-import io.rhizome.node.cli.servers.ServerModel;
-
-import io.rhizome.client.calls.ModelUpload;
 import io.rhizome.node.cli.options.NodesChoice;
 import io.rhizome.node.cli.output.TransferDisplay;
+import io.rhizome.node.cli.servers.ServerModel;
 import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.store.Digest;

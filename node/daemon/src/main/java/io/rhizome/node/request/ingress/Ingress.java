@@ -3,7 +3,6 @@ package io.rhizome.node.request.ingress;
 
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.ParserThreads;
-import io.rhizome.node.request.api.json.AttachedModel;
 import io.rhizome.node.core.access.Access;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.engines.StreamHandle;
@@ -12,6 +11,7 @@ import io.rhizome.node.protocol.MalformedException;
 import io.rhizome.node.protocol.inference.ModelMetadataResponse;
 import io.rhizome.node.request.api.RefusedException;
 import io.rhizome.node.request.api.ServedModels;
+import io.rhizome.node.request.api.json.AttachedModel;
 import io.rhizome.node.request.api.openai.TaskRoute;
 import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.names.ModelNames.Target;

@@ -39,7 +39,10 @@ class MeshListingsTest {
     MembershipView view =
         new MembershipView(ship.id(), 1, new TreeMap<>(Map.of(ship.id(), member)));
     KnownMembers members =
-        new KnownMembers(new Sightings(() -> view, enrolled::isNode, () -> 0), () -> enrolled, FarMembers.none());
+        new KnownMembers(
+            new Sightings(() -> view, enrolled::isNode, () -> 0),
+            () -> enrolled,
+            FarMembers.none());
 
     List<NodeInfo> listed =
         MeshListings.nodes(view, members, Map.of(), node -> MeshChannels.PathText.NONE);

@@ -116,7 +116,8 @@ class TextTasksTest {
 
     Tensor column = ByteStrings.ofTexts("text", List.of(2L, 1L), List.of("Cat", "dog"));
 
-    assertThat(answer("embedding", column)).isEqualTo(answer("embedding", texts("text", "Cat", "dog")));
+    assertThat(answer("embedding", column))
+        .isEqualTo(answer("embedding", texts("text", "Cat", "dog")));
   }
 
   @Test

@@ -27,7 +27,8 @@ final class OpeningTest {
     site.step();
     node.use();
     assertThat(node.isOpening()).isFalse();
-    assertThat(node.warning()).hasValueSatisfying(fault -> assertThat(fault.message()).contains("in use"));
+    assertThat(node.warning())
+        .hasValueSatisfying(fault -> assertThat(fault.message()).contains("in use"));
 
     site.portTaken = false;
     site.open("a");
@@ -75,7 +76,8 @@ final class OpeningTest {
     node.use();
     assertThat(node.isOpening()).isFalse();
     assertThat(node.closedJobs()).isEmpty();
-    assertThat(node.warning()).hasValueSatisfying(fault -> assertThat(fault.message()).contains("1 of 3"));
+    assertThat(node.warning())
+        .hasValueSatisfying(fault -> assertThat(fault.message()).contains("1 of 3"));
 
     Files.delete(obstacle);
     site.open("a");
