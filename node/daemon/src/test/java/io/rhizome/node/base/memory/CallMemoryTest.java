@@ -174,7 +174,8 @@ class CallMemoryTest {
     }
     await().until(() -> memory.held() == MAX_BYTES);
 
-    assertThat(buffers.pinnedDirectMemory()).isLessThan(3 * MAX_BYTES);
+    // The open call's message is counted from its first bytes, and may still be arriving.
+    await().untilAsserted(() -> assertThat(buffers.pinnedDirectMemory()).isLessThan(3 * MAX_BYTES));
     assertThat(open).isNotDone();
   }
 }
