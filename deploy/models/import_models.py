@@ -213,7 +213,7 @@ def compare_speech(node: Served, repository: str) -> Pairs:
 
 
 def compare_kokoro(node: Served, repository: str) -> Pairs:
-    """Compares the length and loudness of the sound, because its phases may be random."""
+    """Compares every sample. The model amplifies rounding, so this needs the node's release of ONNX Runtime."""
     import huggingface_hub
     import onnxruntime
 
@@ -224,9 +224,9 @@ def compare_kokoro(node: Served, repository: str) -> Pairs:
         "speed": numpy.ones(1, "float32"),
     }
     session = onnxruntime.InferenceSession(huggingface_hub.hf_hub_download(repository, "onnx/model.onnx"))
-    own, right = node.ask(inputs)[0], session.run(None, inputs)[0]
-    yield own.shape, right.shape
-    yield own.std(), right.std()
+    faster = {"input_ids": numpy.array([[0, 65, 156, 87, 123, 54, 46, 4, 0]]), "speed": numpy.full(1, 1.25, "float32")}
+    for request in (inputs, inputs | faster):
+        yield node.ask(request)[0], session.run(None, request)[0]
 
 
 def compare_small(row: str, node: Served, folder: Path) -> Pairs:

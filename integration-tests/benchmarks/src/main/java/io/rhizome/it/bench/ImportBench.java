@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench;
 
+import ai.onnxruntime.OrtEnvironment;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -68,6 +69,7 @@ final class ImportBench implements Benchmark {
         one_command: the models for which that command succeeds.
         wrong: the answers over REST that differ from the library's by more than 0.001, or 0.01 for an
         image's score. The inputs are other ones than those of the conversion's own check.
+        The library of an ONNX file is ONNX Runtime for Python, in the release that nodes have.
         """
         .lines()
         .toList();
@@ -77,6 +79,7 @@ final class ImportBench implements Benchmark {
   public Result run(Checkout checkout) throws IOException, InterruptedException {
     List<Row> pulled = quick ? OF_THE_HUB.subList(0, 1) : OF_THE_HUB;
     List<String> served = new ArrayList<>();
+    String runtimeVersion = OrtEnvironment.getEnvironment().getVersion();
     String compared;
     try (LocalMesh mesh =
         LocalMesh.create(checkout, 1, List.of(), PortPlan.free(1, new Random()))) {
@@ -86,7 +89,7 @@ final class ImportBench implements Benchmark {
           served.add(row.name() + "=" + row.source());
         }
       }
-      String python = installLibraries(checkout, mesh);
+      String python = installLibraries(checkout, mesh, runtimeVersion);
       String script = checkout.root().resolve("deploy/models/import_models.py").toString();
       run(mesh, List.of(python, script, "make", ".")).orThrow();
       for (Row row : OF_FILES) {
@@ -138,7 +141,7 @@ final class ImportBench implements Benchmark {
   }
 
   /** Makes an environment with all libraries for the originals, and returns its interpreter. */
-  private static String installLibraries(Checkout checkout, LocalMesh mesh)
+  private static String installLibraries(Checkout checkout, LocalMesh mesh, String runtimeVersion)
       throws IOException, InterruptedException {
     Path cached = mesh.directory().resolve("cache/rhizome/python/uv/bin/uv");
     String uv = Files.exists(cached) ? cached.toString() : "uv";
@@ -158,7 +161,8 @@ final class ImportBench implements Benchmark {
                 lists + "/networks.txt",
                 "-r",
                 lists + "/tables.txt",
-                "onnxruntime"))
+                // Kokoro's sound differs between the releases of ONNX Runtime.
+                "onnxruntime==" + runtimeVersion))
         .orThrow();
     return python;
   }
