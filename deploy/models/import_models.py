@@ -9,6 +9,7 @@ import io
 import json
 import shutil
 import sys
+import traceback
 import urllib.request
 import wave
 from collections.abc import Iterator
@@ -287,7 +288,12 @@ def compare(folder: Path, url: str, row: str, repository: str) -> None:
         pairs = (compare_speech if row == "wav2vec2" else compare_kokoro)(node, repository)
     else:
         pairs = compare_text(row, node, repository)
-    distances = [distance(own, right) for own, right in pairs]
+    try:
+        distances = [distance(own, right) for own, right in pairs]
+    except Exception:
+        # An answer that cannot be had or read is wrong, and the other models are still compared.
+        traceback.print_exc()
+        distances = [1.0]
     wrong = sum(one > (0.01 if of_images else 0.001) for one in distances)
     print(json.dumps({"model": row, "answers": len(distances), "wrong": wrong, "worst": max(distances)}), flush=True)
 

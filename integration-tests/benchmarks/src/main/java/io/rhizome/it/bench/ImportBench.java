@@ -15,14 +15,22 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 
 /** Counts the models that one command serves, and their answers that differ from the library's. */
 final class ImportBench implements Benchmark {
   private static final Duration LIMIT = Duration.ofHours(1);
   private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** A conversion uses one core, waits for downloads, and takes about 2 GB of memory. */
+  private static final int MAX_COMMANDS_AT_ONCE = 4;
 
   /** A quick run takes only the first. */
   private static final List<Row> OF_THE_HUB =
@@ -80,34 +88,42 @@ final class ImportBench implements Benchmark {
     List<Row> pulled = quick ? OF_THE_HUB.subList(0, 1) : OF_THE_HUB;
     List<String> served = new ArrayList<>();
     String runtimeVersion = OrtEnvironment.getEnvironment().getVersion();
-    String compared;
+    List<String> compared;
+    ExecutorService pool = Executors.newFixedThreadPool(MAX_COMMANDS_AT_ONCE);
     try (LocalMesh mesh =
         LocalMesh.create(checkout, 1, List.of(), PortPlan.free(1, new Random()))) {
       mesh.startAll();
+      Map<String, Future<Boolean>> published = new LinkedHashMap<>();
       for (Row row : pulled) {
-        if (publish(checkout, mesh, row, "pull", "hf://" + row.source())) {
-          served.add(row.name() + "=" + row.source());
-        }
+        published.put(
+            row.name() + "=" + row.source(),
+            pool.submit(() -> publish(checkout, mesh, row, "pull", "hf://" + row.source())));
       }
+      // The first conversion installs uv.
+      published.values().iterator().next().get();
       String python = installLibraries(checkout, mesh, runtimeVersion);
       String script = checkout.root().resolve("deploy/models/import_models.py").toString();
       run(mesh, List.of(python, script, "make", ".")).orThrow();
       for (Row row : OF_FILES) {
-        if (publish(checkout, mesh, row, "push", row.source())) {
-          served.add(row.name());
+        published.put(
+            row.name(), pool.submit(() -> publish(checkout, mesh, row, "push", row.source())));
+      }
+      for (Map.Entry<String, Future<Boolean>> row : published.entrySet()) {
+        if (row.getValue().get()) {
+          served.add(row.getKey());
         }
       }
-      List<String> words =
-          new ArrayList<>(
-              List.of(
-                  python, script, "compare", ".", "http://127.0.0.1:" + mesh.node(1).httpPort()));
-      words.addAll(served);
-      compared = run(mesh, words).orThrow().out();
+      String url = "http://127.0.0.1:" + mesh.node(1).httpPort();
+      compared = compare(mesh, List.of(python, script, "compare", ".", url), served, pool);
+    } catch (ExecutionException e) {
+      throw new IOException(e.getCause());
+    } finally {
+      pool.shutdownNow();
     }
     ReportTable table = new ReportTable("model", "answers", "wrong", "largest difference");
     List<Map<String, Object>> rows = new ArrayList<>();
     long wrong = 0;
-    for (String line : compared.lines().filter(line -> line.startsWith("{")).toList()) {
+    for (String line : compared) {
       JsonNode row = JSON.readTree(line);
       table.row(
           row.path("model").asText(), row.path("answers"), row.path("wrong"), row.path("worst"));
@@ -122,6 +138,26 @@ final class ImportBench implements Benchmark {
             Figure.requiredAtLeast("one_command", served.size(), models).counted(),
             Figure.none("wrong", rows.size() == served.size() ? (double) wrong : Double.NaN));
     return new Result(name(), method(), quick, 0, figures, rows);
+  }
+
+  /** Shares the models among a few commands, and returns a line of JSON for each model. */
+  private static List<String> compare(
+      LocalMesh mesh, List<String> command, List<String> models, ExecutorService pool)
+      throws ExecutionException, InterruptedException {
+    List<Future<Command>> shares = new ArrayList<>();
+    int size = (models.size() + MAX_COMMANDS_AT_ONCE - 1) / MAX_COMMANDS_AT_ONCE;
+    for (int first = 0; first < models.size(); first += size) {
+      List<String> words = new ArrayList<>(command);
+      words.addAll(models.subList(first, Math.min(models.size(), first + size)));
+      shares.add(pool.submit(() -> run(mesh, words)));
+    }
+    List<String> lines = new ArrayList<>();
+    for (Future<Command> share : shares) {
+      Command done = share.get().orThrow();
+      System.out.print(done.err());
+      done.out().lines().filter(line -> line.startsWith("{")).forEach(lines::add);
+    }
+    return lines;
   }
 
   private static boolean publish(
