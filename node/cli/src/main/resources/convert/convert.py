@@ -46,6 +46,20 @@ def require(packages: dict[str, tuple[int, int]]) -> None:
             raise LackingError(f"{name} {oldest[0]}.{oldest[1]} or newer")
 
 
+def forbid_code(job: Job) -> None:
+    """Closes the ways in which a model's settings can make a library load a pickle or the model's own code."""
+    if (job.source / "modules.json").exists():
+        # Earlier releases trust the code in any local folder.
+        require({"sentence-transformers": (6, 0)})
+    import torch
+
+    def refuse(file: Any, *_arguments: Any, **_options: Any) -> None:
+        name = Path(str(file)).name
+        raise UnsupportedError(f"'{name}' is a pickle, which can run code; if you trust the author, pass --trust-code")
+
+    torch.load = torch.serialization.load = refuse
+
+
 def summarize(error: BaseException) -> str:
     """Returns the first cause in one line. Exporters wrap it in pages of general advice."""
     while error.__cause__ is not None:
@@ -58,6 +72,8 @@ def run(kind: str, job: Job) -> dict[str, Any]:
     module, function, packages = KINDS[kind]
     try:
         require(packages)
+        if "torch" in packages and not job.trusts_code:
+            forbid_code(job)
         getattr(importlib.import_module(module), function)(job)
     except LackingError as error:
         return {"outcome": "lacking", "message": str(error), "scikitLearn": error.scikit_learn}
