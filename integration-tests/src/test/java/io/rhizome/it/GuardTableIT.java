@@ -191,6 +191,8 @@ final class GuardTableIT {
     String head = input.formatted("\"parameters\":{\"binary_data_size\":4}");
     String length = "inference-header-content-length";
     String infer = "POST /v2/models/{model}/infer";
+    String predict = "POST /v1/models/{model}:predict";
+    String instances = "{\"instances\":[7]}";
     String form = WorstBodies.part("image", "[]") + "--b--\r\n";
     List<Row> rows = new ArrayList<>();
     Stream.of(
@@ -208,6 +210,8 @@ final class GuardTableIT {
             WayIn.rest("POST /v1/vision/detection", "", DETECTOR, WorstBodies.FORM, form),
             WayIn.rest("POST /v1/vision/custom/{model}", "", DETECTOR, WorstBodies.FORM, form),
             WayIn.rest(infer, "pipeline", PIPELINE, WorstBodies.JSON, json).running(TENSORS),
+            WayIn.rest(predict, "", TENSORS, WorstBodies.JSON, instances),
+            WayIn.rest(predict, "pipeline", PIPELINE, WorstBodies.JSON, instances).running(TENSORS),
             WayIn.restJob("pipeline", PIPELINE, json).running(TENSORS),
             WayIn.restJob("tensors", TENSORS, json),
             WayIn.grpcJob(request))

@@ -430,6 +430,7 @@ final class WorstBodyIT {
 
   private static List<Route> tensorRoutes() {
     String infer = "POST /v2/models/{model}/infer";
+    String predict = "POST /v1/models/{model}:predict";
     String header = "inference-header-content-length";
     List<Body> raw =
         List.of(
@@ -457,6 +458,8 @@ final class WorstBodyIT {
             "/inputs/0/data"),
         json(infer, EMBEDDER, TEXT.formatted("text"), "/inputs/0/data"),
         json(infer, CHAT, TEXT.formatted("text_input"), "/inputs/0/data", "/parameters"),
+        json(predict, TENSORS, "{\"instances\":[7]}", "/instances", "/instances/0"),
+        json(predict, EMBEDDER, "{\"instances\":[{\"b64\":\"SGk=\"}]}", "/instances", "/instances/0/b64"),
         client(infer, TENSORS, LARGE, "", raw),
         client(infer, Digits.MODEL, LARGE, "", raw),
         client(infer, EMBEDDER, LARGE, "", List.of(emptyStrings)),

@@ -31,7 +31,8 @@ class OpenApiTest {
           "POST /v1/chat/completions",
           "POST /v1/completions",
           "POST /v1/embeddings",
-          "POST /v1/messages");
+          "POST /v1/messages",
+          RestServer.operation("POST", "/v1/models/{model}:predict"));
 
   @Test
   void documentsEveryRouteAndServesEveryDocumentedOne() throws IOException {
