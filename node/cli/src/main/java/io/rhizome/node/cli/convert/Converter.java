@@ -44,6 +44,7 @@ public final class Converter {
   private final Path cache;
   private final Path log;
   private final String chosenPython;
+  private final boolean trustsCode;
   private final Programs programs;
   private final Consumer<String> report;
 
@@ -52,16 +53,18 @@ public final class Converter {
    *
    * @param cache the folder for environments, and for the log of the last conversion
    * @param chosenPython the only interpreter to use; empty to find one
+   * @param trustsCode true if the user lets even a model that looks like data run code
    * @param report receives lines for the user
    */
-  public Converter(Path cache, String chosenPython, Consumer<String> report) {
-    this(cache, chosenPython, Programs.loggingTo(logIn(cache)), report);
+  public Converter(Path cache, String chosenPython, boolean trustsCode, Consumer<String> report) {
+    this(cache, chosenPython, trustsCode, Programs.loggingTo(logIn(cache)), report);
   }
 
-  Converter(Path cache, String chosenPython, Programs programs, Consumer<String> report) {
+  Converter(Path cache, String chosenPython, boolean trustsCode, Programs programs, Consumer<String> report) {
     this.cache = cache;
     this.log = logIn(cache);
     this.chosenPython = chosenPython;
+    this.trustsCode = trustsCode;
     this.programs = programs;
     this.report = report;
   }
@@ -181,7 +184,8 @@ public final class Converter {
         new HashMap<>(Map.of("HF_HUB_DISABLE_TELEMETRY", "1", "PYTHONUTF8", "1"));
     if (original.code().isEmpty()) {
       variables.put("HF_HUB_OFFLINE", "1");
-    } else {
+    }
+    if (trustsCode || !original.code().isEmpty()) {
       command.add("--trust-code");
     }
     if (!chosenPython.isEmpty()) {

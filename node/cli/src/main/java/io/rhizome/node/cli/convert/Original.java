@@ -35,7 +35,7 @@ public record Original(Path path, Kind kind, String code) {
 
   /** The files of a folder that may name classes in the repository's own code. */
   private static final List<String> CODE_SETTINGS =
-      List.of(TaskFiles.CONFIG, "tokenizer_config.json", "preprocessor_config.json");
+      List.of(TaskFiles.CONFIG, "tokenizer_config.json", "preprocessor_config.json", "processor_config.json");
 
   private static final String SAFE_WEIGHTS = ".*\\.safetensors";
   private static final String PICKLED_WEIGHTS = "pytorch_model.*\\.bin";
@@ -116,12 +116,19 @@ public record Original(Path path, Kind kind, String code) {
         .anyMatch(type -> !type.startsWith("sentence_transformers."));
   }
 
-  /** The libraries prefer the files that they look for first, in the folder of each module. */
+  /**
+   * Finds the usual pickles in the folder of each module, so that the user is asked early. The
+   * libraries prefer safetensors. Without consent, {@code convert.py} refuses any other pickle.
+   */
   private static boolean hasPickledWeights(Path folder) throws IOException {
     List<String> modules = new ArrayList<>(List.of(""));
     modules.addAll(settings(folder.resolve(SENTENCE_MODULES)).findValuesAsText("path"));
     for (String module : modules) {
       Path own = folder.resolve(module);
+      JsonNode shards = settings(own.resolve("model.safetensors.index.json")).path("weight_map");
+      if (!shards.valueStream().allMatch(shard -> shard.asText().matches(SAFE_WEIGHTS))) {
+        return true;
+      }
       if (Files.isDirectory(own)
           && hasFile(own, PICKLED_WEIGHTS)
           && !hasFile(own, "model\\.safetensors(\\.index\\.json)?")) {

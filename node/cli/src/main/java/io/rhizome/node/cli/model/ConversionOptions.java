@@ -44,6 +44,6 @@ final class ConversionOptions {
     String cache = System.getenv().getOrDefault("XDG_CACHE_HOME", "");
     Path root =
         cache.isEmpty() ? Path.of(System.getProperty("user.home"), ".cache") : Path.of(cache);
-    return new Converter(root.resolve("rhizome"), python, err::println);
+    return new Converter(root.resolve("rhizome"), python, trustCode, err::println);
   }
 }

@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.model;
 
 import io.rhizome.client.ModelBundle;
+import io.rhizome.node.cli.servers.LinkedFiles;
 import io.rhizome.node.core.models.loading.ModelFile;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.executor.GgufOptions;
@@ -76,6 +77,9 @@ record LocalModel(
     } else {
       model = described ? ModelBundle.onnx(file, List.of(), List.of()) : ModelBundle.onnx(file);
       OnnxFile onnx = OnnxFile.read(file);
+      for (String weights : onnx.externalFiles()) {
+        LinkedFiles.requireInside(file.toAbsolutePath().resolveSibling(""), file.resolveSibling(weights));
+      }
       optional = onnx.externalFiles().isEmpty() ? OptionalInputs.find(file) : optional;
       repository = repository.forOnnx(onnx.metadata());
       warnings = onnx.findsOnlyAsciiWords() ? List.of(ASCII_WORDS) : List.of();

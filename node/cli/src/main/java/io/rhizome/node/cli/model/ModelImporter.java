@@ -61,7 +61,7 @@ final class ModelImporter {
         return publisher.publish(own, LocalModel.read(given, publisher.describesAll()), work, spec);
       }
       if (TritonFolder.isModel(given)) {
-        return publishVersions(TritonFolder.read(given), name, work, spec);
+        return publishVersions(TritonFolder.read(given, work.newFolder()), name, work, spec);
       }
       Optional<Original> original = Original.ofFolder(given);
       if (original.isPresent()) {
@@ -81,7 +81,7 @@ final class ModelImporter {
     }
     Path folder = file.toAbsolutePath().resolveSibling("");
     if (file.endsWith("config.pbtxt")) {
-      return publishVersions(TritonFolder.read(folder), name, work, spec);
+      return publishVersions(TritonFolder.read(folder, work.newFolder()), name, work, spec);
     }
     ModelFormat format = ModelFile.formatOf(file);
     if (format == ModelFormat.TORCHSERVE) {
@@ -145,7 +145,7 @@ final class ModelImporter {
     }
     for (Path folder : models) {
       try {
-        status = Math.max(status, publishVersions(TritonFolder.read(folder), name, work, spec));
+        status = Math.max(status, publishVersions(TritonFolder.read(folder, work.newFolder()), name, work, spec));
       } catch (ConfigException
           | ModelException
           | IllegalArgumentException

@@ -5,6 +5,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Excerpt;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -50,6 +52,17 @@ final class TextMessage {
   String text(String field, String otherwise) {
     List<String> values = values(field, String.class, "a value");
     return values.isEmpty() ? otherwise : values.get(values.size() - 1);
+  }
+
+  /** Returns the last value of a field that names a file; empty if there is none. */
+  String fileName(String field) {
+    String name = text(field, "");
+    try {
+      return Path.of(name).toString();
+    } catch (InvalidPathException e) {
+      throw new ConfigException(
+          "%s: '%s' must be a file's name, not %s".formatted(file, field, Excerpt.of(name)), e);
+    }
   }
 
   boolean flag(String field) {

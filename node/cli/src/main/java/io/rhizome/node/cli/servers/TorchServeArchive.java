@@ -20,6 +20,8 @@ import io.rhizome.store.ProcessingStep;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.Excerpt;
+import io.rhizome.text.TextFiles;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -31,7 +33,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.zip.CRC32;
+import java.util.zip.CheckedInputStream;
 import java.util.zip.ZipEntry;
+import java.util.zip.ZipException;
 import java.util.zip.ZipFile;
 
 /** A {@code .mar} file with a TorchScript or ONNX model. Its handler is Python, and is not run. */
@@ -67,7 +72,7 @@ public final class TorchServeArchive {
                 .formatted(archive, format.description(), ModelFormat.ATTACH));
       }
       String name = model.path("modelName").asText();
-      String number = model.path("modelVersion").asText().replaceFirst("(\\.0)+$", "");
+      String number = model.path("modelVersion").asText().replaceFirst("(\\.0){1,3}$", "");
       long version = number.matches("[1-9]\\d{0,17}") ? Long.parseLong(number) : 0;
       if (handler.equals(IMAGE_CLASSIFIER) && format == ModelFormat.TORCHSCRIPT && !described) {
         return imageClassifier(
@@ -92,6 +97,9 @@ public final class TorchServeArchive {
           List.of(),
           new TreeMap<>(),
           List.of(note));
+    } catch (ZipException | EOFException e) {
+      throw new ConfigException(
+          "%s is a damaged ZIP archive (%s); copy or make it again".formatted(archive, e.getMessage()), e);
     }
   }
 
@@ -158,13 +166,17 @@ public final class TorchServeArchive {
     }
     Path file = work.resolve("serialized-model");
     long limit = Math.min(entry.getSize(), FileModelStore.DEFAULT_MAX_FILE_BYTES);
-    try (InputStream in = zip.getInputStream(entry);
+    try (CheckedInputStream in = new CheckedInputStream(zip.getInputStream(entry), new CRC32());
         FileChannel out =
             FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       out.transferFrom(Channels.newChannel(in), 0, limit);
       if (in.read() != -1) {
         throw new ConfigException(
             "%s: %s has more than %d bytes".formatted(archive, Excerpt.of(name), limit));
+      }
+      // ZipFile does not verify it, and a model with damaged weights still loads.
+      if (in.getChecksum().getValue() != entry.getCrc()) {
+        throw new ZipException("the checksum of " + Excerpt.of(name) + " is wrong");
       }
     }
     return file;
@@ -176,7 +188,7 @@ public final class TorchServeArchive {
       return MissingNode.getInstance();
     }
     try (InputStream in = zip.getInputStream(entry)) {
-      return Json.MAPPER.readTree(in.readNBytes(MAX_JSON_BYTES));
+      return Json.MAPPER.readTree(TextFiles.decode(archive + ": " + name, in.readNBytes(MAX_JSON_BYTES)));
     } catch (JsonProcessingException e) {
       throw new ConfigException(
           "%s: %s is not valid JSON: %s".formatted(archive, name, e.getOriginalMessage()), e);

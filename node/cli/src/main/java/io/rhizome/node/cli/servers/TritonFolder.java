@@ -40,13 +40,15 @@ public final class TritonFolder {
   private static final Pattern POSITION = Pattern.compile("__(\\d{1,4})$");
 
   private final Path folder;
+  private final Path work;
   private final TextMessage config;
   private final long maxBatchSize;
   private final Map<String, String> parameters = new TreeMap<>();
   private final SortedMap<String, Path> labels = new TreeMap<>();
   private final List<String> notes = new ArrayList<>();
 
-  private TritonFolder(Path folder) throws IOException {
+  private TritonFolder(Path folder, Path work) throws IOException {
+    this.work = work;
     this.folder = folder;
     Path file = folder.resolve(CONFIG);
     this.config =
@@ -77,9 +79,11 @@ public final class TritonFolder {
   /**
    * Returns the versions that Triton serves, the oldest first. Throws {@link ConfigException} if
    * nodes cannot answer as Triton does.
+   *
+   * @param work a folder for the files of labels
    */
-  public static List<ServerModel> read(Path folder) throws IOException {
-    return new TritonFolder(folder).read();
+  public static List<ServerModel> read(Path folder, Path work) throws IOException {
+    return new TritonFolder(folder, work).read();
   }
 
   private List<ServerModel> read() throws IOException {
@@ -92,7 +96,7 @@ public final class TritonFolder {
       parameters.put(Batching.MAX_SIZE, Long.toString(maxBatchSize));
     }
     var unusedBatching = config.messages("dynamic_batching");
-    String fileName = config.text("default_model_filename", "");
+    String fileName = config.fileName("default_model_filename");
     List<Long> versions = servedVersions();
     if (!config.unusedFields().isEmpty()) {
       notes.add(
@@ -156,9 +160,9 @@ public final class TritonFolder {
                 .collect(Collectors.joining(","));
         parameters.put(Reshapes.parameter(side, spec.name()), shape);
       }
-      String labelFile = tensor.text("label_filename", "");
+      String labelFile = tensor.fileName("label_filename");
       if (!labelFile.isEmpty()) {
-        labels.put(TopClasses.labelFile(specs.size()), inside(folder, labelFile, "label_filename"));
+        addLabels(TopClasses.labelFile(specs.size()), inside(folder, labelFile, "label_filename"));
       }
       // The model's file has the default of an optional input.
       if (!tensor.flag("optional")) {
@@ -166,6 +170,12 @@ public final class TritonFolder {
       }
     }
     return specs;
+  }
+
+  /** Nodes read labels as UTF-8 without a byte order mark. */
+  private void addLabels(String name, Path file) throws IOException {
+    LinkedFiles.requireInside(folder, file);
+    labels.put(name, Files.writeString(work.resolve(name), TextFiles.read(file)));
   }
 
   private TensorSpec readTensor(String side, TextMessage tensor) {
@@ -185,7 +195,7 @@ public final class TritonFolder {
                   side,
                   Excerpt.of(name),
                   Excerpt.of(type),
-                  tensor.numbers("dims")),
+                  Excerpt.of(tensor.numbers("dims").toString())),
           e);
     }
   }

@@ -29,6 +29,7 @@ class ConverterTest {
   private final List<String> commands = new ArrayList<>();
   private final List<String> said = new ArrayList<>();
   private final Set<String> failing = new HashSet<>();
+  private boolean trustsCode;
   private String ofOwnPython = LACKING;
   private UnaryOperator<String> ofRequirements = requirements -> CONVERTED;
 
@@ -57,7 +58,7 @@ class ConverterTest {
 
   private Conversion convert(String python) throws Exception {
     Original original = Original.ofFile(Path.of("trees.json"), ModelFormat.XGBOOST).orElseThrow();
-    return new Converter(cache, python, this::run, said::add).convert(original, work);
+    return new Converter(cache, python, trustsCode, this::run, said::add).convert(original, work);
   }
 
   private long installs() {
@@ -88,6 +89,15 @@ class ConverterTest {
     assertThat(commands)
         .allMatch(line -> line.startsWith("python3 "))
         .noneMatch(line -> line.contains("--trust-code"));
+  }
+
+  @Test
+  void passesOnConsentForAModelThatLooksLikeData() throws Exception {
+    trustsCode = true;
+
+    convert("");
+
+    assertThat(commands).last().asString().contains("--trust-code");
   }
 
   @Test

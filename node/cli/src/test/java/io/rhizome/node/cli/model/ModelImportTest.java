@@ -109,6 +109,49 @@ class ModelImportTest {
   }
 
   @Test
+  void sendsNoLabelsFromOutsideTheModelsFolder() throws Exception {
+    Path linked = triton("linked", labelledBy("names.txt"), 1);
+    Files.createSymbolicLink(linked.resolve("names.txt"), dir.resolve("operator.key"));
+    Path below = triton("below", labelledBy("up/operator.key"), 1);
+    Files.createSymbolicLink(below.resolve("up"), dir);
+
+    for (Path folder : List.of(linked, below)) {
+      CliRun run = push(folder);
+
+      assertThat(run.status()).isNotZero();
+      assertThat(run.err()).contains("operator.key, outside the model's folder");
+    }
+  }
+
+  @Test
+  void followsLinksWithinTheFolderAndWithinHuggingFacesCache() throws Exception {
+    Path folder = triton("models--a--b/snapshots/c", labelledBy("names.txt"), 1);
+    Path blobs = Files.createDirectory(dir.resolve("repository/models--a--b/blobs"));
+    for (Path target : List.of(folder.resolve("1/names"), blobs.resolve("names"))) {
+      Files.deleteIfExists(folder.resolve("names.txt"));
+      Files.createSymbolicLink(folder.resolve("names.txt"), Files.writeString(target, "zero"));
+
+      assertThat(push(folder).status()).isZero();
+    }
+  }
+
+  @Test
+  void sendsLabelsAsUtf8() throws Exception {
+    Path folder = triton("digits", labelledBy("names.txt"), 1);
+    Files.writeString(folder.resolve("names.txt"), "zéro");
+    push(folder);
+    List<Manifest.File> plain = node.pushed().files();
+    Files.writeString(folder.resolve("names.txt"), "zéro", StandardCharsets.UTF_16);
+
+    assertThat(push(folder).status()).isZero();
+    assertThat(node.pushed().files()).isEqualTo(plain);
+  }
+
+  private static String labelledBy(String file) {
+    return TENSORS.replace("dims: 10", "dims: 10 label_filename: '" + file + "'");
+  }
+
+  @Test
   void followsTheVersionPolicy() throws Exception {
     assertThat(push(triton("all", "version_policy: { all { } }", 1, 2, 3)).out().lines())
         .hasSize(3);
@@ -211,8 +254,12 @@ class ModelImportTest {
     Path code = Files.createDirectory(dir.resolve("code"));
     Files.writeString(code.resolve("config.json"), "{\"auto_map\":{\"AutoModel\":\"own.Net\"}}");
     Files.createFile(code.resolve("model.safetensors"));
+    Path indexed = Files.createDirectory(dir.resolve("indexed"));
+    Files.writeString(indexed.resolve("config.json"), "{}");
+    Files.writeString(indexed.resolve("model.safetensors.index.json"), "{\"weight_map\":{\"a\":\"a.bin\",\"b\":\"b.safetensors\"}}");
+    Files.createFile(indexed.resolve("b.safetensors"));
 
-    for (Path model : List.of(pickle, weights, code)) {
+    for (Path model : List.of(pickle, weights, code, indexed)) {
       assertThat(push(model).err()).contains("--trust-code").doesNotContain("to ONNX");
     }
   }
