@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Translates the trees of XGBoost and LightGBM to ONNX.
+"""Translates the trees of XGBoost, LightGBM and scikit-learn's histogram-based boosting to ONNX.
 
 onnxmltools is not used, because release 1.16 fails for XGBoost's named columns and for its booster DART.
 """
@@ -9,8 +9,9 @@ from collections import defaultdict
 from typing import Any
 
 import numpy
-from graphs import FLOAT, INT64, Block, Graph
+from graphs import DOUBLE, FLOAT, INT64, Block, Graph
 from job import UnsupportedError
+from onnx import numpy_helper
 
 # The operator that turns the sum of the leaves into a prediction, by objective.
 XGBOOST_LINKS = {
@@ -46,6 +47,8 @@ class Trees:
         self.link = "Identity"
         self.classifies = False
         self.zero_is_missing = False
+        # XGBoost compares numbers of 32 bits. The other libraries compare those of 64.
+        self.threshold_type = DOUBLE
         self.names: list[str] = []
         # The values of each categorical feature, in the order of their codes.
         self.categories: dict[int, list[Any]] = {}
@@ -98,15 +101,21 @@ class Trees:
         """Adds the trees to a graph, and returns their prediction, [rows, targets]."""
         values = features.name
         if self.zero_is_missing:
-            zero = graph.apply("Equal", values, graph.constant(0, numpy.float32))
-            values = graph.apply("Where", zero, graph.constant(numpy.nan, numpy.float32), values)
+            number = float if features.type == DOUBLE else numpy.float32
+            zero = graph.apply("Equal", values, graph.constant(0, number))
+            values = graph.apply("Where", zero, graph.constant(numpy.nan, number), values)
+        attributes: dict[str, Any] = dict(self.attributes)
+        if features.type == DOUBLE:
+            attributes["nodes_values_as_tensor"] = numpy_helper.from_array(numpy.array(attributes.pop("nodes_values")))
+        elif self.threshold_type == DOUBLE:
+            attributes["nodes_values"] = [float(round_down(value)) for value in attributes["nodes_values"]]
         sums = graph.apply(
             "TreeEnsembleRegressor",
             values,
             domain="ai.onnx.ml",
             n_targets=self.targets,
             base_values=self.base,
-            **self.attributes,
+            **attributes,
         )
         return graph.apply(self.link, sums)
 
@@ -142,6 +151,7 @@ def read_xgboost(booster: Any) -> Trees:
     missing = numpy.full((1, booster.num_features()), numpy.nan, numpy.float32)
     margin = booster.predict(xgboost.DMatrix(missing), output_margin=True, validate_features=False).ravel()
     trees = Trees(booster.num_features(), len(margin))
+    trees.threshold_type = FLOAT
     objective = learner["objective"]["name"]
     trees.link = XGBOOST_LINKS.get(objective, "Identity")
     trees.classifies = objective.startswith("multi:") or (objective == "binary:logistic" and len(margin) == 1)
@@ -243,8 +253,40 @@ def add_lightgbm_tree(trees: Trees, root: dict[str, Any], target: int, share: fl
             trees.zero_is_missing |= own["missing_type"] == "Zero"
             # A feature that was never missing in training reads a missing value as 0.
             missing_left = threshold >= 0 if own["missing_type"] == "None" else own["default_left"]
-            left, right = trees.add_split(node, "BRANCH_LEQ", feature, [round_down(threshold)], missing_left)
+            left, right = trees.add_split(node, "BRANCH_LEQ", feature, [threshold], missing_left)
         pending += [(own["left_child"], left), (own["right_child"], right)]
+
+
+def read_histogram_boosting(model: Any) -> Trees:
+    """skl2onnx leaves out the categories and the link of a Poisson or gamma loss, and rounds thresholds up."""
+    trees = Trees(model.n_features_in_, model.n_trees_per_iteration_)
+    trees.base = numpy.ravel(model._baseline_prediction).tolist()
+    trees.names = [str(name) for name in getattr(model, "feature_names_in_", [])]
+    trees.classifies = hasattr(model, "classes_")
+    if trees.classifies:
+        trees.link = "Sigmoid" if trees.targets == 1 else "Softmax"
+    elif model.loss in ("poisson", "gamma"):
+        trees.link = "Exp"
+    for iteration in model._predictors:
+        for target, tree in enumerate(iteration):
+            add_histogram_tree(trees, tree, target)
+    return trees
+
+
+def add_histogram_tree(trees: Trees, tree: Any, target: int) -> None:
+    pending = [(tree.nodes[0], trees.begin_tree())]
+    while pending:
+        own, node = pending.pop()
+        if own["is_leaf"]:
+            trees.add_leaf(node, {target: own["value"]})
+            continue
+        mode, values = "BRANCH_LEQ", [own["num_threshold"]]
+        if own["is_categorical"]:
+            bits = tree.raw_left_cat_bitsets[own["bitset_idx"]].astype("<u4").view(numpy.uint8)
+            # If only missing values go left, the test is for a code that no category has.
+            mode, values = "BRANCH_EQ", numpy.flatnonzero(numpy.unpackbits(bits, bitorder="little")).tolist() or [-1]
+        left, right = trees.add_split(node, mode, int(own["feature_idx"]), values, own["missing_go_to_left"])
+        pending += [(tree.nodes[own["left"]], left), (tree.nodes[own["right"]], right)]
 
 
 def round_down(threshold: float) -> Any:

@@ -16,12 +16,13 @@ class Column:
     name: str
     categories: list[Any] = field(default_factory=list)
     vocabulary: list[str] = field(default_factory=list)
-    # The thresholds of the trees that read it.
+    # The thresholds of the trees or bins that read it.
     cuts: list[float] = field(default_factory=list)
     centre: float | None = None
     spread: float = 1.0
     may_be_missing: bool = False
     takes_unknown: bool = False
+    is_positive: bool = False
 
     @property
     def holds_text(self) -> bool:
@@ -44,8 +45,12 @@ class Column:
             values = random.choice(self.cuts, rows) + gap * random.normal(size=rows) * random.integers(0, 2, rows)
         else:
             values = numpy.abs(random.normal(size=rows)) * scales
+        if self.is_positive and not self.categories:
+            values = numpy.where(values == 0, self.spread, numpy.abs(values))
+        # Always drawn, so that the next columns keep the values that the original was probed with.
+        gaps = random.random(rows) < MISSING_SHARE
         if self.may_be_missing:
-            values[random.random(rows) < MISSING_SHARE] = numpy.nan
+            values[gaps] = numpy.nan
         return values
 
     def draw_text(self, random: Any) -> str:
@@ -76,6 +81,10 @@ def kind_of(step: Any) -> str:
     return type(step).__name__ if type(step).__module__.startswith("sklearn.") else ""
 
 
+def is_selector(step: Any) -> bool:
+    return bool(kind_of(step)) and hasattr(step, "get_support")
+
+
 def branches_of(transformer: Any) -> list[tuple[Any, list[int]]]:
     """Returns each step of a ColumnTransformer with the positions of its columns."""
     branches = [(step, transformer._transformer_to_input_indices[name]) for name, step, _ in transformer.transformers_]
@@ -85,6 +94,9 @@ def branches_of(transformer: Any) -> list[tuple[Any, list[int]]]:
 def inspect(steps: list[Any], columns: list[Column]) -> None:
     """Notes what the steps have learnt about their columns, as far as each column is still one of the input."""
     for step in steps:
+        if is_selector(step):
+            columns = [columns[index] for index in step.get_support(indices=True)]
+            continue
         kind = kind_of(step)
         if kind == "ColumnTransformer":
             for branch, positions in branches_of(step):
@@ -115,6 +127,9 @@ def inspect_column(step: Any, index: int, column: Column) -> None:
             column.categories = [usual]
         elif not is_missing(usual):
             column.centre, column.spread = float(usual), abs(float(usual)) / 2 or 1
+    elif kind in ("KBinsDiscretizer", "QuantileTransformer"):
+        edges = step.bin_edges_[index] if kind == "KBinsDiscretizer" else step.quantiles_[:, index]
+        column.cuts = edges[numpy.isfinite(edges)].tolist()
     elif kind == "MinMaxScaler":
         column.spread = float(step.data_range_[index]) / 4 or 1
         column.centre = float(step.data_min_[index]) + 2 * column.spread

@@ -15,6 +15,7 @@ import importlib
 import importlib.metadata
 import json
 import re
+import textwrap
 import traceback
 from pathlib import Path
 from typing import Any
@@ -37,20 +38,27 @@ MAX_MESSAGE_CHARS = 400
 
 def require(packages: dict[str, tuple[int, int]]) -> None:
     """Looks at the packages without importing them, which takes seconds."""
+    lacking = []
     for name, oldest in packages.items():
         try:
             version = importlib.metadata.version(name)
         except importlib.metadata.PackageNotFoundError:
-            raise LackingError(name) from None
+            lacking.append(name)
+            continue
         if tuple(int(part) for part in re.findall(r"\d+", version)[:2]) < oldest:
-            raise LackingError(f"{name} {oldest[0]}.{oldest[1]} or newer")
+            lacking.append(f"{name} {oldest[0]}.{oldest[1]} or newer")
+    if lacking:
+        raise LackingError(", ".join(lacking))
 
 
 def forbid_code(job: Job) -> None:
     """Closes the ways in which a model's settings can make a library load a pickle or the model's own code."""
     if (job.source / "modules.json").exists():
         # Earlier releases trust the code in any local folder.
-        require({"sentence-transformers": (6, 0)})
+        try:
+            require({"sentence-transformers": (6, 0)})
+        except LackingError:
+            raise LackingError("sentence-transformers 6 (an older one needs --trust-code)") from None
     import torch
 
     def refuse(file: Any, *_arguments: Any, **_options: Any) -> None:
@@ -65,7 +73,7 @@ def summarize(error: BaseException) -> str:
     while error.__cause__ is not None:
         error = error.__cause__
     text = " ".join(re.sub(r"\x1b\[[0-9;]*m", "", str(error)).split())
-    return f"{type(error).__name__}: {text}"[:MAX_MESSAGE_CHARS]
+    return textwrap.shorten(f"{type(error).__name__}: {text}", MAX_MESSAGE_CHARS)
 
 
 def run(kind: str, job: Job) -> dict[str, Any]:

@@ -19,9 +19,12 @@ from graphs import DOUBLE, FLOAT, INT64, STRING, Block, Graph
 from job import Job, LackingError, UnsupportedError
 
 CASE_ROWS = [8, 1, 3, 300]
+PROBE_ROWS = 2
 # If the two likeliest classes are nearer than this, rounding decides the label.
 TIE = 1e-4
 ROW_SCALES = [0.1, 1, 10, 100]
+# Each probe for missing or negative values runs the original.
+MAX_PROBED_COLUMNS = 32
 
 
 def convert_pickle(job: Job) -> None:
@@ -38,6 +41,9 @@ def convert_pickle(job: Job) -> None:
             raise LackingError(f"scikit-learn {version}, which saved the model", version) from None
         except AttributeError as error:
             raise UnsupportedError(f"it needs Python code that is not in the file: {error}") from None
+    for key, entry in model.items() if isinstance(model, dict) else []:
+        if hasattr(entry, "predict"):
+            raise UnsupportedError(f"it holds a dict; save the entry {key!r} alone, or in a Pipeline with its steps")
     if not any(hasattr(model, method) for method in ("predict", "transform")):
         raise UnsupportedError(f"it holds a {type(model).__name__}, and not a fitted model")
     Conversion(job, model).run()
@@ -67,6 +73,11 @@ class Conversion:
         self.graph = Graph()
         self.steps = columns.steps_of(model)
         self.last: Any = self.steps.pop() if hasattr(model, "predict") else None
+        self.target_step = None
+        if columns.kind_of(self.last) == "TransformedTargetRegressor":
+            self.target_step = self.last.transformer_
+            *self.steps, self.last = self.steps + columns.steps_of(self.last.regressor_)
+        self.steps += encoder_within(self.last)
         self.trees = self.read_trees()
         self.names = self.read_names()
         self.columns = self.inspect_columns()
@@ -75,7 +86,8 @@ class Conversion:
         )
         has_trees = self.trees or type(self.last).__module__.startswith(("sklearn.tree", "sklearn.ensemble"))
         # Rounding a value before it is scaled could move it across a threshold.
-        self.number_type = DOUBLE if has_trees and steps.has_scaler(self.steps) else FLOAT
+        sensitive = steps.JUMPING + ((*steps.SCALERS, "FunctionTransformer", "PowerTransformer") if has_trees else ())
+        self.number_type = DOUBLE if steps.has_any(self.steps, sensitive) else FLOAT
         # The function of the original that gives each output.
         self.originals: dict[str, Callable[[Any], Any]] = {}
 
@@ -83,6 +95,8 @@ class Conversion:
         library = library_of(self.last)
         if library == "lightgbm":
             return boosters.read_lightgbm(getattr(self.last, "booster_", self.last))
+        if columns.kind_of(self.last).startswith("HistGradient"):
+            return boosters.read_histogram_boosting(self.last)
         if library != "xgboost":
             return None
         booster = self.last.get_booster() if hasattr(self.last, "get_booster") else self.last
@@ -125,6 +139,8 @@ class Conversion:
             table = [self.graph.add_input("X", self.number_type, len(self.columns))]
             self.job.columns = self.names
         table = steps.transform(self.graph, self.steps, table)
+        if self.steps:
+            self.note_signs()
         if self.trees:
             self.add_trees(self.trees, table)
         elif self.last is not None:
@@ -134,6 +150,7 @@ class Conversion:
             self.add_output("features", features.name, FLOAT, features.width, self.model.transform)
         if not self.steps:
             self.note_cuts()
+        self.note_missing_values()
         inputs = self.graph.save(self.job.onnx_file)
         for rows in CASE_ROWS:
             self.record(rows, inputs)
@@ -149,6 +166,11 @@ class Conversion:
 
         self.originals[self.graph.add_output(name, value, element, width)] = answer
 
+    def add_prediction(self, block: Block) -> None:
+        if self.target_step is not None:
+            block = steps.restore_target(self.graph, self.target_step, self.graph.join([block], DOUBLE))
+        self.add_output("prediction", self.graph.join([block], FLOAT).name, FLOAT, block.width, self.predict)
+
     def add_trees(self, trees: boosters.Trees, table: list[Block]) -> None:
         graph = self.graph
         if trees.categories and self.steps:
@@ -158,13 +180,13 @@ class Conversion:
             table = [trees.encode(graph, i, one) if i in trees.categories else one for i, one in enumerate(table)]
         if self.steps and library_of(self.last) == "xgboost":
             # XGBoost takes the zeros that a sparse matrix leaves out as missing.
-            rows = self.to_original(self.draw(2))
+            rows = self.to_original(self.draw(PROBE_ROWS))
             for step in self.steps:
                 rows = step.transform(rows)
             trees.zero_is_missing |= hasattr(rows, "toarray")
-        scores = trees.predict(graph, graph.join(table, FLOAT))
+        scores = trees.predict(graph, graph.join(table, trees.threshold_type if self.number_type == DOUBLE else FLOAT))
         if not trees.classifies:
-            self.add_output("prediction", scores, FLOAT, trees.targets, self.predict)
+            self.add_prediction(Block(scores, FLOAT, trees.targets))
             return
         if trees.targets == 1:
             scores = graph.apply("Concat", graph.apply("Sub", graph.constant(1, numpy.float32), scores), scores, axis=1)
@@ -201,10 +223,10 @@ class Conversion:
         classes = getattr(self.last, "classes_", None)
         if isinstance(classes, list):
             raise UnsupportedError("classifiers with several targets are not supported")
-        outputs = steps.convert_step(self.graph, with_32_bit_thresholds(self.last), features)
-        example = numpy.asarray(self.model.predict(self.to_original(self.draw(2))))
+        outputs = steps.convert_step(self.graph, self.last, features)
+        example = numpy.asarray(self.model.predict(self.to_original(self.draw(PROBE_ROWS))))
         if classes is None and example.dtype.kind == "f":
-            self.add_output("prediction", outputs[0], FLOAT, example.size // 2, self.model.predict)
+            self.add_prediction(Block(outputs[0], FLOAT, example.size // PROBE_ROWS))
             return
         # Without classes, the label is a cluster, or tells outliers from other rows.
         self.add_output(
@@ -225,6 +247,43 @@ class Conversion:
                         self.columns[feature].categories.append(value)
                     elif mode != b"LEAF" and abs(value) < 1e30:
                         self.columns[feature].cuts.append(value)
+
+    def note_signs(self) -> None:
+        """Keeps a column's trial values positive if the original refuses others, as it does after a logarithm."""
+        if self.takes_trial_rows():
+            return
+        for column in self.columns:
+            column.is_positive = column.centre is None or column.centre >= 0
+        for column in self.columns[:MAX_PROBED_COLUMNS]:
+            column.is_positive = False
+            column.is_positive = not self.takes_trial_rows()
+
+    def takes_trial_rows(self) -> bool:
+        original = self.model.transform if self.last is None else self.predict
+        try:
+            for rows in (PROBE_ROWS, *CASE_ROWS):
+                original(self.to_original(self.draw(rows)))
+        except ValueError:
+            return False
+        return True
+
+    def note_missing_values(self) -> None:
+        """Asks the original which numbers may be missing, so that the check tries that too."""
+        unsure = [index for index, one in enumerate(self.columns) if not (is_exact(one) or one.may_be_missing)]
+        if unsure and not self.takes_missing(unsure):
+            unsure = [index for index in unsure[:MAX_PROBED_COLUMNS] if self.takes_missing([index])]
+        for index in unsure:
+            self.columns[index].may_be_missing = True
+
+    def takes_missing(self, indexes: list[int]) -> bool:
+        values = self.draw(PROBE_ROWS)
+        for index in indexes:
+            values[index][0] = numpy.nan
+        try:
+            answers = [original(self.to_original(values)) for original in self.originals.values()]
+        except ValueError:
+            return False
+        return not any(answer.dtype.kind == "f" and numpy.isnan(answer).any() for answer in answers)
 
     def draw(self, rows: int) -> list[Any]:
         """Returns the values of each column, as exactly as the model's inputs hold them."""
@@ -271,16 +330,16 @@ class Conversion:
             self.job.add_case({name: tensors[name][kept] for name in inputs}, answers)
 
 
-def with_32_bit_thresholds(estimator: Any) -> Any:
-    """skl2onnx rounds the thresholds of histogram-based boosting to the nearest number, which may be above them."""
-    if not columns.kind_of(estimator).startswith("HistGradientBoosting"):
-        return estimator
-    if estimator.is_categorical_ is not None:
-        raise UnsupportedError("the categorical features of histogram-based boosting are not supported")
-    estimator = copy.deepcopy(estimator)
-    for tree in (tree for trees in estimator._predictors for tree in trees):
-        tree.nodes["num_threshold"] = [boosters.round_down(value) for value in tree.nodes["num_threshold"]]
-    return estimator
+def encoder_within(estimator: Any) -> list[Any]:
+    """Returns the step with which histogram-based boosting numbers its categories, if it has any."""
+    if getattr(estimator, "_preprocessor", None) is None or not columns.kind_of(estimator).startswith("HistGradient"):
+        return []
+    step = copy.copy(estimator._preprocessor)
+    # The branch of the other columns only checks them.
+    step.transformers_ = [
+        (name, "passthrough" if name == "numerical" else branch, mask) for name, branch, mask in step.transformers_
+    ]
+    return [step]
 
 
 def is_exact(column: Column) -> bool:

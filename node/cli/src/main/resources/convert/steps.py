@@ -7,23 +7,27 @@ Encoders take columns of any type, and a missing text is the empty text.
 """
 
 import copy
+import functools
 import re
+import traceback
 from typing import Any
 
 import numpy
-from columns import branches_of, is_missing, kind_of, steps_of
+from columns import branches_of, is_missing, is_selector, kind_of, steps_of
 from graphs import DOUBLE, FLOAT, INT64, OPSETS, STRING, Block, Graph
 from job import UnsupportedError
 
 SCALERS = ("StandardScaler", "RobustScaler", "MaxAbsScaler", "MinMaxScaler")
+# The result of these steps jumps at values that occur in the data.
+JUMPING = ("KBinsDiscretizer", "QuantileTransformer")
 # scikit-learn's default pattern for words, in the syntax of ONNX Runtime, whose \w knows only ASCII.
 WORDS = {r"(?u)\b\w\w+\b": r"[\pL\pN_]{2,}", r"(?u)\b\w+\b": r"[\pL\pN_]+"}
 
 
-def has_scaler(steps: list[Any]) -> bool:
+def has_any(steps: list[Any], kinds: tuple[str, ...]) -> bool:
     for step in steps:
         inner = [branch[1] for branch in getattr(step, "transformers_", getattr(step, "transformer_list", []))]
-        if kind_of(step) in SCALERS or any(has_scaler(steps_of(branch)) for branch in inner):
+        if kind_of(step) in kinds or any(has_any(steps_of(branch), kinds) for branch in inner):
             return True
     return False
 
@@ -49,13 +53,23 @@ def transform_once(graph: Graph, step: Any, table: list[Block]) -> list[Block]:
     if kind in SCALERS:
         return [scale(graph, step, graph.join(table, DOUBLE))]
     if kind == "FunctionTransformer":
-        return [apply_function(graph, step, graph.join(table, DOUBLE))]
-    if kind in ("OneHotEncoder", "OrdinalEncoder"):
+        return [apply_function(graph, step.func, graph.join(table, DOUBLE))]
+    if kind in ("OneHotEncoder", "OrdinalEncoder", "TargetEncoder"):
         return [encode(graph, step, table)]
+    if kind == "KBinsDiscretizer":
+        return discretize(graph, step, table)
+    if is_selector(step):
+        return [graph.select(table, int(index)) for index in step.get_support(indices=True)]
     if kind in ("CountVectorizer", "TfidfVectorizer"):
         return [vectorize(graph, step, table[0])]
     if kind == "TfidfTransformer":
         return [weigh_terms(graph, step, graph.join(table, FLOAT))]
+    if kind == "PowerTransformer":
+        return [raise_to_powers(graph, step, table)]
+    if kind == "KNNImputer":
+        raise UnsupportedError("a KNNImputer is not supported")
+    if kind == "QuantileTransformer":
+        return rank(graph, step, table)
     if any(block.type == STRING for block in table):
         raise UnsupportedError(f"a {type(step).__name__} of texts is not supported")
     output = convert_step(graph, step, graph.join(table, FLOAT))[0]
@@ -67,14 +81,92 @@ def convert_step(graph: Graph, step: Any, numbers: Block) -> list[str]:
     import skl2onnx
     from skl2onnx.common import data_types, exceptions
 
+    keep_paths_of_missing_values()
+    if kind_of(step) == "VotingClassifier":
+        # skl2onnx refuses the default of this setting, which changes no prediction.
+        step = copy.copy(step).set_params(flatten_transform=False)
     inputs = [("x", data_types.FloatTensorType([None, numbers.width]))]
     options = {"zipmap": False} if hasattr(step, "predict_proba") and hasattr(step, "classes_") else None
     try:
         model = skl2onnx.convert_sklearn(step, initial_types=inputs, options=options, target_opset=OPSETS)
-    except (exceptions.MissingShapeCalculator, exceptions.MissingConverter) as error:
+    except (exceptions.MissingShapeCalculator, exceptions.MissingConverter, KeyError) as error:
+        traceback.print_exc()
         named = re.search(r"<class '([\w.]+)'>", str(error))
         raise UnsupportedError(f"ONNX has no translation of {named[1] if named else type(step).__name__}") from None
     return graph.embed(model, {"x": numbers.name})
+
+
+@functools.cache
+def keep_paths_of_missing_values() -> None:
+    """skl2onnx sends every missing value to the right, but a tree has learnt a side for each split."""
+    from skl2onnx.common.tree_ensemble import add_tree_to_attribute_pairs
+    from skl2onnx.operator_converters import decision_tree, isolation_forest, random_forest
+
+    def add_tree(attributes: Any, classifies: bool, tree: Any, *arguments: Any, **options: Any) -> None:
+        add_tree_to_attribute_pairs(attributes, classifies, tree, *arguments, **options)
+        if hasattr(tree, "missing_go_to_left"):
+            sides = (tree.missing_go_to_left != 0) & (tree.children_left > 0)
+            attributes["nodes_missing_value_tracks_true"][-tree.node_count :] = sides.astype(int).tolist()
+
+    for module in (decision_tree, isolation_forest, random_forest):
+        module.add_tree_to_attribute_pairs = add_tree
+
+
+def raise_to_powers(graph: Graph, step: Any, table: list[Block]) -> Block:
+    zero, one = graph.constant(0, float), graph.constant(1, float)
+
+    def box_cox(value: str, power: float) -> str:
+        if abs(power) < 1e-9:
+            return graph.apply("Log", value)
+        exponent = graph.constant(power, float)
+        return graph.apply("Div", graph.apply("Sub", graph.apply("Pow", value, exponent), one), exponent)
+
+    def yeo_johnson(value: str, power: float) -> str:
+        size = graph.apply("Add", graph.apply("Abs", value), one)
+        negative = graph.apply("Neg", box_cox(size, 2 - power))
+        return graph.apply("Where", graph.apply("Less", value, zero), negative, box_cox(size, power))
+
+    function = box_cox if step.method == "box-cox" else yeo_johnson
+    blocks = [
+        Block(function(graph.join([graph.select(table, index)], DOUBLE).name, power), DOUBLE, 1)
+        for index, power in enumerate(step.lambdas_)
+    ]
+    return scale(graph, step._scaler, graph.join(blocks, DOUBLE)) if step.standardize else graph.join(blocks, DOUBLE)
+
+
+def rank(graph: Graph, step: Any, table: list[Block]) -> list[Block]:
+    """Interpolates between quantiles; skl2onnx takes the nearest one. Equal quantiles share their middle rank."""
+    if step.output_distribution != "uniform":
+        raise UnsupportedError("only the uniform distribution of a QuantileTransformer is supported")
+    zero, half, one = (graph.constant(number, float) for number in (0, 0.5, 1))
+    blocks = []
+    for index, quantiles in enumerate(step.quantiles_.T):
+        value = graph.join([graph.select(table, index)], DOUBLE).name
+        gaps = numpy.diff(quantiles)
+        # The rank is the mean share of the gaps that lies below the value.
+        beyond = graph.apply("Sub", value, graph.constant(quantiles[:-1], float))
+        shares = graph.apply("Div", beyond, graph.constant(numpy.maximum(gaps, 1e-300), float))
+        shares = graph.apply("Add", shares, graph.apply("Where", graph.constant(gaps == 0, bool), half, zero))
+        mean = graph.apply("ReduceMean", graph.apply("Clip", shares, zero, one), graph.constant([1], numpy.int64))
+        for end, limit in ((quantiles[-1], one), (quantiles[0], zero)):
+            mean = graph.apply("Where", graph.apply("Equal", value, graph.constant(end, float)), limit, mean)
+        blocks.append(Block(graph.apply("Where", graph.apply("IsNaN", value), value, mean), DOUBLE, 1))
+    return blocks
+
+
+def discretize(graph: Graph, step: Any, table: list[Block]) -> list[Block]:
+    """A value's bin is the number of inner edges that it reaches."""
+    blocks = []
+    for index, edges in enumerate(step.bin_edges_):
+        value = graph.join([graph.select(table, index)], DOUBLE).name
+        reached = graph.apply("GreaterOrEqual", value, graph.constant([*edges[1:-1], numpy.inf], float))
+        place = graph.apply("ReduceSum", graph.apply("Cast", reached, to=INT64), graph.constant([1], numpy.int64))
+        if step.encode == "ordinal":
+            blocks.append(Block(place, INT64, 1))
+        else:
+            hot = graph.apply("Equal", place, graph.constant(range(len(edges) - 1), numpy.int64))
+            blocks.append(Block(graph.apply("Cast", hot, to=FLOAT), FLOAT, len(edges) - 1))
+    return blocks
 
 
 def impute(graph: Graph, imputer: Any, table: list[Block]) -> list[Block]:
@@ -117,13 +209,27 @@ def scale(graph: Graph, scaler: Any, block: Block) -> Block:
     return Block(value, DOUBLE, block.width)
 
 
-def apply_function(graph: Graph, step: Any, block: Block) -> Block:
-    operators = {numpy.log: "Log", numpy.log1p: "Log", numpy.sqrt: "Sqrt", numpy.exp: "Exp", numpy.abs: "Abs"}
-    if step.func not in operators:
-        name = getattr(step.func, "__name__", step.func)
-        raise UnsupportedError(f"a FunctionTransformer runs the Python function '{name}'")
-    value = graph.apply("Add", block.name, graph.constant(1, float)) if step.func is numpy.log1p else block.name
-    return Block(graph.apply(operators[step.func], value), DOUBLE, block.width)
+def apply_function(graph: Graph, function: Any, block: Block) -> Block:
+    if function is numpy.log1p:
+        more = graph.apply("Add", block.name, graph.constant(1, float))
+        return Block(graph.apply("Log", more), DOUBLE, block.width)
+    if function is numpy.expm1:
+        return Block(graph.apply("Sub", graph.apply("Exp", block.name), graph.constant(1, float)), DOUBLE, block.width)
+    operators = {numpy.log: "Log", numpy.sqrt: "Sqrt", numpy.exp: "Exp", numpy.abs: "Abs"}
+    if function not in operators:
+        raise UnsupportedError(f"a step runs the Python function '{getattr(function, '__name__', function)}'")
+    return Block(graph.apply(operators[function], block.name), DOUBLE, block.width)
+
+
+def restore_target(graph: Graph, step: Any, block: Block) -> Block:
+    """Undoes the step that a TransformedTargetRegressor has applied to its targets."""
+    if kind_of(step) == "FunctionTransformer":
+        return apply_function(graph, step.inverse_func, block) if step.inverse_func else block
+    if kind_of(step) not in SCALERS:
+        raise UnsupportedError(f"a {type(step).__name__} of the target is not supported")
+    zero, one = step.inverse_transform(numpy.outer([0.0, 1.0], numpy.ones(block.width)))
+    scaled = graph.apply("Mul", block.name, graph.constant(one - zero, float))
+    return Block(graph.apply("Add", scaled, graph.constant(zero, float)), DOUBLE, block.width)
 
 
 def look_up(graph: Graph, column: Block, known: list[Any]) -> str:
@@ -146,7 +252,7 @@ def encode(graph: Graph, encoder: Any, table: list[Block]) -> Block:
     import scipy.sparse
 
     one_hot = kind_of(encoder) == "OneHotEncoder"
-    refuses_unknown = encoder.handle_unknown == "error"
+    refuses_unknown = getattr(encoder, "handle_unknown", "") == "error"
     encoder = copy.copy(encoder).set_output(transform="default")
     blocks = []
     start = 0
@@ -158,8 +264,9 @@ def encode(graph: Graph, encoder: Any, table: list[Block]) -> Block:
         values = known if refuses_unknown else [*known, unknown]
         rows = numpy.array([[others[0] for others in encoder.categories_]] * len(values), object)
         rows[:, index] = values
-        width = encoder._n_features_outs[index] if one_hot else 1
-        codes = scipy.sparse.csr_matrix(encoder.transform(rows))[:, start : start + width]
+        codes = scipy.sparse.csr_matrix(encoder.transform(rows))
+        width = encoder._n_features_outs[index] if one_hot else codes.shape[1] // len(encoder.categories_)
+        codes = codes[:, start : start + width]
         start += width
         places = look_up(graph, column, known)
         if refuses_unknown:
@@ -167,13 +274,13 @@ def encode(graph: Graph, encoder: Any, table: list[Block]) -> Block:
             hot = graph.apply("OneHotEncoder", places, domain="ai.onnx.ml", cats_int64s=range(len(known)), zeros=0)
             places = graph.apply("ArgMax", hot, axis=2, keepdims=0)
         if not one_hot:
-            numbers = graph.constant(codes.toarray().ravel(), numpy.float32)
-            blocks.append(Block(graph.apply("Gather", numbers, places), FLOAT, 1))
+            numbers = graph.apply("GatherND", graph.constant(codes.toarray(), float), places)
+            blocks.append(Block(numbers, DOUBLE, width))
         elif width > 0:
             ones = graph.apply("Gather", graph.constant(codes @ numpy.arange(1, width + 1), numpy.int64), places)
             hot = graph.apply("Equal", ones, graph.constant(range(1, width + 1), numpy.int64))
             blocks.append(Block(graph.apply("Cast", hot, to=FLOAT), FLOAT, width))
-    return graph.join(blocks, FLOAT)
+    return graph.join(blocks, FLOAT if one_hot else DOUBLE)
 
 
 def vectorize(graph: Graph, vectorizer: Any, text: Block) -> Block:

@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Converts models of tables, and compares their answers for real rows with the originals'.
+
+Needs onnxruntime and the packages of convert/tables.txt, with that folder on PYTHONPATH. `.ci/nightly import` runs it.
+"""
+
+import tempfile
+import unittest
+from pathlib import Path
+from typing import Any
+
+import convert
+import joblib
+import lightgbm
+import numpy
+import onnxruntime
+import xgboost
+from job import TOLERANCE, Job
+from sklearn import calibration, compose, datasets, ensemble, feature_selection, impute, linear_model, preprocessing
+from sklearn.pipeline import make_pipeline
+
+NUMBERS, PROGRESS = datasets.load_diabetes(return_X_y=True, as_frame=True, scaled=False)
+STAGES = numpy.digitize(PROGRESS, [100, 200])
+RANDOM = numpy.random.default_rng(1)
+WITH_GAPS = NUMBERS.mask(RANDOM.random(NUMBERS.shape) < 0.1)
+CITIES = numpy.array(["Oslo", "Köln", "Rome", "Bern"])
+WITH_CITIES = NUMBERS.assign(city=CITIES[STAGES + RANDOM.integers(0, 2, len(STAGES))])
+TYPES = {"tensor(float)": "float32", "tensor(double)": "float64", "tensor(string)": "object"}
+
+
+def forest() -> Any:
+    return ensemble.RandomForestClassifier(9, random_state=1)
+
+
+def light_trees() -> Any:
+    return lightgbm.LGBMRegressor(n_estimators=30, n_jobs=1, verbose=-1)
+
+
+class TablesTest(unittest.TestCase):
+    def convert(self, model: Any) -> tuple[Job, dict[str, Any]]:
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        job = Job(folder / "model.joblib", folder, trusts_code=True, takes_any_version=False)
+        joblib.dump(model, job.source)
+        return job, convert.run("pickle", job)
+
+    def check(self, model: Any, table: Any = NUMBERS, target: Any = PROGRESS) -> None:
+        job, result = self.convert(model.fit(table, target))
+        self.assertEqual(result["outcome"], "converted", result)
+        session = onnxruntime.InferenceSession(job.onnx_file)
+        inputs = {
+            one.name: numpy.array(table if one.name == "X" else table[[one.name]], TYPES[one.type])
+            for one in session.get_inputs()
+        }
+        expected = getattr(model, "predict_proba", model.predict)(table)
+        numpy.testing.assert_allclose(session.run(None, inputs)[-1].squeeze(), expected, rtol=0, atol=TOLERANCE)
+
+    def test_a_missing_value_takes_the_side_that_a_tree_has_learnt(self) -> None:
+        self.check(forest(), WITH_GAPS, STAGES)
+        self.check(ensemble.ExtraTreesRegressor(3, random_state=1), WITH_GAPS)
+        self.check(calibration.CalibratedClassifierCV(forest(), cv=2), WITH_GAPS, STAGES)
+
+    def test_a_scaled_value_stays_on_its_side_of_a_threshold(self) -> None:
+        scaler = preprocessing.StandardScaler()
+        self.check(make_pipeline(scaler, light_trees()))
+        self.check(make_pipeline(preprocessing.PowerTransformer(), xgboost.XGBRegressor(n_jobs=1)), NUMBERS - 30)
+        self.check(make_pipeline(scaler, ensemble.HistGradientBoostingRegressor(max_iter=9)), WITH_GAPS)
+        self.check(make_pipeline(feature_selection.SelectKBest(k=4), scaler, forest()), NUMBERS, STAGES)
+
+    def test_histogram_boosting_keeps_its_loss_and_categories(self) -> None:
+        table = WITH_CITIES.astype({"city": "category"})
+        self.check(ensemble.HistGradientBoostingRegressor(max_iter=9, loss="poisson"))
+        self.check(ensemble.HistGradientBoostingClassifier(max_iter=9), table, STAGES)
+
+    def test_steps_give_the_originals_features(self) -> None:
+        for step in (
+            preprocessing.PowerTransformer("box-cox"),
+            preprocessing.KBinsDiscretizer(),
+            preprocessing.QuantileTransformer(n_quantiles=50),
+            preprocessing.FunctionTransformer(numpy.log1p),
+        ):
+            with self.subTest(step):
+                self.check(make_pipeline(impute.SimpleImputer(), step, linear_model.Ridge()), WITH_GAPS)
+
+    def test_a_target_encoder_takes_texts(self) -> None:
+        columns = compose.make_column_transformer((preprocessing.TargetEncoder(), ["city"]), remainder="passthrough")
+        self.check(make_pipeline(columns, forest()), WITH_CITIES, STAGES)
+
+    def test_a_transformed_target_is_restored(self) -> None:
+        trees = xgboost.XGBRegressor(n_estimators=9, n_jobs=1)
+        self.check(compose.TransformedTargetRegressor(trees, func=numpy.log1p, inverse_func=numpy.expm1))
+        self.check(compose.TransformedTargetRegressor(trees, transformer=preprocessing.StandardScaler()))
+
+    def test_classifiers_vote(self) -> None:
+        voters = [("deep", forest()), ("flat", forest().set_params(max_depth=2))]
+        self.check(ensemble.VotingClassifier(voters, voting="soft"), NUMBERS, STAGES)
+
+    def test_the_model_in_a_dict_is_named(self) -> None:
+        self.assertIn("save the entry 'model'", self.convert({"version": 1, "model": forest()})[1]["message"])
+
+
+if __name__ == "__main__":
+    unittest.main()
