@@ -31,7 +31,7 @@ public final class SavedNumbers {
 
   private static Pattern pattern(String decimal, String group) {
     return Pattern.compile(
-        "[+−-]?(([0-9]+|[1-9][0-9]{0,2}([%s '’\u00a0\u202f][0-9]{3}){1,6})(%s[0-9]*)?|%2$s[0-9]+)([eE][+-]?[0-9]{1,2})?"
+        "[+−-]?(([0-9]+|[1-9][0-9]{0,2}([%s '’\u00a0\u202f][0-9]{3}){1,6})(%s[0-9]*)?|%2$s[0-9]+)([eE](-[0-9]{1,3}|\\+?0?[0-9]{1,2}))?"
             .formatted(group, decimal));
   }
 

@@ -83,14 +83,17 @@ public final class SavedTable {
   }
 
   /**
-   * Takes the first row as the header. If that has only numbers, missing numbers and truth values,
-   * the table has no header, and its columns are named {@code column_1} and so on.
+   * Takes the first row below any title as the header. If that has only numbers, missing numbers
+   * and truth values, the table has no header, and its columns are named {@code column_1} and so
+   * on.
    */
   public static SavedTable whole(SavedText file) throws IOException {
     long skipped = DECLARED.matcher(file.head()).lookingAt() ? 1 : 0;
+    List<Candidate> rows = candidates(file).stream().filter(row -> row.line() > skipped).toList();
+    long firstLine = lineBelowTitle(rows);
     Candidate first =
-        candidates(file).stream()
-            .filter(row -> row.line() > skipped)
+        rows.stream()
+            .filter(row -> row.line() >= firstLine)
             .min(
                 Comparator.comparingLong(Candidate::line)
                     .thenComparingInt(
@@ -107,17 +110,37 @@ public final class SavedTable {
           "%s:%d: 0, 1, 2 may be data, or the header that pandas writes; put a row of names in its place or above it"
               .formatted(file.name(), first.line()));
     }
-    if (first.cells().stream()
-        .allMatch(
-            cell ->
-                SavedNumbers.isNumber(cell)
-                    || SavedNumbers.isMissing(cell)
-                    || cell.matches("(?i)true|false"))) {
+    if (first.cells().stream().allMatch(SavedTable::isValue)) {
       List<String> positions =
           IntStream.rangeClosed(1, first.cells().size()).mapToObj(i -> "column_" + i).toList();
       return new SavedTable(file, new Candidate(first.separator(), skipped, positions), 0);
     }
     return new SavedTable(file, first, 0);
+  }
+
+  private static boolean isValue(String cell) {
+    return SavedNumbers.isNumber(cell)
+        || SavedNumbers.isMissing(cell)
+        || cell.matches("(?i)true|false");
+  }
+
+  /**
+   * Returns the line of the first row with several cells, or 0 if a value lies in or above it. A
+   * title has only its first cell.
+   */
+  private static long lineBelowTitle(List<Candidate> rows) {
+    long line =
+        rows.stream()
+            .filter(row -> row.cells().stream().skip(1).anyMatch(cell -> !cell.isEmpty()))
+            .mapToLong(Candidate::line)
+            .min()
+            .orElse(0);
+    boolean hasValue =
+        rows.stream()
+            .filter(row -> row.line() <= line)
+            .flatMap(row -> row.cells().stream())
+            .anyMatch(cell -> !cell.isEmpty() && isValue(cell));
+    return hasValue ? 0 : line;
   }
 
   /** Finds the header that has a column with one of the {@link ColumnName#key keys}. */
@@ -183,7 +206,8 @@ public final class SavedTable {
         && same.get(index + 1).cells().size() == row.cells().size();
   }
 
-  private static String folded(String name) {
+  /** Returns a column's name without the differences of case and of Unicode's forms. */
+  public static String folded(String name) {
     return Normalizer.normalize(name, Normalizer.Form.NFKC).strip().toLowerCase(Locale.ROOT);
   }
 

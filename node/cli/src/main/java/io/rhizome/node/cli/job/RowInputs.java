@@ -34,7 +34,10 @@ final class RowInputs {
     for (TensorMetadata input : model.getInputsList()) {
       List<Integer> columns;
       if (model.getInputsCount() > 1
-          || (width(input) == 1 && table.columns().contains(input.getName()))) {
+          || (width(input) == 1
+              && table.columns().stream()
+                  .map(RowInputs::loose)
+                  .anyMatch(loose(input.getName())::equals))) {
         columns = List.of(indexOf(input.getName()));
       } else if (names.isEmpty()) {
         columns = IntStream.range(0, table.columns().size()).boxed().toList();
@@ -65,21 +68,24 @@ final class RowInputs {
   }
 
   /** LightGBM writes the spaces of a name as underscores. */
+  private static String loose(String name) {
+    return SavedTable.folded(name).replace(' ', '_');
+  }
+
   private int indexOf(String name) {
     List<String> columns = table.columns();
-    List<String> known =
-        columns.contains(name)
-            ? columns
-            : columns.stream().map(one -> one.replace(' ', '_')).toList();
-    if (Collections.frequency(known, name) != 1) {
+    boolean exact = columns.contains(name);
+    List<String> known = exact ? columns : columns.stream().map(RowInputs::loose).toList();
+    String wanted = exact ? name : loose(name);
+    if (Collections.frequency(known, wanted) != 1) {
       throw new ConfigException(
-          "%s: needs one column named %s for the model; its first row has %s"
+          "%s: needs one column named %s for the model; its header has %s"
               .formatted(
                   table.name(),
                   Excerpt.of(name),
                   columns.stream().limit(12).map(Excerpt::of).toList()));
     }
-    return known.indexOf(name);
+    return known.indexOf(wanted);
   }
 
   /**

@@ -28,7 +28,10 @@ class RowInputsFuzzTest {
 
   @Test
   void readsOrRefusesAnyTable() throws Exception {
-    Fuzzer.run(getClass(), RowInputsFuzzTest::fuzzerTestOneInput, 1_000,
+    Fuzzer.run(
+        getClass(),
+        RowInputsFuzzTest::fuzzerTestOneInput,
+        1_000,
         Fuzzer.utf8(
             "a,b,c\n1.5,2,\"Zürich, \"\"old\"\"\"\nNA,true,\n",
             "\uFEFFsep=;\r\na;b;c\r\n1.234,5;−2;3e-4\r\n",
@@ -39,7 +42,11 @@ class RowInputsFuzzTest {
     ModelMetadataResponse.Builder model = ModelMetadataResponse.newBuilder().setName("trees");
     for (String input : inputs) {
       TensorSpec spec = TensorSpec.parse(input);
-      model.addInputsBuilder().setName(spec.name()).setDatatype(spec.datatype().name()).addAllShape(spec.shape());
+      model
+          .addInputsBuilder()
+          .setName(spec.name())
+          .setDatatype(spec.datatype().name())
+          .addAllShape(spec.shape());
     }
     return model.build();
   }
@@ -60,7 +67,9 @@ class RowInputsFuzzTest {
 
   /** Opening a table converts all of its rows. */
   private static long readRows(Path file, ModelMetadataResponse model) throws IOException {
-    try (JobInput rows = JobInputs.open(file.toString(), "", InputStream.nullInputStream(), () -> model, warning -> {})) {
+    try (JobInput rows =
+        JobInputs.open(
+            file.toString(), "", InputStream.nullInputStream(), () -> model, warning -> {})) {
       return rows.bytes();
     }
   }

@@ -73,6 +73,14 @@ class RowInputsTest {
   }
 
   @Test
+  void readsATableAsASpreadsheetSavesIt() throws IOException {
+    assertThat(matrix("Customers;\n\nB;A\n1e-300;2E+001\n", "a", "b")).isEqualTo("[[20.0, 0.0]]");
+    assertThat(items("id,Age\n1,2\n", "age:FP32[-1,1]")).hasSize(1);
+    assertThat(matrix("a,A\n1,2\n", "A", "a")).isEqualTo("[[2.0, 1.0]]");
+    assertThat(matrix("1,\n2,3\n")).isEqualTo("[[1.0, NaN], [2.0, 3.0]]");
+  }
+
+  @Test
   void losesNoRowToAHeaderAndScoresNoHeader() throws IOException {
     assertThat(matrix("NA,true\n3,4\n")).isEqualTo("[[NaN, 1.0], [3.0, 4.0]]");
     assertThatThrownBy(() -> items("0,1,2\n3,4,5\n", "X:FP32[-1,3]"))
