@@ -130,6 +130,10 @@ def inspect_column(step: Any, index: int, column: Column) -> None:
     elif kind in ("KBinsDiscretizer", "QuantileTransformer"):
         edges = step.bin_edges_[index] if kind == "KBinsDiscretizer" else step.quantiles_[:, index]
         column.cuts = edges[numpy.isfinite(edges)].tolist()
+    elif kind == "GaussianNB":
+        # Far from its means, 32 bits are too few for its sums of squares.
+        column.centre = float(step.theta_[:, index].mean())
+        column.spread = float(numpy.sqrt(step.var_[:, index].max())) or 1
     elif kind == "MinMaxScaler":
         column.spread = float(step.data_range_[index]) / 4 or 1
         column.centre = float(step.data_min_[index]) + 2 * column.spread

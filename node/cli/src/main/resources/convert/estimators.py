@@ -74,7 +74,7 @@ class Conversion:
         self.steps = columns.steps_of(model)
         self.last: Any = self.steps.pop() if hasattr(model, "predict") else None
         self.target_step = None
-        if columns.kind_of(self.last) == "TransformedTargetRegressor":
+        if self.last is not None and columns.kind_of(self.last) == "TransformedTargetRegressor":
             self.target_step = self.last.transformer_
             *self.steps, self.last = self.steps + columns.steps_of(self.last.regressor_)
         self.steps += encoder_within(self.last)
@@ -121,7 +121,7 @@ class Conversion:
         alone = self.trees if not self.steps else None
         count = alone.features if alone else getattr(first, "n_features_in_", 0)
         found = [Column(name) for name in self.names or [f"x{index}" for index in range(count)] or ["text"]]
-        columns.inspect(self.steps, found)
+        columns.inspect([*self.steps, self.last] if columns.kind_of(self.last) == "GaussianNB" else self.steps, found)
         for index, column in enumerate(found if alone else []):
             column.may_be_missing = True
             column.categories = alone.categories.get(index, []) if alone else []

@@ -60,7 +60,12 @@ public final class Converter {
     this(cache, chosenPython, trustsCode, Programs.loggingTo(logIn(cache)), report);
   }
 
-  Converter(Path cache, String chosenPython, boolean trustsCode, Programs programs, Consumer<String> report) {
+  Converter(
+      Path cache,
+      String chosenPython,
+      boolean trustsCode,
+      Programs programs,
+      Consumer<String> report) {
     this.cache = cache;
     this.log = logIn(cache);
     this.chosenPython = chosenPython;

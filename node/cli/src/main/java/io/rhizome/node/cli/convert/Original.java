@@ -35,7 +35,11 @@ public record Original(Path path, Kind kind, String code) {
 
   /** The files of a folder that may name classes in the repository's own code. */
   private static final List<String> CODE_SETTINGS =
-      List.of(TaskFiles.CONFIG, "tokenizer_config.json", "preprocessor_config.json", "processor_config.json");
+      List.of(
+          TaskFiles.CONFIG,
+          "tokenizer_config.json",
+          "preprocessor_config.json",
+          "processor_config.json");
 
   private static final String SAFE_WEIGHTS = ".*\\.safetensors";
   private static final String PICKLED_WEIGHTS = "pytorch_model.*\\.bin";

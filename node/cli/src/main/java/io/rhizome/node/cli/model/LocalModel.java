@@ -9,6 +9,7 @@ import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.backend.OptionalInputs;
 import io.rhizome.node.executor.tasks.TaskFiles;
+import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.node.manifest.OnnxFile;
 import io.rhizome.store.TensorSpec;
 import io.rhizome.text.ConfigException;
@@ -61,6 +62,12 @@ record LocalModel(
    */
   static LocalModel read(Path given, boolean described) throws IOException, ModelException {
     Path file = Files.isDirectory(given) ? onnxIn(given) : given;
+    return read(file, described, folderOf(file));
+  }
+
+  /** Reads a model whose other files may be links into a wider folder, as Triton's versions may. */
+  static LocalModel read(Path file, boolean described, Path home)
+      throws IOException, ModelException {
     if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
       throw new ConfigException(file + ": no such file, or not readable");
     }
@@ -71,15 +78,15 @@ record LocalModel(
     ModelBundle model;
     List<String> warnings = List.of();
     List<String> optional = List.of();
-    TaskFiles repository = repository(file);
+    LinkedFiles.requireInside(home, folderOf(file), TaskType.allFiles());
+    TaskFiles repository = TaskFiles.in(folderOf(file));
     if (engine.equals(ModelFile.PYTORCH)) {
       model = ModelBundle.torchScript(file, List.of(), List.of());
     } else {
       model = described ? ModelBundle.onnx(file, List.of(), List.of()) : ModelBundle.onnx(file);
       OnnxFile onnx = OnnxFile.read(file);
-      for (String weights : onnx.externalFiles()) {
-        LinkedFiles.requireInside(file.toAbsolutePath().resolveSibling(""), file.resolveSibling(weights));
-      }
+      LinkedFiles.requireInside(
+          home, file.toAbsolutePath().resolveSibling(""), onnx.externalFiles());
       optional = onnx.externalFiles().isEmpty() ? OptionalInputs.find(file) : optional;
       repository = repository.forOnnx(onnx.metadata());
       warnings = onnx.findsOnlyAsciiWords() ? List.of(ASCII_WORDS) : List.of();
@@ -134,10 +141,13 @@ record LocalModel(
     return all;
   }
 
-  /** Finds the task files in the model's folder, or in the parent of an {@code onnx} folder. */
-  private static TaskFiles repository(Path file) {
+  /**
+   * Returns the folder with the task files: the file's own, or the parent of an {@code onnx}
+   * folder.
+   */
+  private static Path folderOf(Path file) {
     Path folder = file.toAbsolutePath().resolveSibling("");
-    return TaskFiles.in(folder.endsWith(ONNX_FOLDER) ? folder.resolveSibling("") : folder);
+    return folder.endsWith(ONNX_FOLDER) ? folder.resolveSibling("") : folder;
   }
 
   /** Returns a copy with additional files, keyed by their names in the manifest. */

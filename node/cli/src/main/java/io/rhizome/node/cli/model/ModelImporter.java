@@ -8,12 +8,14 @@ import io.rhizome.node.cli.convert.Original;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.servers.LinkedFiles;
 import io.rhizome.node.cli.servers.ServerModel;
 import io.rhizome.node.cli.servers.TorchServeArchive;
 import io.rhizome.node.cli.servers.TritonFolder;
 import io.rhizome.node.core.models.loading.ModelFile;
 import io.rhizome.node.core.models.loading.ModelFormat;
 import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.executor.tasks.TaskType;
 import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
@@ -38,6 +40,9 @@ final class ModelImporter {
   /** The names under which MLflow, MLServer and KServe keep a model in its folder. */
   private static final Pattern ONLY_FILE =
       Pattern.compile("model\\.(pkl|joblib|xgb|ubj|bst|lgb|json|txt|pt2)");
+
+  /** A conversion writes the lines of these files into the tokenizer. */
+  private static final List<String> VOCABULARIES = List.of("vocab.txt", "merges.txt");
 
   /** Longer lists of columns are left out, because a manifest has at most 256 KiB. */
   private static final int MAX_COLUMNS_CHARS = 32 << 10;
@@ -100,6 +105,8 @@ final class ModelImporter {
   private int convert(Original original, String name, WorkFolder work, CommandSpec spec)
       throws Exception {
     conversion.requireConsent(original);
+    LinkedFiles.requireInside(original.path(), original.path(), TaskType.allFiles());
+    LinkedFiles.requireInside(original.path(), original.path(), VOCABULARIES);
     PrintWriter err = spec.commandLine().getErr();
     int status = publisher.requireReachable(name, err);
     if (status != 0) {
@@ -145,7 +152,10 @@ final class ModelImporter {
     }
     for (Path folder : models) {
       try {
-        status = Math.max(status, publishVersions(TritonFolder.read(folder, work.newFolder()), name, work, spec));
+        status =
+            Math.max(
+                status,
+                publishVersions(TritonFolder.read(folder, work.newFolder()), name, work, spec));
       } catch (ConfigException
           | ModelException
           | IllegalArgumentException

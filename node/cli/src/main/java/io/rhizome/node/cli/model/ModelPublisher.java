@@ -4,9 +4,12 @@ package io.rhizome.node.cli.model;
 import io.rhizome.client.calls.ModelUpload;
 import io.rhizome.node.cli.convert.Conversion;
 import io.rhizome.node.cli.convert.ConversionCheck;
+import io.rhizome.node.cli.convert.LocalTrial;
 import io.rhizome.node.cli.options.NodesChoice;
 import io.rhizome.node.cli.output.TransferDisplay;
 import io.rhizome.node.cli.servers.ServerModel;
+import io.rhizome.node.core.models.loading.ModelFile;
+import io.rhizome.node.executor.InferenceException;
 import io.rhizome.node.executor.example.Example;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.store.Digest;
@@ -131,17 +134,22 @@ final class ModelPublisher {
     model.notes().forEach(note -> err.println("note: " + note));
     boolean described = describesAll() || !(model.inputs().isEmpty() || model.outputs().isEmpty());
     LocalModel local =
-        LocalModel.read(model.file(), described)
+        LocalModel.read(model.file(), described, model.folder())
             .withTensors(model.inputs(), model.outputs())
             .withParameters(model.parameters())
             .with(model.files());
     List<ProcessingStep> before = steps.before().isEmpty() ? model.preprocess() : steps.before();
     List<ProcessingStep> after = steps.after().isEmpty() ? model.postprocess() : steps.after();
-    return send(
-        describe(name, local, before, after, err),
-        version > 0 ? version : model.version(),
-        work,
-        spec);
+    Draft draft = describe(name, local, before, after, err);
+    if (dryRun && example == null && local.engine().equals(ModelFile.ONNX)) {
+      // Only a load shows whether the server's settings fit the file.
+      try (LocalTrial trial = new LocalTrial()) {
+        trial.load(draft.manifest(), draft.files(), work.newFolder());
+      } catch (InferenceException e) {
+        throw new ConfigException(name + " does not load: " + e.getMessage(), e);
+      }
+    }
+    return send(draft, version > 0 ? version : model.version(), work, spec);
   }
 
   /**
@@ -202,8 +210,12 @@ final class ModelPublisher {
       spec.commandLine()
           .getOut()
           .println(
-              "would push %s, which takes %s and gives %s"
-                  .formatted(first.name(), first.clientInputs(), first.clientOutputs()));
+              "would push %s%s, which takes %s and gives %s"
+                  .formatted(
+                      first.name(),
+                      number > 0 ? " version " + number : "",
+                      first.clientInputs(),
+                      first.clientOutputs()));
       return 0;
     }
     Identity key = target.node.operator.load();

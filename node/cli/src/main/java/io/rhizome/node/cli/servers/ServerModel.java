@@ -12,6 +12,7 @@ import java.util.SortedMap;
  * One version of a model, as another server has it.
  *
  * @param version its number there; 0 if it has none
+ * @param folder holds the files of all versions
  * @param file its ONNX or TorchScript file
  * @param inputs empty if the server's settings declare none; the same for {@code outputs}
  * @param files further files, by their names in the manifest
@@ -20,6 +21,7 @@ import java.util.SortedMap;
 public record ServerModel(
     String name,
     long version,
+    Path folder,
     Path file,
     List<TensorSpec> inputs,
     List<TensorSpec> outputs,

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  */
 final class TextMessage {
   private static final int MAX_DEPTH = 32;
-  private static final Pattern SPACE = Pattern.compile("(?:\\s++|#[^\\n]*+)*+");
+  private static final Pattern SPACE = Pattern.compile("(?:\\s++|#[^\\r\\n]*+)*+");
   private static final Pattern TOKEN =
       Pattern.compile(
           "[\\w.+-]++|\"(?:[^\"\\\\\\n]++|\\\\.)*+\"|'(?:[^'\\\\\\n]++|\\\\.)*+'|[{}<>\\[\\]:,;]");

@@ -89,6 +89,7 @@ public final class TorchServeArchive {
       return new ServerModel(
           name,
           version,
+          work,
           file,
           List.of(),
           List.of(),
@@ -99,7 +100,9 @@ public final class TorchServeArchive {
           List.of(note));
     } catch (ZipException | EOFException e) {
       throw new ConfigException(
-          "%s is a damaged ZIP archive (%s); copy or make it again".formatted(archive, e.getMessage()), e);
+          "%s is a damaged ZIP archive (%s); copy or make it again"
+              .formatted(archive, e.getMessage()),
+          e);
     }
   }
 
@@ -112,6 +115,7 @@ public final class TorchServeArchive {
     return new ServerModel(
         name,
         version,
+        work,
         file,
         List.of(IMAGE),
         List.of(new TensorSpec("logits", Datatype.FP32, List.of(-1L, classes))),
@@ -188,7 +192,8 @@ public final class TorchServeArchive {
       return MissingNode.getInstance();
     }
     try (InputStream in = zip.getInputStream(entry)) {
-      return Json.MAPPER.readTree(TextFiles.decode(archive + ": " + name, in.readNBytes(MAX_JSON_BYTES)));
+      return Json.MAPPER.readTree(
+          TextFiles.decode(archive + ": " + name, in.readNBytes(MAX_JSON_BYTES)));
     } catch (JsonProcessingException e) {
       throw new ConfigException(
           "%s: %s is not valid JSON: %s".formatted(archive, name, e.getOriginalMessage()), e);

@@ -109,6 +109,7 @@ public final class TritonFolder {
           new ServerModel(
               name,
               version,
+              folder,
               modelFile(folder.resolve(Long.toString(version)), fileName),
               inputs,
               outputs,
@@ -162,7 +163,7 @@ public final class TritonFolder {
       }
       String labelFile = tensor.fileName("label_filename");
       if (!labelFile.isEmpty()) {
-        addLabels(TopClasses.labelFile(specs.size()), inside(folder, labelFile, "label_filename"));
+        addLabels(TopClasses.labelFile(specs.size()), labelFile);
       }
       // The model's file has the default of an optional input.
       if (!tensor.flag("optional")) {
@@ -173,8 +174,9 @@ public final class TritonFolder {
   }
 
   /** Nodes read labels as UTF-8 without a byte order mark. */
-  private void addLabels(String name, Path file) throws IOException {
-    LinkedFiles.requireInside(folder, file);
+  private void addLabels(String name, String labelFile) throws IOException {
+    Path file = inside(folder, labelFile, "label_filename");
+    LinkedFiles.requireInside(folder, folder, List.of(labelFile));
     labels.put(name, Files.writeString(work.resolve(name), TextFiles.read(file)));
   }
 

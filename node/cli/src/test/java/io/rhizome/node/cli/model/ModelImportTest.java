@@ -24,6 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Pushes the files of other servers and libraries, as far as that needs no Python. */
 class ModelImportTest {
   private static final Path MODELS = Path.of("../../deploy/models");
+  private static final Path EXTERNAL =
+      Path.of("../executor/src/test/resources/models/external.onnx");
   private static final String TENSORS =
       """
       input [ { name: "pixels" data_type: TYPE_FP32 dims: [ 1, 8, 8 ] } ]  # the image
@@ -124,6 +126,38 @@ class ModelImportTest {
   }
 
   @Test
+  void sendsNoWeightsFromOutsideTheModelsFolder() throws Exception {
+    Path folder = Files.createDirectory(dir.resolve("net"));
+    Files.copy(EXTERNAL, folder.resolve("model.onnx"));
+    Files.createSymbolicLink(folder.resolve("external.onnx_data"), dir.resolve("operator.key"));
+
+    assertThat(push(folder).err()).contains("operator.key, outside the model's folder");
+  }
+
+  @Test
+  void sendsNoSettingsFromOutsideTheModelsFolder() throws Exception {
+    Path own = Files.writeString(dir.resolve("own.json"), "{}");
+    for (String name : List.of("model.onnx", "model.safetensors")) {
+      Path folder = Files.createTempDirectory(dir, "net");
+      Files.copy(MODELS.resolve("digits.onnx"), folder.resolve(name));
+      Files.createSymbolicLink(folder.resolve("config.json"), own);
+
+      assertThat(push(folder).err()).contains("own.json, outside the model's folder");
+    }
+  }
+
+  @Test
+  void letsTritonsVersionsShareWeights() throws Exception {
+    Path folder = triton("net", "", 1);
+    Path second = Files.createDirectory(folder.resolve("2"));
+    Files.copy(EXTERNAL, second.resolve("model.onnx"));
+    Files.createSymbolicLink(
+        second.resolve("external.onnx_data"), Files.writeString(folder.resolve("1/data"), "1"));
+
+    assertThat(push(folder).status()).isZero();
+  }
+
+  @Test
   void followsLinksWithinTheFolderAndWithinHuggingFacesCache() throws Exception {
     Path folder = triton("models--a--b/snapshots/c", labelledBy("names.txt"), 1);
     Path blobs = Files.createDirectory(dir.resolve("repository/models--a--b/blobs"));
@@ -166,6 +200,13 @@ class ModelImportTest {
                 .lines())
         .hasSize(1);
     assertThat(node.pushed().version()).isEqualTo(2);
+  }
+
+  @Test
+  void endsACommentAtAnyLineBreak() throws Exception {
+    push(triton("digits", "# for digits\rname: 'other'\r", 1));
+
+    assertThat(node.pushed().name()).isEqualTo("other");
   }
 
   @Test
@@ -256,7 +297,9 @@ class ModelImportTest {
     Files.createFile(code.resolve("model.safetensors"));
     Path indexed = Files.createDirectory(dir.resolve("indexed"));
     Files.writeString(indexed.resolve("config.json"), "{}");
-    Files.writeString(indexed.resolve("model.safetensors.index.json"), "{\"weight_map\":{\"a\":\"a.bin\",\"b\":\"b.safetensors\"}}");
+    Files.writeString(
+        indexed.resolve("model.safetensors.index.json"),
+        "{\"weight_map\":{\"a\":\"a.bin\",\"b\":\"b.safetensors\"}}");
     Files.createFile(indexed.resolve("b.safetensors"));
 
     for (Path model : List.of(pickle, weights, code, indexed)) {
@@ -292,6 +335,16 @@ class ModelImportTest {
     Example example = Example.read(ExampleFile.convert(given, dir));
 
     assertThat(example.outputs()).hasSize(1).isEqualTo(example.inputs());
+  }
+
+  @Test
+  void aDryRunTriesTritonsSettingsOnTheModel() throws Exception {
+    String config = "max_batch_size: 8 " + TENSORS;
+
+    assertThat(push(triton("digits", config, 3), "--dry-run").out())
+        .startsWith("would push digits version 3,");
+    assertThat(push(triton("typo", config.replace("pixels", "dots"), 1), "--dry-run").err())
+        .contains("typo does not load", "dots");
   }
 
   @Test

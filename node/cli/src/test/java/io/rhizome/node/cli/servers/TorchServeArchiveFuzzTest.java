@@ -27,7 +27,8 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class TorchServeArchiveFuzzTest {
   private static final ParserContract CONTRACT =
-      new ParserContract(1 << 20, 200, Set.of(ConfigException.class, InputException.class, ModelException.class));
+      new ParserContract(
+          1 << 20, 200, Set.of(ConfigException.class, InputException.class, ModelException.class));
 
   /** The start of an ONNX file. */
   private static final byte[] MODEL = "\b\7\22 and the weights of a model".getBytes(UTF_8);
@@ -38,7 +39,8 @@ class TorchServeArchiveFuzzTest {
 
   @Test
   void readsOrRefusesAnyArchive() throws Exception {
-    List<byte[]> valid = List.of(archive(MANIFEST, Deflater.NO_COMPRESSION), archive(MANIFEST, Deflater.BEST_SPEED));
+    List<byte[]> valid =
+        List.of(archive(MANIFEST, Deflater.NO_COMPRESSION), archive(MANIFEST, Deflater.BEST_SPEED));
     Fuzzer.run(getClass(), TorchServeArchiveFuzzTest::fuzzerTestOneInput, 2_000, valid);
   }
 
@@ -72,7 +74,9 @@ class TorchServeArchiveFuzzTest {
     try {
       Path file = Files.write(folder.resolve("net.mar"), input);
       Optional<ServerModel> model =
-          CONTRACT.parse(input, () -> TorchServeArchive.read(file, true, Files.createTempDirectory(folder, "work")));
+          CONTRACT.parse(
+              input,
+              () -> TorchServeArchive.read(file, true, Files.createTempDirectory(folder, "work")));
       model.ifPresent(read -> assertThat(read.file()).hasBinaryContent(MODEL));
       return model.isPresent();
     } finally {

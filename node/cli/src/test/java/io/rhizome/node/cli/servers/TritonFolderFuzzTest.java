@@ -21,7 +21,10 @@ class TritonFolderFuzzTest {
 
   @Test
   void readsOrRefusesAnyConfiguration() throws Exception {
-    Fuzzer.run(getClass(), TritonFolderFuzzTest::fuzzerTestOneInput, 2_000,
+    Fuzzer.run(
+        getClass(),
+        TritonFolderFuzzTest::fuzzerTestOneInput,
+        2_000,
         Fuzzer.utf8(
             """
             name: "di" 'g\\x69ts' backend: "onnxruntime" max_batch_size: 8  # a comment

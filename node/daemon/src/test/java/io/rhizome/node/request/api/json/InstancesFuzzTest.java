@@ -1,22 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.api.json;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_16;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.rhizome.node.base.memory.CallMemory;
 import io.rhizome.node.fuzz.Fuzzer;
 import io.rhizome.node.fuzz.ParserContract;
 import io.rhizome.node.protocol.MalformedException;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse;
+import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
 import io.rhizome.node.request.api.RefusedException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import io.rhizome.node.protocol.inference.ModelMetadataResponse;
-import io.rhizome.node.protocol.inference.ModelMetadataResponse.TensorMetadata;
 
 /** Covers {@link InstancesReader}, for models of numbers, of files and of columns. */
 @Tag("slow")
@@ -32,7 +27,10 @@ class InstancesFuzzTest {
 
   @Test
   void readsOrRefusesAnyBody() throws Exception {
-    Fuzzer.run(getClass(), InstancesFuzzTest::fuzzerTestOneInput, 3_000,
+    Fuzzer.run(
+        getClass(),
+        InstancesFuzzTest::fuzzerTestOneInput,
+        3_000,
         Fuzzer.utf8(
             "{\"instances\":[[[1,null],[3e2,-4.5]],[[0,NaN],[1,2]]],\"other\":{}}",
             "{\"instances\":[{\"b64\":\"SGk=\"},{\"data\":{\"b64\":\"AA==\"}},\"é\"]}",
@@ -40,14 +38,23 @@ class InstancesFuzzTest {
   }
 
   private static TensorMetadata input(String name, String datatype, Long... shape) {
-    return TensorMetadata.newBuilder().setName(name).setDatatype(datatype).addAllShape(List.of(shape)).build();
+    return TensorMetadata.newBuilder()
+        .setName(name)
+        .setDatatype(datatype)
+        .addAllShape(List.of(shape))
+        .build();
   }
 
   public static boolean fuzzerTestOneInput(byte[] input) {
     boolean accepted = false;
     for (List<TensorMetadata> inputs : INPUTS) {
       ModelMetadataResponse model = ModelMetadataResponse.newBuilder().addAllInputs(inputs).build();
-      accepted |= CONTRACT.parse(input, () -> InstancesReader.read(input, model, MAX_TENSOR_BYTES, CallMemory.hold())).isPresent();
+      accepted |=
+          CONTRACT
+              .parse(
+                  input,
+                  () -> InstancesReader.read(input, model, MAX_TENSOR_BYTES, CallMemory.hold()))
+              .isPresent();
     }
     return accepted;
   }
