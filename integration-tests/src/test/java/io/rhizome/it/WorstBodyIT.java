@@ -459,7 +459,12 @@ final class WorstBodyIT {
         json(infer, EMBEDDER, TEXT.formatted("text"), "/inputs/0/data"),
         json(infer, CHAT, TEXT.formatted("text_input"), "/inputs/0/data", "/parameters"),
         json(predict, TENSORS, "{\"instances\":[7]}", "/instances", "/instances/0"),
-        json(predict, EMBEDDER, "{\"instances\":[{\"b64\":\"SGk=\"}]}", "/instances", "/instances/0/b64"),
+        json(
+            predict,
+            EMBEDDER,
+            "{\"instances\":[{\"b64\":\"SGk=\"}]}",
+            "/instances",
+            "/instances/0/b64"),
         client(infer, TENSORS, LARGE, "", raw),
         client(infer, Digits.MODEL, LARGE, "", raw),
         client(infer, EMBEDDER, LARGE, "", List.of(emptyStrings)),
