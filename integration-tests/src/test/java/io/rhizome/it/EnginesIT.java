@@ -92,6 +92,8 @@ final class EnginesIT {
     mesh.node(ENTRY).start();
     mesh.awaitReady();
     mesh.awaitMembers();
+    mesh.awaitHolders(MODEL, 2);
+    mesh.awaitHolders(WORDY, 1);
     Awaitility.await("a founded mesh")
         .atMost(LIMIT)
         .until(() -> mesh.tryToOperate(1, "certify", "--new-authority").exit() == 0);
@@ -99,7 +101,8 @@ final class EnginesIT {
     Files.writeString(policy, KEYS_ONLY);
     mesh.operate(1, "apply", "-f", policy.toString());
     key = mesh.operate(1, "key", "create", "it").out().strip();
-    Awaitility.await("both engines to answer").atMost(LIMIT).until(this::bothAnswer);
+    awaitAnswer(chat(1, false).replace(MODEL, WORDY), "\"choices\"");
+    awaitAnswerOfSecondEngine();
     Awaitility.await("the entry node to present its certificate from the mesh's authority")
         .atMost(LIMIT)
         .until(this::presentsIssuedCertificate);
@@ -127,9 +130,23 @@ final class EnginesIT {
     engines.forEach(engine -> engine.fail(Fault.NONE));
   }
 
-  private boolean bothAnswer() throws IOException, InterruptedException {
-    var unused = send("/v1/chat/completions", chat(1, false), BodyHandlers.ofString());
-    return engines.subList(0, 2).stream().allMatch(engine -> engine.counters().completed() > 0);
+  private void awaitAnswer(String body, String part) {
+    Awaitility.await()
+        .atMost(LIMIT)
+        .untilAsserted(
+            () ->
+                assertThat(send("/v1/chat/completions", body, BodyHandlers.ofString()).body())
+                    .contains(part));
+  }
+
+  /** Short chats would not do, because they all go to the engine that seems faster. */
+  private void awaitAnswerOfSecondEngine() {
+    awaitAnswer(longChat(), "\"system_fingerprint\":\"second\"");
+  }
+
+  /** Returns a chat whose prompt is so long that it goes to the second engine first. */
+  private static String longChat() {
+    return chat(1, false).replace("Count.", "Count. ".repeat(10_000));
   }
 
   private static String chat(int tokens, boolean stream) {
@@ -236,7 +253,7 @@ final class EnginesIT {
 
   @Test
   void aLongPromptGoesToTheEngineWithTheLongContext() throws IOException, InterruptedException {
-    String body = chat(1, false).replace("Count.", "Count. ".repeat(10_000));
+    String body = longChat();
     HttpResponse<String> answer = send("/v1/chat/completions", body, BodyHandlers.ofString());
     assertThat(answer.body()).contains("\"system_fingerprint\":\"second\"");
   }
@@ -255,20 +272,13 @@ final class EnginesIT {
   @Test
   void aSleepingVllmLosesItsRequestToAnotherEngine() throws IOException, InterruptedException {
     engines.get(1).fail(Fault.SLEEP);
-    // A prompt of this length goes to the second engine first.
-    String body = chat(1, false).replace("Count.", "Count. ".repeat(10_000));
+    String body = longChat();
 
     assertThat(send("/v1/chat/completions", body, BodyHandlers.ofString()).body())
         .contains("\"system_fingerprint\":\"first\"");
 
     repair();
-    Awaitility.await("the second engine to answer again")
-        .atMost(LIMIT)
-        .until(
-            () ->
-                send("/v1/chat/completions", body, BodyHandlers.ofString())
-                    .body()
-                    .contains("\"system_fingerprint\":\"second\""));
+    awaitAnswerOfSecondEngine();
   }
 
   @Test
