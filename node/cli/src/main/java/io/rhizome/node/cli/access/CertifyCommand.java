@@ -82,7 +82,7 @@ public final class CertifyCommand implements Callable<Integer> {
   @Option(
       names = "--due",
       description =
-          "Renew only the certificates that expire within 60 days or lack their node's address, and keep their hosts. Made for a daily timer.")
+          "Renew only the certificates that expire within 60 days, lack their node's address or have an old CA, and keep their hosts. Made for a daily timer.")
   boolean due;
 
   @Option(

@@ -12,9 +12,12 @@ import io.rhizome.v1.StatusResponse;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import javax.security.auth.x500.X500Principal;
 
 /** Finds the nodes whose certificates from the mesh's CA need renewal. */
 final class DueCertificates {
@@ -37,10 +40,16 @@ final class DueCertificates {
         due.put(NodeId.parse(status.getNodeId()), Set.of());
       }
     }
+    Optional<X500Principal> authority = NodeCertificate.authorityIn(policy);
+    Set<String> up = statuses.stream().map(StatusResponse::getNodeId).collect(Collectors.toSet());
     for (Resource issued : policy.list(NodeCertificate.KIND).values()) {
       NodeId id = NodeId.parse(issued.key().name());
       X509Certificate certificate = NodeCertificate.parse(id, issued.body()).decode();
-      if (due.containsKey(id) || PortCertificate.isDue(certificate, now)) {
+      // A CA is replaced after a theft, and an absent node may be the stolen one.
+      boolean ofOldAuthority = !authority.equals(Optional.of(certificate.getIssuerX500Principal()));
+      if (ofOldAuthority
+          ? up.contains(id.toString())
+          : due.containsKey(id) || PortCertificate.isDue(certificate, now)) {
         due.put(id, HostNames.hostsIn(certificate, id));
       }
     }

@@ -40,7 +40,7 @@ class DueCertificatesTest {
   }
 
   private void put(ResourceKey key, String body) {
-    policy.put(key, new Resource(key, 1, body, "test", 0));
+    policy.put(key, new Resource(key, policy.size() + 1, body, "test", 0));
   }
 
   private Map<NodeId, Set<String>> dueAfter(int days, String... warnings) {
@@ -61,6 +61,19 @@ class DueCertificatesTest {
     assertThat(dueAfter(763)).isEmpty();
     assertThat(dueAfter(764)).isEqualTo(Map.of(node.nodeId(), HOSTS));
     assertThat(dueAfter(2_000)).containsOnlyKeys(node.nodeId());
+  }
+
+  @Test
+  void aCertificateOfAReplacedAuthorityIsDueOnceItsNodeIsUp(@TempDir Path newer)
+      throws IOException {
+    String old = MeshAuthority.loadOrCreate(dir).certify(node.publicKey(), HOSTS, ISSUED);
+    put(NodeCertificate.key(node.nodeId()), new NodeCertificate(node.nodeId(), old).body());
+    Identity peer = Identity.loadOrCreate(dir.resolve("peer.key"));
+    String fresh = MeshAuthority.loadOrCreate(newer).certify(peer.publicKey(), HOSTS, ISSUED);
+    put(NodeCertificate.key(peer.nodeId()), new NodeCertificate(peer.nodeId(), fresh).body());
+
+    assertThat(DueCertificates.find(new PolicySnapshot(3, policy), List.of(), ISSUED)).isEmpty();
+    assertThat(dueAfter(0)).isEqualTo(Map.of(node.nodeId(), HOSTS));
   }
 
   @Test

@@ -43,6 +43,9 @@ public enum ProblemKind {
   CERTIFICATE_ADDRESS(
       Severity.WARNING,
       "that certificate lacks the host that the node is set to advertise, or both its address and its stable name"),
+  CERTIFICATE_AUTHORITY(
+      Severity.WARNING,
+      "that certificate is from a CA that has been replaced, or no peer has given a paired machine one"),
 
   DISK_FULL(
       Severity.WARNING,

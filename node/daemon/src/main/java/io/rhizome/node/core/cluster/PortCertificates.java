@@ -26,11 +26,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,6 +55,11 @@ public final class PortCertificates {
 
   /** The body of the last certificate that policy had for this node. */
   private String received = "";
+
+  /** The policy from which {@link #authority} was read. */
+  private @Nullable PolicySnapshot lastPolicy;
+
+  private volatile @Nullable X500Principal authority;
 
   private Instant reminded = Instant.EPOCH;
 
@@ -154,6 +161,10 @@ public final class PortCertificates {
         .map(Resource::body)
         .filter(body -> !body.equals(received))
         .ifPresent(this::save);
+    if (own != null && !Objects.equals(policy, lastPolicy)) {
+      lastPolicy = policy;
+      authority = NodeCertificate.authorityIn(policy).orElse(null);
+    }
     used.forEach(PortCertificate::refresh);
     if (Duration.between(reminded, now).abs().compareTo(REMINDER_PERIOD) >= 0) {
       for (Problem problem : problems()) {
@@ -164,11 +175,14 @@ public final class PortCertificates {
   }
 
   /**
-   * Returns the node's hosts if a port shows its own certificate, and the mesh's CA has not
+   * Returns the node's hosts if a port shows its own certificate, and the mesh's present CA has not
    * certified all of them. A certificate in policy is an operator's choice, and stays.
    */
   public Optional<List<String>> hostsToCertify(PolicySnapshot policy) {
-    boolean lacking = !ownSource.isIssued() || !ownSource.uncertifiedHosts().isEmpty();
+    boolean lacking =
+        !ownSource.isIssued()
+            || !ownSource.uncertifiedHosts().isEmpty()
+            || authorityProblem().isPresent();
     return own != null
             && lacking
             && policy.get(NodeCertificate.KIND, node.nodeId().toString()).isEmpty()
@@ -201,7 +215,16 @@ public final class PortCertificates {
     return used.stream().map(PortCertificate::until).min(Comparator.naturalOrder());
   }
 
-  /** The certificates that expire soon, have expired, or name old addresses. */
+  /** Returns whether a port shows a self-signed certificate. */
+  public boolean isSelfSigned() {
+    return own != null && !ownSource.isIssued();
+  }
+
+  private Optional<Problem> authorityProblem() {
+    return Optional.ofNullable(authority).flatMap(ownSource::authorityProblem);
+  }
+
+  /** The certificates that expire soon, have expired, name old addresses, or have an old CA. */
   public List<Problem> problems() {
     Instant now = runtime.wall().instant();
     Optional<Problem> ofHosts =
@@ -209,7 +232,8 @@ public final class PortCertificates {
             ? Optional.empty()
             : ownSource.hostProblem(advertisement.machine(), advertisement.otherHosts());
     return Stream.concat(
-            used.stream().map(certificate -> certificate.expiryProblem(now)), Stream.of(ofHosts))
+            used.stream().map(certificate -> certificate.expiryProblem(now)),
+            Stream.of(ofHosts, authorityProblem()))
         .flatMap(Optional::stream)
         .distinct()
         .toList();

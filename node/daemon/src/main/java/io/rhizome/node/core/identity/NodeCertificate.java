@@ -7,6 +7,8 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.keys.Pem;
 import io.rhizome.node.keys.SelfSigned;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
@@ -16,8 +18,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.Comparator;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
+import javax.security.auth.x500.X500Principal;
 
 /**
  * A node's certificate from the mesh CA, distributed through policy. Not secret, because it is
@@ -58,6 +63,21 @@ public record NodeCertificate(NodeId node, String pem) {
       return new NodeCertificate(node, JSON.readTree(body).path("pem").asText());
     } catch (JsonProcessingException e) {
       throw new IllegalArgumentException("certificate of " + node + " is not JSON", e);
+    }
+  }
+
+  /**
+   * Returns the name of the mesh's present CA, which is the one that signed the newest certificate
+   * in policy. The name derives from the CA's key.
+   */
+  public static Optional<X500Principal> authorityIn(PolicySnapshot policy) {
+    try {
+      return policy.list(KIND).values().stream()
+          .max(Comparator.comparingLong(Resource::version))
+          .map(newest -> parse(NodeId.parse(newest.key().name()), newest.body()))
+          .map(newest -> newest.decode().getIssuerX500Principal());
+    } catch (ConfigException | IllegalArgumentException damaged) {
+      return Optional.empty(); // The certificate's own node reports the damage.
     }
   }
 

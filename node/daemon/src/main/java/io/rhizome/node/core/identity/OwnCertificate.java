@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -96,6 +97,18 @@ public final class OwnCertificate implements PortCertificate.Source {
   /** Returns whether the node has a certificate from the mesh's CA. */
   public boolean isIssued() {
     return issued != null;
+  }
+
+  /** Returns a problem if the certificate is from another CA than the mesh's present one. */
+  public Optional<Problem> authorityProblem(X500Principal present) {
+    return Optional.ofNullable(issued)
+        .filter(certificate -> !certificate.getIssuerX500Principal().equals(present))
+        .map(
+            certificate ->
+                ProblemKind.CERTIFICATE_AUTHORITY.ofThisNode(
+                    "the certificate that clients see is from a CA that has been replaced, so"
+                        + " clients with the new ca.pem refuse it",
+                    remedy()));
   }
 
   /** The serial number of the certificate that the CA issued, in hexadecimal. */

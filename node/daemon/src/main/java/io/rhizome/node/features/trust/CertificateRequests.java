@@ -14,6 +14,9 @@ final class CertificateRequests {
   private static final Backoff PAUSE_NANOS =
       new Backoff(TimeUnit.SECONDS.toNanos(1), TimeUnit.MINUTES.toNanos(5));
 
+  /** The pauses double, so those before this one add up to about as much. */
+  private static final long LASTING_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(2);
+
   private final Predicate<List<String>> request;
   private List<String> hosts = List.of();
   private boolean answered;
@@ -36,5 +39,10 @@ final class CertificateRequests {
     askedNanos = nowNanos;
     pauseNanos = PAUSE_NANOS.next(pauseNanos);
     answered = request.test(wanted);
+  }
+
+  /** Returns whether the requests for the present hosts have failed for about two minutes. */
+  boolean keepFailing() {
+    return !answered && pauseNanos >= LASTING_PAUSE_NANOS;
   }
 }

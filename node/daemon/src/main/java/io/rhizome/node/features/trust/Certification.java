@@ -5,6 +5,8 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.CertificatePeerServiceGrpc;
 import io.rhizome.mesh.v1.CertifyRequest;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.core.cluster.PortCertificates;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.mesh.PeerCalls;
@@ -31,6 +33,7 @@ final class Certification {
   private final PortCertificates certificates;
   private final CertificateIssuer issuer;
   private final CertificateRequests requests = new CertificateRequests(this::request);
+  private volatile boolean unanswered;
 
   Certification(TrustContext node, PortCertificates certificates, Path authority) {
     this.node = node;
@@ -51,6 +54,20 @@ final class Certification {
     certificates
         .hostsToCertify(node.policy().snapshot())
         .ifPresent(hosts -> requests.tick(node.runtime().nanos(), hosts));
+    unanswered = requests.keepFailing();
+  }
+
+  /** Returns a problem if no peer has certified this node. Thread-safe. */
+  Optional<Problem> problem() {
+    if (!unanswered || !certificates.isSelfSigned()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ProblemKind.CERTIFICATE_AUTHORITY.ofThisNode(
+            "no peer has the key of the mesh's CA, so this node's certificate is self-signed, and"
+                + " phones and browsers refuse it",
+            "run `rhizome node certify` on the machine that has ca.key; if that is lost, run"
+                + " `rhizome node certify --new-authority`, and give clients the new ca.pem"));
   }
 
   private boolean request(List<String> hosts) {

@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Follows the operators, revocations and certificates that this node's work depends on. */
@@ -63,13 +64,20 @@ public final class TrustFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
+    return Stream.of(
+            untrustedModels(), Optional.ofNullable(certification).flatMap(Certification::problem))
+        .flatMap(Optional::stream)
+        .toList();
+  }
+
+  private Optional<Problem> untrustedModels() {
     List<SignedManifest> untrusted = repair.untrusted();
     if (untrusted.isEmpty()) {
-      return List.of();
+      return Optional.empty();
     }
     SignedManifest first = untrusted.get(0);
     String more = untrusted.size() == 1 ? "" : " and " + (untrusted.size() - 1) + " more";
-    return List.of(
+    return Optional.of(
         ProblemKind.MODEL_UNTRUSTED.ofThisNode(
             "a revoked operator signed %s%s, which this node cannot load again"
                 .formatted(first, more),

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.discovery.SystemInterfaces;
@@ -24,6 +25,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +33,10 @@ class PortCertificatesTest {
   private static final NodeId ID = NodeId.of(new byte[NodeId.BYTES]);
 
   @TempDir Path dir;
+
+  @AutoClose
+  private final OwnAddress ownAddress =
+      new OwnAddress(new SystemInterfaces(), false, List.of(), NodeRuntime.system());
 
   @Test
   void anAddressPinsTheNodeKeyOnlyIfThePortPresentsIt() throws IOException {
@@ -41,37 +47,68 @@ class PortCertificatesTest {
 
   @Test
   void aDamagedCertificateIsWrittenAgainFromPolicy() throws IOException {
-    Path settings = Files.writeString(dir.resolve("rhizome.yaml"), "");
-    NodeConfig config = NodeConfig.load(settings, Map.of(), new TreeMap<>());
     Identity node = Identity.loadOrCreate(dir.resolve("node.key"));
-    String pem =
-        MeshAuthority.loadOrCreate(dir).certify(node.publicKey(), List.of("a"), Instant.now());
-    ResourceKey key = NodeCertificate.key(node.nodeId());
-    Resource issued =
-        new Resource(key, 1, new NodeCertificate(node.nodeId(), pem).body(), "test", 0);
-    PolicySnapshot policy = new PolicySnapshot(1, new TreeMap<>(Map.of(key, issued)));
-    Path file = config.data().resolve("identity").resolve(NodeCertificate.FILE);
+    NodeCertificate issued = issue(dir, node);
+    Path file = config("").data().resolve("identity").resolve(NodeCertificate.FILE);
     Files.createDirectories(file.resolveSibling(""));
     Files.writeString(file, "-----BEGIN CERT");
-    try (OwnAddress address =
-        new OwnAddress(new SystemInterfaces(), false, List.of(), NodeRuntime.system())) {
-      PortCertificates certificates =
-          new PortCertificates(
-              StateDirectory.open(dir),
-              node,
-              new NodeAdvertisement(config, address, new TreeMap<>()),
-              DiskSeal.NONE,
-              NodeRuntime.system());
 
-      certificates.refresh(policy, Instant.now());
-    }
+    certificatesOf(node).refresh(policyWith(issued), Instant.now());
 
-    assertThat(file).hasContent(pem);
+    assertThat(file).hasContent(issued.pem());
+  }
+
+  @Test
+  void aCertificateOfAReplacedAuthorityIsAProblemUntilItIsRenewed(@TempDir Path newer)
+      throws IOException {
+    Identity node = Identity.loadOrCreate(dir.resolve("node.key"));
+    Identity peer = Identity.loadOrCreate(dir.resolve("peer.key"));
+    PortCertificates certificates = certificatesOf(node);
+    certificates.install(issue(dir, node));
+    var unused = certificates.of(null);
+    certificates.refresh(policyWith(issue(dir, peer)), Instant.now());
+    assertThat(certificates.problems()).isEmpty();
+
+    PolicySnapshot replaced = policyWith(issue(newer, peer));
+    certificates.refresh(replaced, Instant.now());
+    assertThat(certificates.problems())
+        .singleElement()
+        .matches(problem -> problem.is(ProblemKind.CERTIFICATE_AUTHORITY));
+    assertThat(certificates.hostsToCertify(replaced)).isPresent();
+
+    certificates.install(issue(newer, node));
+    assertThat(certificates.problems()).isEmpty();
+    assertThat(certificates.hostsToCertify(replaced)).isEmpty();
+  }
+
+  private static NodeCertificate issue(Path authority, Identity node) throws IOException {
+    return new NodeCertificate(
+        node.nodeId(),
+        MeshAuthority.loadOrCreate(authority)
+            .certify(node.publicKey(), List.of("127.0.0.1"), Instant.now()));
+  }
+
+  private static PolicySnapshot policyWith(NodeCertificate issued) {
+    ResourceKey key = NodeCertificate.key(issued.node());
+    return new PolicySnapshot(
+        1, new TreeMap<>(Map.of(key, new Resource(key, 1, issued.body(), "test", 0))));
+  }
+
+  private PortCertificates certificatesOf(Identity node) throws IOException {
+    return new PortCertificates(
+        StateDirectory.open(dir),
+        node,
+        new NodeAdvertisement(config(""), ownAddress, new TreeMap<>()),
+        DiskSeal.NONE,
+        NodeRuntime.system());
+  }
+
+  private NodeConfig config(String yaml) throws IOException {
+    return NodeConfig.load(
+        Files.writeString(dir.resolve("rhizome.yaml"), yaml), Map.of(), new TreeMap<>());
   }
 
   private String address(String yaml) throws IOException {
-    Path file = Files.writeString(dir.resolve("rhizome.yaml"), yaml);
-    NodeConfig config = NodeConfig.load(file, Map.of(), new TreeMap<>());
-    return PortCertificates.address(config, new Endpoint("a.example", 8001), ID);
+    return PortCertificates.address(config(yaml), new Endpoint("a.example", 8001), ID);
   }
 }

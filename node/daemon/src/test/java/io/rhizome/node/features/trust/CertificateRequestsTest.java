@@ -37,6 +37,19 @@ class CertificateRequestsTest {
     assertThat(asked).hasSize(1);
   }
 
+  @Test
+  void failuresCountAfterMinutesAndUntilAnAnswerComes() {
+    run(60, "10.0.0.2");
+    assertThat(requests.keepFailing()).isFalse();
+
+    run(120, "10.0.0.2");
+    assertThat(requests.keepFailing()).isTrue();
+
+    authorityUp = true;
+    run(300, "10.0.0.2");
+    assertThat(requests.keepFailing()).isFalse();
+  }
+
   private void run(int forSeconds, String host) {
     for (long end = seconds + forSeconds; seconds < end; seconds += 2) {
       requests.tick(TimeUnit.SECONDS.toNanos(seconds), List.of(host));
