@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Date;
+import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.x500.X500Name;
@@ -75,6 +76,11 @@ public final class MeshAuthority {
   /** Reads the key in that file. */
   public static MeshAuthority load(Path key) throws IOException {
     return new MeshAuthority(Identity.load(key));
+  }
+
+  /** Returns the name that this CA's certificates give as their issuer. */
+  public X500Principal name() {
+    return new X500Principal(name.toString());
   }
 
   private X509Certificate certificate() {

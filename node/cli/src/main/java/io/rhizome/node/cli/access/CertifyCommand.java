@@ -117,6 +117,9 @@ public final class CertifyCommand implements Callable<Integer> {
       DeliveredCertificates.prune(
           view, policy.node, up.stream().filter(node -> !ids.contains(node.getNodeId())).toList());
       MeshAuthority authority = MeshAuthority.loadOrCreate(directory);
+      if (due) {
+        DueCertificates.requirePresentAuthority(view.snapshot(), authority);
+      }
       List<Change> changes = new ArrayList<>();
       SortedMap<String, Set<String>> certified = new TreeMap<>();
       AdvertisedHosts advertised = new AdvertisedHosts(up);

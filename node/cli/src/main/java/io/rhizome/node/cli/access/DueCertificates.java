@@ -6,8 +6,10 @@ import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.PortCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.keys.HostNames;
+import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.text.ConfigException;
 import io.rhizome.v1.StatusResponse;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -22,6 +24,16 @@ import javax.security.auth.x500.X500Principal;
 /** Finds the nodes whose certificates from the mesh's CA need renewal. */
 final class DueCertificates {
   private DueCertificates() {}
+
+  /** Keeps a timer that still has an old key from moving the mesh back to that CA. */
+  static void requirePresentAuthority(PolicySnapshot policy, MeshAuthority own) {
+    X500Principal present = NodeCertificate.authorityIn(policy).orElse(own.name());
+    if (!present.equals(own.name())) {
+      throw new ConfigException(
+          "ca.key belongs to '%s', but the mesh's CA is '%s'; copy that CA's ca.key and ca.pem here"
+              .formatted(own.name(), present));
+    }
+  }
 
   /**
    * Returns the due nodes, each with the hosts that its present certificate names.

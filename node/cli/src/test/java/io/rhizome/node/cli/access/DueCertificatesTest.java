@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.NodeCertificate;
@@ -74,6 +75,19 @@ class DueCertificatesTest {
 
     assertThat(DueCertificates.find(new PolicySnapshot(3, policy), List.of(), ISSUED)).isEmpty();
     assertThat(dueAfter(0)).isEqualTo(Map.of(node.nodeId(), HOSTS));
+  }
+
+  @Test
+  void onlyThePresentAuthorityRenews(@TempDir Path older) throws IOException {
+    MeshAuthority present = MeshAuthority.loadOrCreate(dir);
+    MeshAuthority old = MeshAuthority.loadOrCreate(older);
+    String pem = present.certify(node.publicKey(), HOSTS, ISSUED);
+    put(NodeCertificate.key(node.nodeId()), new NodeCertificate(node.nodeId(), pem).body());
+    PolicySnapshot snapshot = new PolicySnapshot(2, policy);
+
+    DueCertificates.requirePresentAuthority(snapshot, present);
+    assertThatThrownBy(() -> DueCertificates.requirePresentAuthority(snapshot, old))
+        .hasMessageContaining("the mesh's CA is '" + present.name());
   }
 
   @Test
