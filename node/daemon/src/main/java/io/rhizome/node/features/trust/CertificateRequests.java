@@ -41,6 +41,11 @@ final class CertificateRequests {
     answered = request.test(wanted);
   }
 
+  /** Notes that the certificate lacks nothing, so that the next need is a new one. */
+  void reset() {
+    hosts = List.of();
+  }
+
   /** Returns whether the requests for the present hosts have failed for about two minutes. */
   boolean keepFailing() {
     return !answered && pauseNanos >= LASTING_PAUSE_NANOS;

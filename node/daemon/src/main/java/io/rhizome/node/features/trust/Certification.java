@@ -53,7 +53,7 @@ final class Certification {
   void tick() {
     certificates
         .hostsToCertify(node.policy().snapshot())
-        .ifPresent(hosts -> requests.tick(node.runtime().nanos(), hosts));
+        .ifPresentOrElse(hosts -> requests.tick(node.runtime().nanos(), hosts), requests::reset);
     unanswered = requests.keepFailing();
   }
 

@@ -50,6 +50,17 @@ class CertificateRequestsTest {
     assertThat(requests.keepFailing()).isFalse();
   }
 
+  @Test
+  void asksAgainForTheSameAddressIfANewNeedArises() {
+    authorityUp = true;
+
+    run(600, "10.0.0.2");
+    requests.reset();
+    run(600, "10.0.0.2");
+
+    assertThat(asked).hasSize(2);
+  }
+
   private void run(int forSeconds, String host) {
     for (long end = seconds + forSeconds; seconds < end; seconds += 2) {
       requests.tick(TimeUnit.SECONDS.toNanos(seconds), List.of(host));
