@@ -24,6 +24,7 @@ import io.rhizome.node.core.models.ManifestResolver;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.core.models.download.ModelPorts;
 import io.rhizome.node.core.models.download.ModelSource;
+import io.rhizome.node.core.models.loading.SlowedVersions;
 import io.rhizome.node.core.models.support.ModelsConfig;
 import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.local.LocalExecutor;
@@ -240,6 +241,8 @@ final class ServingWiring {
                     cluster.advertisement::setModels,
                     admission::requestsWait,
                     cluster.runtime)));
+    models.reportSlowedVersions(
+        value -> cluster.advertisement.setMeasured(SlowedVersions.LABEL, value));
     return new LocalModels(executor, admission, source, models);
   }
 

@@ -69,6 +69,7 @@ public final class Rollout {
   private final long sampleKey;
 
   private final SortedMap<Long, TrialSample> samples = new TreeMap<>();
+  private final SlowedTrial slowed = new SlowedTrial();
   private TrialSample own = TrialSample.EMPTY;
   private RolloutProgress progress;
   private VersionSplit split;
@@ -113,10 +114,13 @@ public final class Rollout {
     // A suspended process has observed nothing in the meantime.
     long elapsedNanos = Math.min(nowNanos - lastRoundNanos, 2 * ROUND_NANOS);
     lastRoundNanos = nowNanos;
+    slowed.onRound(elapsedNanos, view.findSlowedHolder(view.self().site(), plan).isPresent());
     if (split.isTrial()
         && stateOf(view.self().site()) == WaveState.TRIAL
-        && own.requests() + baseline.requests() + canary.requests() > 0) {
-      own = own.plus(new TrialSample(own.nanos() + elapsedNanos, baseline, canary, agreement));
+        && own.requests() + slowed.sample().requests() + baseline.requests() + canary.requests()
+            > 0) {
+      TrialSample round = new TrialSample(own.nanos() + elapsedNanos, baseline, canary, agreement);
+      own = own.plus(slowed.withhold(round));
       addSample(sampleKey, own);
     }
     if (progress.phase() == Phase.RUNNING) {
@@ -187,9 +191,7 @@ public final class Rollout {
   }
 
   private void judge(long elapsedNanos, RolloutView view) {
-    Finding finding =
-        plan.analysis()
-            .judge(samples.values().stream().reduce(TrialSample.EMPTY, TrialSample::plus));
+    Finding finding = analyse(view);
     waitingFor = finding.reason();
     if (finding.result() == Result.FAILED) {
       fail(finding.reason());
@@ -202,6 +204,23 @@ public final class Rollout {
     } else {
       waitingFor = findLostSite(view).orElse(waitingFor);
     }
+  }
+
+  private Finding analyse(RolloutView view) {
+    TrialSample pooled = samples.values().stream().reduce(TrialSample.EMPTY, TrialSample::plus);
+    Finding fair = plan.analysis().judge(pooled);
+    if (fair.result() != Result.TOO_FEW_REQUESTS || slowed.sample().requests() == 0) {
+      return fair;
+    }
+    Finding whole = plan.analysis().judge(pooled.plus(slowed.sample()));
+    if (whole.result() == Result.PASSED) {
+      return whole;
+    }
+    String cause =
+        view.findSlowedHolder(view.self().site(), plan)
+            .map(holder -> SlowedTrial.describe(holder, plan))
+            .orElse("the new version ran on the CPU, and is measured anew within a minute");
+    return new Finding(Result.UNDECIDED, whole.reason() + "; " + cause);
   }
 
   private void skipIfIdle(long elapsedNanos, RolloutView view) {
@@ -243,6 +262,10 @@ public final class Rollout {
     }
     // Each check reads all nodes, so the first sites stand for the rest of a fleet.
     for (String site : sites.subList(0, Math.min(sites.size(), MAX_CHECKED_SITES))) {
+      Optional<Host> slowedHolder = view.findSlowedHolder(site, plan);
+      if (slowedHolder.isPresent()) {
+        return slowedHolder.map(holder -> SlowedTrial.describe(holder, plan));
+      }
       if (view.loadedShare(site, plan) < ENOUGH_LOADED) {
         return Optional.of(
             "version "
@@ -309,6 +332,7 @@ public final class Rollout {
     boolean trialEnded = next.phase() != progress.phase() || next.passed() != progress.passed();
     if (trialEnded) {
       samples.clear();
+      slowed.clear();
       own = TrialSample.EMPTY;
     }
     if (trialEnded || next.wave() != progress.wave()) {

@@ -3,8 +3,10 @@ package io.rhizome.scheduler.rollout;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.Rendezvous;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -29,8 +31,15 @@ public record RolloutView(
    * A living node.
    *
    * @param stored the versions on its disk, including the served ones
+   * @param slowed the versions that fell back from its GPU to the CPU
    */
-  public record Host(NodeId id, String name, String site, Set<Long> served, Set<Long> stored) {
+  public record Host(
+      NodeId id, String name, String site, Set<Long> served, Set<Long> stored, Set<Long> slowed) {
+    /** Creates a node on which no version fell back. */
+    public Host(NodeId id, String name, String site, Set<Long> served, Set<Long> stored) {
+      this(id, name, site, served, stored, Collections.emptySet());
+    }
+
     /** True if the node answers requests for the version. */
     public boolean serves(long version) {
       return served.contains(version);
@@ -94,6 +103,13 @@ public record RolloutView(
     List<Host> all = nodes.stream().filter(node -> node.servesEither(plan)).toList();
     List<Host> local = all.stream().filter(node -> node.site().equals(site)).toList();
     return local.isEmpty() ? all : local;
+  }
+
+  /** Finds one of the {@link #holdersFor} a site on which the new version fell back to the CPU. */
+  Optional<Host> findSlowedHolder(String site, RolloutPlan plan) {
+    return holdersFor(site, plan).stream()
+        .filter(node -> node.slowed().contains(plan.to()))
+        .findFirst();
   }
 
   /** The share of {@link #holdersFor} a site that serve the new version. */

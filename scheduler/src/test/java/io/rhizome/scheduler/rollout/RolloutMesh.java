@@ -134,6 +134,7 @@ final class RolloutMesh {
     boolean alive = true;
     boolean lastRelease;
     boolean full;
+    boolean canaryOnCpu;
     int partition;
     int requestsPerRound = 10;
     double baselineErrorRate;
@@ -162,7 +163,13 @@ final class RolloutMesh {
     }
 
     private Host host() {
-      return new Host(id, site, site, Set.copyOf(served), Set.copyOf(stored));
+      return new Host(
+          id,
+          site,
+          site,
+          Set.copyOf(served),
+          Set.copyOf(stored),
+          canaryOnCpu ? Set.of(2L) : Set.of());
     }
 
     private boolean reaches(Machine other) {

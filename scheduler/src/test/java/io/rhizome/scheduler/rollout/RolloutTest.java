@@ -61,6 +61,48 @@ final class RolloutTest {
   }
 
   @RepeatedTest(SEEDS)
+  void waitsWhileAFallbackToTheCpuSlowsTheNewVersion() {
+    first.canaryOnCpu = true;
+    mesh.at("a").forEach(node -> node.canaryMillis = 400);
+    mesh.at("a").forEach(node -> node.canaryErrorRate = 0.2);
+    mesh.run(200);
+    assertThat(mesh.machines)
+        .allMatch(node -> node.disk.phase() == RUNNING && node.disk.wave() == 0)
+        .allMatch(node -> node.rollout.waitingFor().contains("fell back to the CPU on a"));
+
+    first.canaryOnCpu = false;
+    mesh.run(20);
+    mesh.at("a").forEach(node -> node.canaryMillis = 20);
+    mesh.at("a").forEach(node -> node.canaryErrorRate = 0);
+    mesh.settle("abc", COMPLETED, 2);
+  }
+
+  @RepeatedTest(SEEDS)
+  void passesAVersionThatIsFastEnoughOnTheCpu() {
+    mesh.machines.forEach(node -> node.canaryOnCpu = true);
+    mesh.settle("abc", COMPLETED, 2);
+  }
+
+  @RepeatedTest(SEEDS)
+  void revertsAVersionThatStaysSlowOnTheGpu() {
+    first.canaryOnCpu = true;
+    mesh.at("a").forEach(node -> node.canaryMillis = 60);
+    mesh.run(30);
+    first.canaryOnCpu = false;
+    mesh.settle("abc", REVERTED, 1);
+  }
+
+  @RepeatedTest(SEEDS)
+  void revertsAVersionThatAnswersDifferentlyOnTheCpu() {
+    for (Machine node : mesh.machines) {
+      node.canaryOnCpu = true;
+      node.comparedShare = 0.5;
+      node.disagreement = 0.5;
+    }
+    mesh.settle("abc", REVERTED, 1);
+  }
+
+  @RepeatedTest(SEEDS)
   void aSiteThatWasCutOffDecidesNothingAndCatchesUp() {
     mesh.at("b")
         .forEach(

@@ -19,6 +19,7 @@ import io.rhizome.node.core.models.loading.LoadTracker;
 import io.rhizome.node.core.models.loading.ModelLoader;
 import io.rhizome.node.core.models.loading.ModelMemory;
 import io.rhizome.node.core.models.loading.RunningLoad;
+import io.rhizome.node.core.models.loading.SlowedVersions;
 import io.rhizome.node.core.models.loading.StoreRoom;
 import io.rhizome.node.core.models.loading.VerifyingLoader;
 import io.rhizome.node.core.models.store.Inventory;
@@ -625,6 +626,11 @@ public final class Models implements ReadyModels, AutoCloseable {
   /** The loaded models that run on the CPU beside a GPU. */
   public List<GpuFallback> gpuFallbacks() {
     return loader.fallbacks();
+  }
+
+  /** Reports the label of {@link SlowedVersions} before each change of the advertised models. */
+  public void reportSlowedVersions(Consumer<String> label) {
+    inventory.beforeAdvertising(held -> label.accept(SlowedVersions.encode(gpuFallbacks(), held)));
   }
 
   /** Sets the callback for a model that found no room on a GPU. It must not block. */

@@ -5,6 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.core.models.loading.SlowedVersions;
 import io.rhizome.scheduler.rollout.RolloutView;
 import io.rhizome.scheduler.rollout.RolloutView.Host;
 import java.util.List;
@@ -64,6 +65,10 @@ final class RolloutViews {
             .filter(held -> held.state().isServed())
             .map(Residency::version)
             .collect(Collectors.toSet()),
-        copies.stream().map(Residency::version).collect(Collectors.toSet()));
+        copies.stream().map(Residency::version).collect(Collectors.toSet()),
+        copies.stream()
+            .filter(held -> SlowedVersions.contains(labels, held))
+            .map(Residency::version)
+            .collect(Collectors.toSet()));
   }
 }

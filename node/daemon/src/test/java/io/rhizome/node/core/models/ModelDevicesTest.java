@@ -6,9 +6,11 @@ import static io.rhizome.node.core.models.Fakes.failure;
 import static io.rhizome.node.core.models.Fakes.signed;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.download.ModelPorts;
 import io.rhizome.node.core.models.loading.GpuFallback;
+import io.rhizome.node.core.models.loading.SlowedVersions;
 import io.rhizome.node.core.models.store.LoadRules;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.core.models.support.ModelException.Code;
@@ -24,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -132,6 +135,28 @@ class ModelDevicesTest {
     assertThat(engine.loaded).containsOnlyKeys(digits.id());
     done(models.unload("digits", 0));
     assertThat(models.gpuFallbacks()).isEmpty();
+  }
+
+  @Test
+  void advertisesAVersionThatFellBackUnlessTheOtherDidToo() throws Exception {
+    SignedManifest next = signed("digits", 2, "better");
+    membership.holder(2, next);
+    source.holder(2, next, "better");
+    Map<String, String> labels = new ConcurrentHashMap<>();
+    models.reportSlowedVersions(value -> labels.put(SlowedVersions.LABEL, value));
+    engine.gpuCount = 1;
+    done(models.load("digits", 1, progress -> {}));
+
+    engine.broken = GPU;
+    done(models.load("digits", 2, progress -> {}));
+    assertThat(models.resident())
+        .filteredOn(held -> SlowedVersions.contains(labels, held))
+        .extracting(Residency::version)
+        .containsExactly(2L);
+
+    done(models.unload("digits", 1));
+    done(models.load("digits", 1, progress -> {}));
+    assertThat(labels).containsEntry(SlowedVersions.LABEL, "");
   }
 
   @Test

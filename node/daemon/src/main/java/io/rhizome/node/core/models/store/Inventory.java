@@ -42,6 +42,7 @@ public final class Inventory {
   private final ManifestCatalogue catalogue;
   private final ServedSet served;
   private final Consumer<List<Residency>> advertise;
+  private volatile Consumer<List<Residency>> beforeAdvertising = held -> {};
   private final SortedMap<Digest, SignedManifest> loaded = new TreeMap<>();
 
   private final SortedMap<Digest, ModelUse> uses = new ConcurrentSkipListMap<>();
@@ -317,6 +318,11 @@ public final class Inventory {
     served.save();
   }
 
+  /** Sets the callback that sees each new state before the peers do. It must not block. */
+  public void beforeAdvertising(Consumer<List<Residency>> callback) {
+    beforeAdvertising = callback;
+  }
+
   /** Publishes the current state to readers, and advertises it if it changed. */
   public void publish() {
     List<Residency> now = new ArrayList<>();
@@ -332,6 +338,7 @@ public final class Inventory {
     ready = new ReadyIndex(loaded.values());
     if (!now.equals(resident)) {
       resident = List.copyOf(now);
+      beforeAdvertising.accept(resident);
       // Gossip has one record for each version number.
       VersionManifests manifests = new VersionManifests(now.stream());
       advertise.accept(now.stream().filter(held -> !manifests.isOverruled(held)).toList());
