@@ -48,10 +48,10 @@ def run(*command: str) -> str:
     return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
-def pin(library: str, platform: str, file: Path, client: str, package: str) -> None:
+def pin(library: str, platform: str, file: Path, registry: str, package: str) -> None:
     with file.open("rb") as content:
         digest = hashlib.file_digest(content, "sha256").hexdigest()
-    print(library, platform, file.stat().st_size, digest, client, package, file.name, sep="\t", flush=True)
+    print(library, platform, file.stat().st_size, digest, registry, package, file.name, sep="\t", flush=True)
 
 
 def pin_wheel(library: str, platform: str, requirement: str, folder: Path) -> None:
@@ -59,7 +59,7 @@ def pin_wheel(library: str, platform: str, requirement: str, folder: Path) -> No
     log = run(sys.executable, "-m", "pip", "download", "-vv", "--no-deps", "--no-cache-dir", "--python-version=3.11",
               *tags, f"--dest={folder}", requirement)
     name = Path(re.findall(r"(?:Saved|File was already downloaded) (\S+)", log)[-1]).name
-    pin(library, platform, folder / name, "PIP", requirement)
+    pin(library, platform, folder / name, "PYPI", requirement)
 
 
 def pin_onnx_runtime(folder: Path) -> None:
@@ -78,13 +78,13 @@ def pin_llama(folder: Path) -> None:
                                   "-p", f"{root}/{number}", "-c", "conda-forge", *spec))
             for package in plan["actions"]["LINK"]:
                 shutil.copy(next(Path(root).rglob(package["fn"])), folder)
-                exact = "=".join(package[part] for part in ("name", "version", "build_string"))
-                pin("LLAMA", LINUX_X86, folder / package["fn"], "MICROMAMBA", exact)
+                pin("LLAMA", LINUX_X86, folder / package["fn"], "CONDA_FORGE", package["subdir"])
 
 
 def main(folder: Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
-    print("# Written by deploy/packaging/pin_gpu_libraries.py: library, platform, bytes, digest, client, package, file")
+    print("# Written by deploy/packaging/pin_gpu_libraries.py:",
+          "library, platform, bytes, digest, registry, package, file")
     for platform in WHEEL_TAGS:
         pin_wheel("ONNX_WEBGPU", platform, "onnxruntime-ep-webgpu==0.4.0", folder)
     pin_llama(folder)

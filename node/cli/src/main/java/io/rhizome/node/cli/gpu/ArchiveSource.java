@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** Supplies archives whose digests it has verified. */
 interface ArchiveSource {
@@ -21,13 +20,13 @@ interface ArchiveSource {
       List<Path> files = new ArrayList<>();
       for (Download download : downloads) {
         Path file = folder.resolve(download.fileName());
-        if (!Files.exists(file) || !download.checksum().matches(file)) {
+        if (!download.matches(file)) {
           throw new IOException(
-              "%s is %s; fill the folder with `rhizome gpu setup --save`, or fetch %s"
+              "%s is %s; fill the folder with `rhizome gpu setup --save`, or fetch it from %s"
                   .formatted(
                       file,
                       Files.exists(file) ? "not the expected file" : "missing",
-                      download.packageName()));
+                      download.registry().title));
         }
         files.add(file);
       }
@@ -35,48 +34,37 @@ interface ArchiveSource {
     };
   }
 
-  /** Runs a client's command to its end. */
+  /** Saves an archive under its name in a directory, where it may keep other files too. */
   @FunctionalInterface
-  interface Runner {
-    void run(List<String> command) throws IOException;
+  interface Fetcher {
+    void fetch(Download download, Path directory) throws IOException;
   }
 
   /** Downloads the archives into a folder. Keeps those that an earlier run has completed. */
-  static ArchiveSource ofClients(Path folder, Runner runner) {
+  static ArchiveSource ofRegistries(Path folder, Fetcher fetcher) {
     return downloads -> {
       Path scratch = folder.resolve("unfinished").toAbsolutePath();
-      for (PackageClient client : PackageClient.values()) {
-        List<Download> missing = new ArrayList<>();
+      List<Path> files = new ArrayList<>();
+      FileTrees.delete(scratch);
+      try {
         for (Download download : downloads) {
           Path file = folder.resolve(download.fileName());
-          if (download.client() == client
-              && !(Files.exists(file) && download.checksum().matches(file))) {
-            missing.add(download);
+          if (!download.matches(file)) {
+            fetcher.fetch(download, Files.createDirectories(scratch));
+            Path fetched = scratch.resolve(download.fileName());
+            if (!download.matches(fetched)) {
+              throw new IOException(
+                  "the download of %s is not the expected file; check this machine's mirror of %s"
+                      .formatted(download.fileName(), download.registry().title));
+            }
+            Files.move(fetched, file, StandardCopyOption.REPLACE_EXISTING);
           }
+          files.add(file);
         }
-        for (List<Download> batch : client.batches(missing)) {
-          FileTrees.delete(scratch);
-          try {
-            runner.run(client.command(batch, Files.createDirectories(scratch)));
-            moveArchives(batch, scratch, folder);
-          } finally {
-            FileTrees.delete(scratch);
-          }
-        }
+      } finally {
+        FileTrees.delete(scratch);
       }
-      return ofFolder(folder).get(downloads);
+      return files;
     };
-  }
-
-  private static void moveArchives(List<Download> downloads, Path from, Path to)
-      throws IOException {
-    List<String> names = downloads.stream().map(Download::fileName).toList();
-    List<Path> found;
-    try (Stream<Path> files = Files.walk(from)) {
-      found = files.filter(file -> names.contains(file.getFileName().toString())).toList();
-    }
-    for (Path file : found) {
-      Files.move(file, to.resolve(file.getFileName()), StandardCopyOption.REPLACE_EXISTING);
-    }
   }
 }

@@ -6,6 +6,8 @@ import io.rhizome.node.executor.devices.GpuLibrary;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 
@@ -13,16 +15,32 @@ import java.util.Objects;
  * A published archive that holds a part of a library. This release pins each by its digest.
  *
  * @param platform a platform as the packages name it, such as {@code linux-x86_64}
- * @param packageName the package with its version, as its client takes it
+ * @param packageName the package with its version; for conda-forge, its subdirectory
  */
 record Download(
     GpuLibrary library,
     String platform,
     long bytes,
     Checksum checksum,
-    PackageClient client,
+    Registry registry,
     String packageName,
     String fileName) {
+  enum Registry {
+    PYPI("PyPI"),
+    MAVEN("Maven Central"),
+    CONDA_FORGE("conda-forge");
+
+    final String title;
+
+    Registry(String title) {
+      this.title = title;
+    }
+  }
+
+  boolean matches(Path file) throws IOException {
+    return Files.exists(file) && checksum.matches(file);
+  }
+
   /** Returns the downloads of all platforms. */
   static List<Download> pinned() throws IOException {
     try (InputStream in =
@@ -38,7 +56,7 @@ record Download(
                       fields[1],
                       Long.parseLong(fields[2]),
                       Checksum.sha256(fields[3]),
-                      PackageClient.valueOf(fields[4]),
+                      Registry.valueOf(fields[4]),
                       fields[5],
                       fields[6]))
           .toList();

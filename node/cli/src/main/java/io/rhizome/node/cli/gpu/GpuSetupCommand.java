@@ -36,9 +36,6 @@ import picocli.CommandLine.Spec;
       "Says first what it will fetch. Checks each file against a digest of this release."
     })
 final class GpuSetupCommand implements Callable<Integer> {
-  /** The archives and their content, which is about twice as large, are on disk together. */
-  private static final int DISK_FACTOR = 3;
-
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin GpuOptions options = new GpuOptions();
 
@@ -84,11 +81,17 @@ final class GpuSetupCommand implements Callable<Integer> {
     if (save == null ? platform != null : from != null) {
       throw new IllegalArgumentException("--platform needs --save, and --from excludes it");
     }
+    if (from != null && !Files.isDirectory(from)) {
+      throw new ConfigException(
+          "--from is '"
+              + from
+              + "', which is no folder; give one that `gpu setup --save` has filled");
+    }
     List<Gpu> gpus = findGpus();
     boolean cuda =
         target == null ? gpus.stream().anyMatch(gpu -> gpu.access().cuda()) : target.equals("cuda");
     if (save != null) {
-      return save(plan(cuda, options.formats()), save);
+      return save(cuda, save);
     }
     ExecutorConfig config = options.executor();
     Path directory = Objects.requireNonNull(config.gpuLibraries());
@@ -97,7 +100,9 @@ final class GpuSetupCommand implements Callable<Integer> {
       return 0;
     }
     if (gpus.isEmpty() && target != null) {
-      out().println("installed; try the libraries on the GPU with `rhizome gpu check`");
+      out()
+          .println(
+              "no driver shows a GPU, so no trial ran; run `rhizome gpu check`, and restart the node");
       return 0;
     }
     String restart =
@@ -161,12 +166,20 @@ final class GpuSetupCommand implements Callable<Integer> {
     return plan;
   }
 
-  private int save(SetupPlan plan, Path folder) throws IOException {
+  private int save(boolean cuda, Path folder) throws IOException {
+    SetupPlan plan = plan(cuda, options.formats());
     var unused = announce(plan, plan.libraries(), folder);
     if (!dryRun) {
       confirm();
-      var files = ArchiveSource.ofClients(folder, PackageClient::run).get(plan.downloads());
-      out().println("saved " + files.size() + " files; use them with `rhizome gpu setup --from`");
+      var files = ArchiveSource.ofRegistries(folder, PythonFetcher.ON_PATH).get(plan.downloads());
+      out()
+          .println(
+              "saved %d files; use them with `rhizome gpu setup --from %s --for %s --formats %s`"
+                  .formatted(
+                      files.size(),
+                      folder,
+                      cuda ? "cuda" : "any",
+                      String.join(",", options.formats())));
     }
     return 0;
   }
@@ -174,7 +187,7 @@ final class GpuSetupCommand implements Callable<Integer> {
   private void install(SetupPlan plan, LibraryStore store)
       throws IOException, InterruptedException {
     List<GpuLibrary> missing = plan.libraries().stream().filter(each -> !store.has(each)).toList();
-    long bytes = announce(plan, missing, store.directory());
+    long neededBytes = announce(plan, missing, store.directory());
     if (dryRun) {
       return;
     }
@@ -182,14 +195,14 @@ final class GpuSetupCommand implements Callable<Integer> {
       confirm();
     }
     long freeBytes = Files.createDirectories(store.directory()).toFile().getUsableSpace();
-    if (freeBytes < DISK_FACTOR * bytes) {
+    if (freeBytes < neededBytes) {
       throw new IOException(
           "%s has %s free, and the setup needs about %s; free some space, or give fewer --formats"
-              .formatted(store.directory(), size(freeBytes), size(DISK_FACTOR * bytes)));
+              .formatted(store.directory(), size(freeBytes), size(neededBytes)));
     }
     ArchiveSource source =
         from == null
-            ? ArchiveSource.ofClients(store.downloads(), PackageClient::run)
+            ? ArchiveSource.ofRegistries(store.downloads(), PythonFetcher.ON_PATH)
             : ArchiveSource.ofFolder(from);
     for (GpuLibrary library : missing) {
       store.install(library, source.get(plan.downloadsOf(library)));
@@ -202,25 +215,33 @@ final class GpuSetupCommand implements Callable<Integer> {
     store.tidy();
   }
 
-  /** Lists the libraries, and returns the size of those that are wanted. */
+  /** Lists the libraries, and returns the disk space that installing the wanted ones takes. */
   private long announce(SetupPlan plan, List<GpuLibrary> wanted, Path directory) {
     long totalBytes = 0;
+    long unpackedBytes = 0;
     for (GpuLibrary library : plan.libraries()) {
       List<Download> downloads = plan.downloadsOf(library);
       long bytes = downloads.stream().mapToLong(Download::bytes).sum();
-      String origin = from == null ? " with " + downloads.get(0).client().title() : " from " + from;
+      String origin = " from " + (from == null ? downloads.get(0).registry().title : from);
       boolean isWanted = wanted.contains(library);
       String state = isWanted ? size(bytes) + origin : "is installed";
       out().println("  %-38s %s".formatted(library.title(), state));
       totalBytes += isWanted ? bytes : 0;
+      // conda's packages are compressed more strongly than wheels and jars.
+      unpackedBytes += isWanted ? bytes * (library == GpuLibrary.LLAMA ? 5 : 2) : 0;
     }
     if (totalBytes > 0) {
       out()
           .println(
-              size(totalBytes) + " in all, into " + directory + "; each maker's licence applies");
+              "%s in all, about %s once installed, into %s; each maker's licence applies"
+                  .formatted(size(totalBytes), size(unpackedBytes), directory));
+    }
+    if (from == null
+        && (wanted.contains(GpuLibrary.LLAMA) || wanted.contains(GpuLibrary.ONNX_CUDA))) {
+      out().println("up to 90 MB of download tools are fetched too, and deleted afterwards");
     }
     out().flush();
-    return totalBytes;
+    return totalBytes + unpackedBytes;
   }
 
   private void confirm() {

@@ -4,6 +4,7 @@ package io.rhizome.node.cli.gpu;
 import io.rhizome.node.executor.ExecutorConfig;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.Gpu;
+import io.rhizome.node.executor.devices.GpuLibrary;
 import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.executor.trial.GpuTrial;
 import io.rhizome.node.executor.trial.GpuTrial.Verdict;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +53,13 @@ public record MachineTrial(
         run(line -> print(line, out)).stream().map(line -> line.outcome().verdict()).toList();
     boolean passed = verdicts.contains(Verdict.PASSED) && !verdicts.contains(Verdict.FAILED);
     if (verdicts.isEmpty()) {
-      out.println("no runtime finds a GPU; `rhizome gpu setup` installs the runtimes");
+      boolean isSetUp =
+          Stream.of(GpuLibrary.values())
+              .anyMatch(each -> each.find(config.gpuLibraries()).isPresent());
+      out.println(
+          isSetUp
+              ? "the runtimes are installed, but find no GPU; they ignore software adapters such as llvmpipe"
+              : "no runtime finds a GPU; `rhizome gpu setup` installs the runtimes");
     }
     if (!passed) {
       out.println(
@@ -75,7 +83,7 @@ public record MachineTrial(
         + switch (gpu.kind()) {
           case DISCRETE -> gpu.totalBytes() > 0 ? ", " + (gpu.totalBytes() >> 20) + " MiB" : "";
           case INTEGRATED -> ", with shared memory";
-          case SOFTWARE -> ", which only a model with this device uses";
+          case SOFTWARE -> ", emulated on the CPU and used only with --device";
         };
   }
 }

@@ -43,7 +43,7 @@ class GpuSetupTest {
         "linux-x86_64",
         content.length,
         Checksum.sha256(HexFormat.of().formatHex(Digest.newSha256().digest(content))),
-        PackageClient.PIP,
+        Download.Registry.PYPI,
         "a==1",
         "a-1-py3-none-any.whl");
   }
@@ -119,13 +119,13 @@ class GpuSetupTest {
   @Test
   void savesAFolderThatAnotherMachineAcceptsUnlessItIsChanged() throws Exception {
     byte[] content = {1, 2, 3};
-    List<List<String>> commands = new ArrayList<>();
+    List<Download> fetched = new ArrayList<>();
     ArchiveSource web =
-        ArchiveSource.ofClients(
+        ArchiveSource.ofRegistries(
             directory,
-            command -> {
-              commands.add(command);
-              Files.write(directory.resolve("unfinished/a-1-py3-none-any.whl"), content);
+            (download, scratch) -> {
+              fetched.add(download);
+              Files.write(scratch.resolve(download.fileName()), content);
             });
     List<Download> wanted = List.of(download(content));
     ArchiveSource folder = ArchiveSource.ofFolder(directory);
@@ -133,13 +133,22 @@ class GpuSetupTest {
     assertThatThrownBy(() -> folder.get(wanted)).hasMessageContaining("any.whl is missing");
     assertThatThrownBy(() -> web.get(List.of(download(new byte[] {4}))))
         .hasMessageContaining("not the expected file");
-    assertThat(web.get(wanted)).isEqualTo(folder.get(wanted));
-    assertThat(commands).hasSize(1);
-    assertThat(commands.get(0)).contains("--platform=any", "a==1");
+    assertThat(directory).isEmptyDirectory();
+    fetched.clear();
+    assertThat(web.get(wanted)).isEqualTo(folder.get(wanted)).isEqualTo(web.get(wanted));
+    assertThat(fetched).isEqualTo(wanted);
     assertThat(names(directory)).containsExactly("a-1-py3-none-any.whl");
 
     Files.write(directory.resolve("a-1-py3-none-any.whl"), new byte[] {1, 2, 4});
     assertThatThrownBy(() -> folder.get(wanted)).hasMessageContaining("not the expected file");
+  }
+
+  @Test
+  void givesTheCommandThatInstallsAMissingPython() {
+    PythonFetcher fetcher = new PythonFetcher(directory.resolve("python3").toString());
+
+    assertThatThrownBy(() -> fetcher.fetch(download(new byte[0]), directory))
+        .hasMessageMatching(".*install it with `sudo .* python3?-pip`.*--from FOLDER.*");
   }
 
   @Test

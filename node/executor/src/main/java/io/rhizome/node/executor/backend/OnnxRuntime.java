@@ -154,7 +154,7 @@ public final class OnnxRuntime implements GpuSource {
     }
     return webGpuProvider == null
         ? "ONNX Runtime has no libraries for this GPU; run `rhizome gpu setup`"
-        : "ONNX Runtime's WebGPU provider does not use this GPU; it takes only the fastest one";
+        : "ONNX Runtime's WebGPU provider takes only the fastest real GPU, which this is not";
   }
 
   void addCuda(SessionOptions options, int gpu) throws IOException, OrtException {

@@ -95,7 +95,7 @@ public record DeviceChoice(@Nullable Device device) {
     if (device.gpu() >= gpus.size()) {
       throw new IllegalArgumentException(
           gpus.isEmpty()
-              ? "this machine shows no GPU; run `rhizome gpu setup` on it"
+              ? "this machine shows no GPU; `rhizome gpu check` on it says what is missing"
               : "this machine has no %s; its GPUs are %s"
                   .formatted(
                       device,
