@@ -209,7 +209,14 @@ public final class Rollout {
   private Finding analyse(RolloutView view) {
     TrialSample pooled = samples.values().stream().reduce(TrialSample.EMPTY, TrialSample::plus);
     Finding fair = plan.analysis().judge(pooled);
-    if (fair.result() != Result.TOO_FEW_REQUESTS || slowed.sample().requests() == 0) {
+    if (fair.result() == Result.FAILED || slowed.sample().requests() == 0) {
+      return fair;
+    }
+    Finding errors = plan.analysis().judge(slowed.modelErrors(pooled.nanos()));
+    if (errors.result() == Result.FAILED) {
+      return errors;
+    }
+    if (fair.result() == Result.PASSED) {
       return fair;
     }
     Finding whole = plan.analysis().judge(pooled.plus(slowed.sample()));

@@ -6,7 +6,7 @@ import io.rhizome.scheduler.rollout.RolloutView.Host;
 /**
  * The outcomes of one node's requests while a holder ran the new version on the CPU in place of its
  * GPU. Their latency and their time-outs may be that machine's fault, so they can pass a wave, but
- * cannot fail it. Peers never get them. Not thread-safe.
+ * fail it only by the model's own errors. Peers never get them. Not thread-safe.
  */
 final class SlowedTrial {
   /** Requests still wait while the version moves to a GPU, and while its queue empties. */
@@ -35,6 +35,11 @@ final class SlowedTrial {
 
   TrialSample sample() {
     return sample;
+  }
+
+  /** The part of the sample that can fail a wave. */
+  TrialSample modelErrors(long trialNanos) {
+    return new TrialSample(trialNanos, sample.baseline(), sample.canary().withoutSlowness());
   }
 
   void clear() {

@@ -9,9 +9,11 @@ import java.util.TreeMap;
 /**
  * The outcomes of the requests that one version got.
  *
+ * @param modelErrors the failed requests that the model itself refused or failed; 0 in a peer's
+ *     sample
  * @param latencies the number of answered requests by {@linkplain #bucket bucket}
  */
-public record VersionSample(long failed, SortedMap<Integer, Long> latencies) {
+public record VersionSample(long failed, long modelErrors, SortedMap<Integer, Long> latencies) {
   /** The number of buckets. They grow by a tenth each, from 0.1 ms to six minutes. */
   public static final int BUCKETS = 160;
 
@@ -31,6 +33,11 @@ public record VersionSample(long failed, SortedMap<Integer, Long> latencies) {
     }
   }
 
+  /** Creates a sample whose failures have unknown causes. */
+  public VersionSample(long failed, SortedMap<Integer, Long> latencies) {
+    this(failed, 0, latencies);
+  }
+
   /** The bucket that counts a latency. */
   public static int bucket(long nanos) {
     double multiple = Math.max(1, nanos / 1e6 / FIRST_MILLIS);
@@ -41,7 +48,15 @@ public record VersionSample(long failed, SortedMap<Integer, Long> latencies) {
   VersionSample plus(VersionSample other) {
     SortedMap<Integer, Long> sum = new TreeMap<>(latencies);
     other.latencies.forEach((bucket, count) -> sum.merge(bucket, count, Long::sum));
-    return new VersionSample(failed + other.failed, sum);
+    return new VersionSample(failed + other.failed, modelErrors + other.modelErrors, sum);
+  }
+
+  /** This sample as if all requests but the model's errors had been answered at once. */
+  VersionSample withoutSlowness() {
+    return new VersionSample(
+        modelErrors,
+        modelErrors,
+        new TreeMap<>(Collections.singletonMap(0, requests() - modelErrors)));
   }
 
   long answered() {

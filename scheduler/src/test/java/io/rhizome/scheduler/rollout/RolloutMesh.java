@@ -135,6 +135,7 @@ final class RolloutMesh {
     boolean lastRelease;
     boolean full;
     boolean canaryOnCpu;
+    boolean errorsAreTimeouts;
     int partition;
     int requestsPerRound = 10;
     double baselineErrorRate;
@@ -204,7 +205,7 @@ final class RolloutMesh {
                   Set.of(),
                   remote::contains),
               sample(random, picked.size() - canaries, baselineErrorRate, 20),
-              sample(random, canaries, canaryErrorRate, canaryMillis),
+              sampleCanary(canaries),
               compare());
       save();
       machines.stream()
@@ -222,6 +223,13 @@ final class RolloutMesh {
                 caller.onOperationEnded(
                     nowNanos(), alive && caller == rollout && execute(operation)));
       }
+    }
+
+    private VersionSample sampleCanary(int requests) {
+      VersionSample all = sample(random, requests, canaryErrorRate, canaryMillis);
+      return errorsAreTimeouts
+          ? all
+          : new VersionSample(all.failed(), all.failed(), all.latencies());
     }
 
     private Agreement compare() {

@@ -64,6 +64,7 @@ final class RolloutTest {
   void waitsWhileAFallbackToTheCpuSlowsTheNewVersion() {
     first.canaryOnCpu = true;
     mesh.at("a").forEach(node -> node.canaryMillis = 400);
+    mesh.at("a").forEach(node -> node.errorsAreTimeouts = true);
     mesh.at("a").forEach(node -> node.canaryErrorRate = 0.2);
     mesh.run(200);
     assertThat(mesh.machines)
@@ -75,6 +76,13 @@ final class RolloutTest {
     mesh.at("a").forEach(node -> node.canaryMillis = 20);
     mesh.at("a").forEach(node -> node.canaryErrorRate = 0);
     mesh.settle("abc", COMPLETED, 2);
+  }
+
+  @RepeatedTest(SEEDS)
+  void revertsAVersionThatFailsRequestsOnTheCpu() {
+    first.canaryOnCpu = true;
+    mesh.at("a").forEach(node -> node.canaryErrorRate = 0.2);
+    mesh.settle("abc", REVERTED, 1);
   }
 
   @RepeatedTest(SEEDS)

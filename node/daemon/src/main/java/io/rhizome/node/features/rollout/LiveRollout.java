@@ -100,6 +100,15 @@ final class LiveRollout implements VersionSteering {
   }
 
   @Override
+  public void recordModelError(long version) {
+    if (version == plan.from()) {
+      baseline.recordModelError();
+    } else if (version == plan.to()) {
+      canary.recordModelError();
+    }
+  }
+
+  @Override
   public @Nullable AnswerComparer comparer() {
     return comparisons;
   }

@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 /** Counts the outcomes of one version's requests between two rounds. Thread-safe; lock-free. */
 final class VersionMeter {
   private final AtomicLong failed = new AtomicLong();
+  private final AtomicLong modelErrors = new AtomicLong();
   private final AtomicLongArray latencies = new AtomicLongArray(VersionSample.BUCKETS);
 
   void record(boolean answered, long nanos) {
@@ -20,6 +21,10 @@ final class VersionMeter {
     }
   }
 
+  void recordModelError() {
+    modelErrors.incrementAndGet();
+  }
+
   /** Returns the counts and resets them. */
   VersionSample drain() {
     SortedMap<Integer, Long> counts = new TreeMap<>();
@@ -28,6 +33,7 @@ final class VersionMeter {
         counts.put(bucket, latencies.getAndSet(bucket, 0));
       }
     }
-    return new VersionSample(failed.getAndSet(0), counts);
+    long errors = modelErrors.getAndSet(0);
+    return new VersionSample(failed.getAndSet(0) + errors, errors, counts);
   }
 }

@@ -75,7 +75,11 @@ final class AccountedStream implements StreamReply {
     servedBy = headers.getOrDefault(SERVED_BY, "");
     if (status >= FIRST_ERROR_STATUS) {
       meter = null;
-      trial.end(false);
+      if (status == ErrorCode.INVALID.http() || status == ErrorCode.MODEL_FAILED.http()) {
+        trial.endWithModelError();
+      } else {
+        trial.end(false);
+      }
     }
     reply.onHead(status, headers);
   }

@@ -77,7 +77,7 @@ final class GenerationRun implements StreamReply {
         parts.send(response(ByteString.copyFromUtf8(text), false), () -> rest.call.request(1));
       }
     } catch (IOException e) {
-      trial.end(false);
+      trial.endWithModelError();
       fail(new ServingError(ErrorCode.MODEL_FAILED, "the engine failed: " + e.getMessage()));
     }
   }

@@ -29,7 +29,11 @@ final class VersionFallback {
 
   /** The request for the next version; null if there is none, or if no other would do better. */
   @Nullable InboundRequest next(InboundRequest failed, ServingError error) {
-    onFailed();
+    if (error.code() == ErrorCode.MODEL_FAILED || error.code() == ErrorCode.INVALID) {
+      others.trial().endWithModelError();
+    } else {
+      onFailed();
+    }
     if (!mayDoBetter(failed.request(), error.code())) {
       return null;
     }

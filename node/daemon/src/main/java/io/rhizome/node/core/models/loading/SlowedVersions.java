@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 /**
  * The label in which a node names the versions that it runs at a disadvantage, so that no rollout
  * blames them for it. Such a version fell back to the CPU, and another version of its model did
- * not. The only version on a node counts if the GPU failed. Pure.
+ * not. The only version on a node counts if the GPU failed or is full. Pure.
  */
 public final class SlowedVersions {
   public static final String LABEL = "cpu-fallbacks";
@@ -46,7 +46,7 @@ public final class SlowedVersions {
             .map(Residency::manifest)
             .toList();
     return otherVersions.isEmpty()
-        ? fallback.placement().shortfall() == Shortfall.FAILED
+        ? fallback.placement().shortfall() != Shortfall.NOT_SET_UP
         : !whollyOnCpu.containsAll(otherVersions);
   }
 

@@ -25,6 +25,14 @@ public final class TrialRequest {
     return rollout == null ? null : rollout.comparer();
   }
 
+  /** Reports a failure that a slow machine does not explain, unlike a time-out or overload. */
+  public void endWithModelError() {
+    if (rollout != null) {
+      rollout.recordModelError(version);
+      rollout = null;
+    }
+  }
+
   /**
    * Reports an outcome. A cancelled request counts as failed, because that is how a hung version
    * appears.

@@ -14,6 +14,11 @@ public interface VersionSteering {
   /** Counts the outcome on the version that was picked, before any fallback. */
   void record(long version, boolean answered, long nanos);
 
+  /** Counts a request that the version itself refused or failed. */
+  default void recordModelError(long version) {
+    record(version, false, 0);
+  }
+
   /** The comparer of answers; null if the rollout compares none. */
   default @Nullable AnswerComparer comparer() {
     return null;
