@@ -194,6 +194,13 @@ final class GpuSetupCommand implements Callable<Integer> {
     if (from == null && !missing.isEmpty()) {
       confirm();
     }
+    for (Download download : plan.downloads()) {
+      if (from == null
+          && missing.contains(download.library())
+          && !Files.exists(store.downloads().resolve(download.fileName()))) {
+        neededBytes += download.bytes();
+      }
+    }
     long freeBytes = Files.createDirectories(store.directory()).toFile().getUsableSpace();
     if (freeBytes < neededBytes) {
       throw new IOException(
@@ -215,7 +222,7 @@ final class GpuSetupCommand implements Callable<Integer> {
     store.tidy();
   }
 
-  /** Lists the libraries, and returns the disk space that installing the wanted ones takes. */
+  /** Lists the libraries, and returns the disk space that the wanted ones take once installed. */
   private long announce(SetupPlan plan, List<GpuLibrary> wanted, Path directory) {
     long totalBytes = 0;
     long unpackedBytes = 0;
@@ -241,7 +248,7 @@ final class GpuSetupCommand implements Callable<Integer> {
       out().println("up to 90 MB of download tools are fetched too, and deleted afterwards");
     }
     out().flush();
-    return totalBytes + unpackedBytes;
+    return unpackedBytes;
   }
 
   private void confirm() {

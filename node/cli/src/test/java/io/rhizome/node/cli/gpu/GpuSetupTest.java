@@ -145,10 +145,10 @@ class GpuSetupTest {
 
   @Test
   void givesTheCommandThatInstallsAMissingPython() {
-    PythonFetcher fetcher = new PythonFetcher(directory.resolve("python3").toString());
+    PythonFetcher fetcher = new PythonFetcher(List.of(directory.resolve("python3").toString()));
 
     assertThatThrownBy(() -> fetcher.fetch(download(new byte[0]), directory))
-        .hasMessageMatching(".*install it with `sudo .* python3?-pip`.*--from FOLDER.*");
+        .hasMessageMatching(".*install it with `sudo .* python[.0-9]*-pip`.*--from FOLDER.*");
   }
 
   @Test
