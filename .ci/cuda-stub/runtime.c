@@ -2,7 +2,8 @@
 // A stand-in for libcudart with two GPUs. It uses main memory and skips kernels, so answers are meaningless.
 //
 // The directory CUDA_STUB_STATE has a file `used.N` with the bytes that are allocated on GPU N. While it has a file
-// `lost`, each synchronisation fails with an error from which CUDA does not recover.
+// `lost`, each synchronisation fails with an error from which CUDA does not recover. While it has a file `full`,
+// each allocation fails.
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +11,7 @@
 #include <unistd.h>
 
 enum { SUCCESS = 0, OUT_OF_MEMORY = 2, ILLEGAL_ADDRESS = 700, GPUS = 2, HEADER_BYTES = 256 };
-// The size of cudaDeviceProp in CUDA 12, and the offsets of the fields that ONNX Runtime reads.
+// The size of cudaDeviceProp in CUDA 12, and the offsets of the fields that ONNX Runtime and PyTorch read.
 enum { PROPERTIES_BYTES = 1032, WARP_SIZE = 308, MAX_THREADS = 320, MAJOR = 360, PROCESSORS = 388 };
 
 static __thread int current;
@@ -20,6 +21,11 @@ static const char *state_file(char *path, size_t size, const char *name) {
   const char *directory = getenv("CUDA_STUB_STATE");
   snprintf(path, size, "%s/%s", directory ? directory : "/nonexistent", name);
   return path;
+}
+
+static int has_state(const char *name) {
+  char path[4096];
+  return access(state_file(path, sizeof path, name), F_OK) == 0;
 }
 
 static void account(int gpu, long bytes) {
@@ -33,7 +39,7 @@ static void account(int gpu, long bytes) {
 }
 
 int cudaMalloc(void **memory, size_t bytes) {
-  long *header = memalign(HEADER_BYTES, HEADER_BYTES + bytes);
+  long *header = has_state("full") ? NULL : memalign(HEADER_BYTES, HEADER_BYTES + bytes);
   if (!header) return OUT_OF_MEMORY;
   memset(header, 0, HEADER_BYTES + bytes);
   header[0] = current;
@@ -52,10 +58,7 @@ int cudaFree(void *memory) {
   return SUCCESS;
 }
 
-int cudaStreamSynchronize(void *stream) {
-  char path[4096];
-  return access(state_file(path, sizeof path, "lost"), F_OK) ? SUCCESS : ILLEGAL_ADDRESS;
-}
+int cudaStreamSynchronize(void *stream) { return has_state("lost") ? ILLEGAL_ADDRESS : SUCCESS; }
 
 int cudaGetDeviceProperties_v2(char *properties, int gpu) {
   memset(properties, 0, PROPERTIES_BYTES);
@@ -81,3 +84,4 @@ int cudaMemcpy(void *to, const void *from, size_t bytes) { memmove(to, from, byt
 int cudaMemcpyAsync(void *to, const void *from, size_t bytes) { return cudaMemcpy(to, from, bytes); }
 int cudaStreamCreateWithFlags(void **stream) { *stream = used; return SUCCESS; }
 int cudaStreamIsCapturing(void *stream, int *status) { *status = 0; return SUCCESS; }
+int cudaDeviceGetStreamPriorityRange(int *least, int *greatest) { *least = 0; *greatest = -1; return SUCCESS; }

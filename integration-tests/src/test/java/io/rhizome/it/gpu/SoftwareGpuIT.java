@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.it.Command;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
@@ -28,8 +30,7 @@ final class SoftwareGpuIT {
     try (OneNode one = OneNode.create()) {
       LocalMesh mesh = one.mesh();
       NodeProcess node = mesh.node(1);
-      String directory = node.directory().toString();
-      mesh.rhizome("gpu", "setup", directory, "--for=any", "--formats=onnx", "--from=" + downloads);
+      setUpWithPip(mesh, downloads);
       node.setEnvironment("VK_DRIVER_FILES", driver.toString());
       node.setEnvironment("ORT_WEBGPU_EP_ALLOW_SOFTWARE_ADAPTER", "1");
       mesh.startAll();
@@ -82,6 +83,24 @@ final class SoftwareGpuIT {
       assertThat(ProcessHandle.of(node.pid()).orElseThrow().descendants())
           .anyMatch(child -> child.info().commandLine().orElse("").contains("--device Vulkan0"));
     }
+  }
+
+  /** Runs the setup with its download, for which a folder stands in for the registry. */
+  private static void setUpWithPip(LocalMesh mesh, Path wheels) throws Exception {
+    List<String> words =
+        List.of(
+            "env",
+            "PIP_NO_INDEX=1",
+            "PIP_FIND_LINKS=" + wheels,
+            mesh.checkout().launcher().toString(),
+            "gpu",
+            "setup",
+            mesh.node(1).directory().toString(),
+            "--for=any",
+            "--formats=onnx",
+            "--yes");
+    Command setup = Command.run(mesh.directory(), OneNode.LIMIT, words);
+    assertThat(setup.out()).as(setup.err()).contains("installed ONNX Runtime's WebGPU provider");
   }
 
   private static String complete(OneNode one) throws Exception {
