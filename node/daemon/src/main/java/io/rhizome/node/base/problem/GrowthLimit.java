@@ -26,4 +26,9 @@ public record GrowthLimit(ProblemKind kind, String what, long most, String remed
             .withSeverity(
                 100 * used < CRITICAL_PERCENT * most ? Severity.WARNING : Severity.CRITICAL));
   }
+
+  /** Checks a part of this node. The problem's subject is like "node-1 alerts". */
+  public Optional<Problem> checkOwn(String part, long used) {
+    return check(Problem.THIS_NODE + " " + part, used);
+  }
 }

@@ -64,11 +64,20 @@ public record Problem(
     return new Problem(kind, subject, site, severity, summary, remedy, other);
   }
 
-  /** Fills in the node and site of a problem from {@link ProblemKind#ofThisNode}. */
+  /**
+   * Fills in the node and site of a problem from {@link ProblemKind#ofThisNode}, or of one whose
+   * subject begins with {@link #THIS_NODE}.
+   */
   public Problem reportedBy(String node, String siteOfNode) {
-    return subject.isEmpty()
+    return subject.isEmpty() || subject.startsWith(THIS_NODE)
         ? new Problem(
-            kind, node, siteOfNode, severity, summary, remedy.replace(THIS_NODE, node), score)
+            kind,
+            node + subject.replace(THIS_NODE, ""),
+            siteOfNode,
+            severity,
+            summary,
+            remedy.replace(THIS_NODE, node),
+            score)
         : this;
   }
 

@@ -76,6 +76,9 @@ public enum ProblemKind {
   LIMIT_NEAR(
       Severity.WARNING,
       "the mesh has used 80% of a [limit of size](fleet.md#limits); critical from 95%"),
+  NODE_LIMIT_NEAR(
+      Severity.WARNING,
+      "the node has used 80% of one of its own [limits of size](fleet.md#limits); critical from 95%, but only info for its history"),
   RELAY_FULL(
       Severity.WARNING,
       "the node relays 80% of the connections that [it may](fleet.md#limits); critical from 95%"),

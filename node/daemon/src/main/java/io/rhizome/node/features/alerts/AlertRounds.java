@@ -8,8 +8,10 @@ import io.rhizome.mesh.v1.GetAlertStateRequest;
 import io.rhizome.mesh.v1.TrackedAlert;
 import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.base.events.Sighting;
+import io.rhizome.node.base.problem.GrowthLimit;
 import io.rhizome.node.base.problem.Observation;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.queue.DiskQueue;
 import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.base.storage.NodeFiles;
@@ -87,6 +89,13 @@ final class AlertRounds {
   /** A further event waits only if fewer than this many do. */
   private static final int MAX_EVENTS = 1_000;
 
+  private static final GrowthLimit OPEN_ALERTS =
+      new GrowthLimit(
+          ProblemKind.NODE_LIMIT_NEAR,
+          "open alerts",
+          AlertTracker.MAX_ALERTS,
+          "further alerts are not sent; narrow the Alert documents, or divide the sites among more regions");
+
   /** The alert that an event raises or prolongs. */
   private record EventKey(String rule, Problem.Key subject) {}
 
@@ -136,6 +145,10 @@ final class AlertRounds {
         .filter(delivery -> asked.isEmpty() || asked.contains(delivery.getAlertId()))
         .forEach(state::addDeliveries);
     return state.build();
+  }
+
+  Optional<Problem> limitProblem() {
+    return OPEN_ALERTS.checkOwn("alerts", alerts.size());
   }
 
   /** The outbox of each receiver, by name. */

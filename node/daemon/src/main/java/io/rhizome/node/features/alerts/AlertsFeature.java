@@ -33,6 +33,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /** Sends the alerts that policy asks for. Does nothing until policy has an Alert or a Receiver. */
 public final class AlertsFeature implements Feature, RoundDriver.Rounds {
@@ -176,7 +177,7 @@ public final class AlertsFeature implements Feature, RoundDriver.Rounds {
 
   @Override
   public List<Problem> problems() {
-    return failingReceivers;
+    return Stream.concat(failingReceivers.stream(), rounds.limitProblem().stream()).toList();
   }
 
   @Override

@@ -111,7 +111,12 @@ public final class OverviewFeature implements Feature {
 
   @Override
   public List<Problem> problems() {
-    return Stream.concat(diskProblem().stream(), driver.clockProblems().stream()).toList();
+    return Stream.of(
+            diskProblem().stream().toList(),
+            driver.clockProblems(),
+            HistoryLimits.problems(driver.historySize()))
+        .flatMap(List::stream)
+        .toList();
   }
 
   private Optional<Problem> diskProblem() {

@@ -58,6 +58,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
   private final PeerClocks clocks;
   private @Nullable Opened opened;
   private volatile @Nullable IOException diskFailure;
+  private volatile History.Size historySize = History.Size.EMPTY;
 
   private volatile Consumer<List<Report>> nodeWatcher = reports -> {};
 
@@ -131,6 +132,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
       events.take().forEach(state.rollups()::addOwn);
       own.closeIfDue(Minutes.of(now)).forEach(state.rollups()::addOwn);
       state.rollups().tick(now, owners).forEach(pull -> send(state.rollups(), pull));
+      historySize = state.history().size(Minutes.of(now));
       setDiskFailure(state.history().failure().orElse(null));
     } catch (UncheckedIOException e) {
       reopenAfter(e);
@@ -163,6 +165,10 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
       log.warn("cannot keep the history of reports and events on disk: {}", failure.toString());
     }
     diskFailure = failure;
+  }
+
+  History.Size historySize() {
+    return historySize;
   }
 
   /** The error that keeps the history from the disk, while it lasts. */

@@ -3,16 +3,21 @@ package io.rhizome.node.features.placement;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.base.problem.GrowthLimit;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.core.members.KnownMember;
 import io.rhizome.scheduler.placement.VersionKey;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -26,8 +31,15 @@ import java.util.regex.Pattern;
 final class MissedWithdrawals {
   private static final StateFormat<String> FORMAT = StateFormat.derived(StateFormat.Codec.TEXT);
 
-  /** The most entries. The oldest are forgotten. */
-  static final int MAX_ENTRIES = 1_024;
+  /** The most entries. The oldest are forgotten. Enough for 5,000 nodes to miss three each. */
+  static final int MAX_ENTRIES = 16_384;
+
+  private static final GrowthLimit ENTRIES =
+      new GrowthLimit(
+          ProblemKind.NODE_LIMIT_NEAR,
+          "unloads and removals for absent nodes",
+          MAX_ENTRIES,
+          "beyond that the oldest are forgotten, and their copies return; retire the nodes that are gone, or give further such commands to another node");
 
   /**
    * The ticks in a row after which an entry ends, if its node is back or the version is served
@@ -43,6 +55,8 @@ final class MissedWithdrawals {
 
   /** The ticks that each entry has used up. */
   private final Map<Entry, Integer> entries = new LinkedHashMap<>();
+
+  private volatile int entryCount;
 
   /** The unload of a version, or its removal if {@code deleteFiles} is true. */
   record Withdrawal(VersionKey key, boolean deleteFiles) {
@@ -81,6 +95,7 @@ final class MissedWithdrawals {
         entries.put(new Entry(NodeId.parse(parts.group(1)), withdrawal), 0);
       }
     }
+    entryCount = entries.size();
   }
 
   /** Notes the withdrawals for their holders that are away, or are among the {@code silent}. */
@@ -108,16 +123,27 @@ final class MissedWithdrawals {
     }
     List<KnownMember> all = members.get();
     List<KnownMember> present = all.stream().filter(KnownMember::present).toList();
+    Map<NodeId, Boolean> presence = new HashMap<>();
+    all.forEach(member -> presence.put(member.id(), member.present()));
+    // Many entries share a withdrawal, so the members are searched once for each.
+    Map<Withdrawal, Boolean> affecting = new HashMap<>();
+    Map<Withdrawal, Boolean> served = new HashMap<>();
     Set<Withdrawal> due = new LinkedHashSet<>();
     for (Map.Entry<Entry, Integer> each : entries.entrySet()) {
       NodeId node = each.getKey().node();
       Withdrawal withdrawal = each.getKey().withdrawal();
-      boolean back = present.stream().anyMatch(member -> member.id().equals(node));
-      boolean retired = all.stream().noneMatch(member -> member.id().equals(node));
-      if (back && present.stream().anyMatch(withdrawal::affects)) {
+      boolean back = presence.getOrDefault(node, false);
+      boolean retired = !presence.containsKey(node);
+      if (back
+          && affecting.computeIfAbsent(
+              withdrawal, one -> present.stream().anyMatch(one::affects))) {
         due.add(withdrawal);
       }
-      boolean ending = back || retired || present.stream().anyMatch(withdrawal::isServedBy);
+      boolean ending =
+          back
+              || retired
+              || served.computeIfAbsent(
+                  withdrawal, one -> present.stream().anyMatch(one::isServedBy));
       each.setValue(ending ? each.getValue() + 1 : 0);
     }
     if (entries.values().removeIf(ticks -> ticks >= LAST_TICKS)) {
@@ -126,8 +152,14 @@ final class MissedWithdrawals {
     return due;
   }
 
+  /** Does not wait for a write of the file. */
+  Optional<Problem> limitProblem() {
+    return ENTRIES.checkOwn("unloads", entryCount);
+  }
+
   /** Tolerates a failed write, since unloads must work on a full disk. */
   private void save() {
+    entryCount = entries.size();
     file.writeEventually(String.join("", entries.keySet().stream().map(Entry::line).toList()));
   }
 }

@@ -32,6 +32,7 @@ public final class PlacementFeature implements Feature {
   private final PlacementDriver driver;
   private final PlacementService service;
   private final CopyWithdrawal withdrawal;
+  private final MissedWithdrawals missed;
   private final CopyCounts counts;
   private final PushWarnings pushWarnings;
   private final JobCopies jobCopies;
@@ -56,7 +57,7 @@ public final class PlacementFeature implements Feature {
     CopyMarks marks = new CopyMarks(node.state(), node.runtime()::nanos);
     PlacementPeers peers = new PlacementPeers(node.peers(), node.runtime()::nanos);
     Function<String, Holders> holders = node.serving()::holders;
-    MissedWithdrawals missed = new MissedWithdrawals(node.state(), node.members()::all);
+    missed = new MissedWithdrawals(node.state(), node.members()::all);
     withdrawal =
         new CopyWithdrawal(
             node.models(), rules, marks, missed, node.membership(), peers, node.blocking());
@@ -129,6 +130,7 @@ public final class PlacementFeature implements Feature {
   @Override
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(counts.problems());
+    missed.limitProblem().ifPresent(problems::add);
     rules.ruleProblem().ifPresent(problems::add);
     node.models().room().problem().ifPresent(problems::add);
     return problems;

@@ -124,6 +124,7 @@ public final class LocalInventory implements Supplier<NodeInventory> {
               "the uplink of site " + siteName + " has spent its monthlyCapGb",
               "requests and placement avoid it until the month ends or the cap is raised"));
     }
+    accounts.limitProblem().ifPresent(problems::add);
     accounts.budgetProblem().ifPresent(problems::add);
     return problems;
   }

@@ -4,10 +4,14 @@ package io.rhizome.node.features.sites;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.UsageCount;
 import io.rhizome.mesh.v1.UsageCounts;
+import io.rhizome.node.base.problem.GrowthLimit;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
 import java.time.YearMonth;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -19,8 +23,17 @@ import java.util.stream.Stream;
  * Thread-safe.
  */
 final class MonthlyUsage {
-  /** Further counts from peers are ignored. */
-  static final int MAX_COUNTS = 8_192;
+  /**
+   * Further counts from peers are ignored. A head office of ten nodes has 13 for each of its ships.
+   */
+  static final int MAX_COUNTS = 32_768;
+
+  private static final GrowthLimit COUNTS =
+      new GrowthLimit(
+          ProblemKind.NODE_LIMIT_NEAR,
+          "counters of priced links",
+          MAX_COUNTS,
+          "further traffic of other nodes counts against no cap here; divide this node's site into smaller ones");
 
   /** Keeps sums from overflowing. */
   private static final long MAX_BYTES = Long.MAX_VALUE / 2;
@@ -70,6 +83,10 @@ final class MonthlyUsage {
         raise(key, count.getBytes());
       }
     }
+  }
+
+  synchronized Optional<Problem> limitProblem() {
+    return COUNTS.checkOwn("link counters", counts.size());
   }
 
   private boolean acceptsNew(Key key) {

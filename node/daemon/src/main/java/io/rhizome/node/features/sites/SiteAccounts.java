@@ -243,6 +243,10 @@ public final class SiteAccounts implements SitePrices {
     return isPricedSite(site) ? budget.problem(site) : Optional.empty();
   }
 
+  Optional<Problem> limitProblem() {
+    return usage.limitProblem();
+  }
+
   SiteFacts ownFacts() {
     return facts(site);
   }

@@ -88,4 +88,20 @@ class MissedWithdrawalsTest {
     missed.add(List.of(UNLOAD), Set.of(PORT));
     assertThat(missed.tick()).containsExactly(UNLOAD);
   }
+
+  @Test
+  void remembersAWholeFleetAndWarnsBeforeItForgets() throws IOException {
+    for (int i = 0; i < 7_000; i++) {
+      set(NodeId.ofPublicKey(new byte[] {(byte) (i >> 8), (byte) i}), false, STANDBY);
+    }
+    missed.add(List.of(UNLOAD), Set.of());
+    assertThat(missed.limitProblem()).isEmpty();
+
+    missed.add(List.of(REMOVAL), Set.of());
+    restart();
+
+    assertThat(missed.limitProblem().orElseThrow().summary()).startsWith("14002 of at most 16384");
+    set(SHIP, true, STANDBY);
+    assertThat(missed.tick()).containsExactly(UNLOAD, REMOVAL);
+  }
 }

@@ -34,10 +34,10 @@ public final class History {
   private static final long MAX_UNWRITTEN_BYTES = 8L << 20;
 
   /** Leaves room for the death and return of a thousand nodes, as several owners record them. */
-  private static final int MAX_EVENTS_PER_HOUR = 10_000;
+  public static final int MAX_EVENTS_PER_HOUR = 10_000;
 
   /** Bounds the index of events to about 20 MB. */
-  private static final int MAX_EVENTS = 100_000;
+  public static final int MAX_EVENTS = 100_000;
 
   /** A week begins and ends within an hour, so it touches one more than it lasts. */
   private static final int HOURS_OF_A_WEEK = Minutes.KEPT / Minutes.PER_HOUR + 1;
@@ -129,6 +129,17 @@ public final class History {
   /** True if nothing more should be added, because neither disk nor memory can take it. */
   public boolean isFull() {
     return files.unwrittenBytes() > MAX_UNWRITTEN_BYTES || files.bytes() > 2 * maxBytes;
+  }
+
+  /** The amounts that count against the bounds of a history. */
+  public record Size(long bytes, int events, int eventsOfHour) {
+    public static final Size EMPTY = new Size(0, 0, 0);
+  }
+
+  /** Returns the present size, with the events of the current hour. */
+  public Size size(long nowMinute) {
+    HourIndex hour = hours.get(Minutes.hourOf(nowMinute));
+    return new Size(files.bytes(), eventIds.size(), hour == null ? 0 : hour.events().size());
   }
 
   /** The error that keeps records from the disk, if there is one. */

@@ -60,7 +60,7 @@ public final class AlertTracker {
   private static final long REOPEN_MILLIS = 60_000;
 
   /** Enough for each of 2,000 sites to be away. */
-  private static final int MAX_ALERTS = 4_000;
+  public static final int MAX_ALERTS = 4_000;
 
   /** The outcome of a round: the alerts that changed, and the notices for each receiver. */
   public record Changes(
