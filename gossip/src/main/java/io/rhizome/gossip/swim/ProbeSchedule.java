@@ -102,6 +102,12 @@ final class ProbeSchedule {
       active.remove(probe.nonce);
       return;
     }
+    // A metered probe can outlast a restart, and its lost pings say nothing about the new process.
+    if (probe.peer.metered && probe.isOfEarlierRun()) {
+      end(probe);
+      start(now, probe.peer);
+      return;
+    }
     for (Probe.Step step = probe.next(now); step != null; step = probe.next(now)) {
       switch (step) {
         case ASK -> steps.ask(probe);

@@ -97,4 +97,20 @@ class SimulatedFleetTest {
     fleet.simulation().run(ofSeconds(2));
     assertThat(fleet.ship(5).view().members()).hasSize(4);
   }
+
+  @Test
+  void noShipSuspectsARestartedOfficeHoweverLongItWasDown() {
+    for (int seconds = 8; seconds <= 40; seconds++) {
+      SimulatedFleet fleet = new SimulatedFleet(seconds, true);
+      fleet.addShips(4);
+      fleet.simulation().run(ofSeconds(90));
+      fleet.office().forEach(fleet.simulation()::crash);
+      fleet.simulation().run(ofSeconds(seconds));
+
+      fleet.startOffice();
+      fleet.simulation().run(ofSeconds(25));
+
+      assertThat(fleet.shipsInContact()).as("down for %d s", seconds).isEqualTo(4);
+    }
+  }
 }

@@ -36,6 +36,7 @@ public final class Probe {
   public final long nonce;
 
   public final long startedNanos;
+  private final int bootEpoch;
   private final long timeoutNanos;
   private final long endNanos;
   private final Set<NodeId> awaitedHelpers = new TreeSet<>();
@@ -80,6 +81,7 @@ public final class Probe {
     this.peer = peer;
     this.nonce = of(nonce);
     this.startedNanos = now;
+    this.bootEpoch = peer.epoch();
     this.timeoutNanos = timeoutNanos;
     this.endNanos = now + Math.max(lengthNanos, 6 * timeoutNanos);
     this.phase = Phase.BEGUN;
@@ -187,5 +189,10 @@ public final class Probe {
 
   public long nextNanos() {
     return nextNanos;
+  }
+
+  /** True if the member has restarted since the probe began. */
+  public boolean isOfEarlierRun() {
+    return peer.epoch() != bootEpoch;
   }
 }
