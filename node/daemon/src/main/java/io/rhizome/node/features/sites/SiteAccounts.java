@@ -88,13 +88,11 @@ public final class SiteAccounts implements SitePrices {
     this.budget = new SiteBudget(self);
     ParsedResources<SiteTerms.Site> sites =
         new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse);
-    this.terms = new SiteTerms(sites.of(SitePatterns.expand(policy.snapshot())));
+    this.terms = SiteTerms.of(policy.snapshot(), sites);
     this.usage = restoreMonth();
     var unused =
         PolicyWatcher.ofKinds(
-            policy,
-            SitePatterns::dependsOn,
-            now -> terms = new SiteTerms(sites.of(SitePatterns.expand(now))));
+            policy, SitePatterns::dependsOn, now -> terms = SiteTerms.of(now, sites));
   }
 
   private MonthlyUsage restoreMonth() {
@@ -152,7 +150,7 @@ public final class SiteAccounts implements SitePrices {
         background
             .computeIfAbsent(to, first -> new BackgroundRates())
             .sample(elapsedNanos, counters.background().totals());
-    if (isPricedSite(site) && isPriced(site, to)) {
+    if (terms.paysForTraffic(site) && isPriced(site, to)) {
       budget.add(unasked);
     }
     if (terms.isCounted(site, to)) {
@@ -240,7 +238,7 @@ public final class SiteAccounts implements SitePrices {
 
   /** The problem of a site whose background traffic exceeds its budget. */
   Optional<Problem> budgetProblem() {
-    return isPricedSite(site) ? budget.problem(site) : Optional.empty();
+    return terms.paysForTraffic(site) ? budget.problem(site) : Optional.empty();
   }
 
   Optional<Problem> limitProblem() {

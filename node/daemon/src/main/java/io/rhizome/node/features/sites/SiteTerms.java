@@ -28,6 +28,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +38,7 @@ public final class SiteTerms implements SitePrices {
   /** The time that placement gets to copy models before an expected outage. */
   private static final Duration OUTAGE_LEAD = Duration.ofMinutes(15);
 
-  /** The least number of priced sites that form a fleet. Fewer cost each other little. */
+  /** The least number of sites that form a fleet. Fewer cost each other little. */
   private static final int MIN_LEAVES = 4;
 
   private static final String EDGE = "edge";
@@ -61,22 +62,36 @@ public final class SiteTerms implements SitePrices {
 
   private record Compute(double pricePerHour, List<Price> windows, double budgetWatts) {}
 
-  /** The tier and the terms of a site. Its links are by the name of the other site. */
-  record Site(String tier, Compute compute, LinkTerms uplink, Map<String, LinkTerms> links) {}
+  /**
+   * The tier and the terms of a site. Its links are by the name of the other site.
+   *
+   * @param byPattern true if its document selects sites by a part of their names
+   */
+  record Site(
+      String tier,
+      boolean byPattern,
+      Compute compute,
+      LinkTerms uplink,
+      Map<String, LinkTerms> links) {}
 
-  SiteTerms(Map<String, Site> sites) {
+  private SiteTerms(Map<String, Site> sites, Supplier<Set<String>> admitted) {
     sites.forEach(this::addSite);
     links.forEach(
         (site, named) -> named.replaceAll((to, link) -> link.orPrice(uplinkPrices(site, to))));
     sites.forEach((name, site) -> addExits(name, site, sites));
-    leaves = findLeaves(sites);
+    leaves = findLeaves(sites, admitted);
     hasPrices = findPrices();
   }
 
   /** Reads the sites of a policy version. */
   public static SiteTerms of(PolicySnapshot policy) {
+    return of(policy, new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse));
+  }
+
+  static SiteTerms of(PolicySnapshot policy, ParsedResources<Site> parsed) {
     return new SiteTerms(
-        new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse).of(SitePatterns.expand(policy)));
+        parsed.of(SitePatterns.expand(policy)),
+        () -> SitePatterns.admittedSites(policy, policy.version()));
   }
 
   /**
@@ -122,12 +137,15 @@ public final class SiteTerms implements SitePrices {
   /** Parses a resource up to the first field that this release cannot read. */
   static Site parse(Resource site) {
     String tier = "";
+    boolean byPattern = false;
     Compute compute = UNLIMITED;
     LinkTerms uplink = LinkTerms.FREE;
     Map<String, LinkTerms> links = new HashMap<>();
     try {
       JsonNode spec = JSON.readTree(site.body());
       tier = spec.path("tier").asText();
+      // A pattern that matches every name would take in the head office.
+      byPattern = !spec.path("sites").asText().replace("*", "").isEmpty();
       compute = parseCompute(spec);
       uplink = LinkTerms.of(spec.path("uplink")).orPrice(0);
       for (JsonNode link : spec.path("links")) {
@@ -140,7 +158,7 @@ public final class SiteTerms implements SitePrices {
       log.warn(
           "this release cannot read all prices and limits of {}: {}", site.key(), e.toString());
     }
-    return new Site(tier, compute, uplink, links);
+    return new Site(tier, byPattern, compute, uplink, links);
   }
 
   private static Compute parseCompute(JsonNode spec) {
@@ -197,13 +215,31 @@ public final class SiteTerms implements SitePrices {
     exits.merge(site, to, BinaryOperator.minBy(preferred));
   }
 
-  /** A priced site is no leaf if another one names it, or if policy names a free link of it. */
-  private Set<String> findLeaves(Map<String, Site> sites) {
+  /**
+   * Finds the sites that may be leaves: the priced ones, and the edge sites of a pattern if any
+   * other site remains as their core. Whether a site is behind a NAT cannot decide this, because
+   * leaves do not see that of each other.
+   */
+  private Set<String> findCandidates(Map<String, Site> sites, Supplier<Set<String>> admitted) {
     Set<String> found = new HashSet<>(exits.keySet());
+    sites.forEach(
+        (name, site) -> {
+          if (site.byPattern() && site.tier().equals(EDGE)) {
+            found.add(name);
+          }
+        });
+    return found.size() > exits.size() && found.containsAll(admitted.get())
+        ? exits.keySet()
+        : found;
+  }
+
+  /** A candidate is no leaf if a priced site names it, or if policy names a free link of it. */
+  private Set<String> findLeaves(Map<String, Site> sites, Supplier<Set<String>> admitted) {
+    Set<String> found = new HashSet<>(findCandidates(sites, admitted));
     found.removeIf(site -> links(site).keySet().stream().anyMatch(to -> !isCounted(site, to)));
     sites.forEach(
         (name, site) -> {
-          if (isPricedSite(name)) {
+          if (paysForTraffic(name)) {
             found.removeAll(site.links().keySet());
           }
         });
@@ -230,6 +266,11 @@ public final class SiteTerms implements SitePrices {
 
   @Override
   public boolean isPricedSite(String site) {
+    return paysForTraffic(site) || isLeaf(site);
+  }
+
+  /** True if a site lies behind a price or a cap. Other leaves are only treated as if they did. */
+  boolean paysForTraffic(String site) {
     return exits.containsKey(site);
   }
 

@@ -85,4 +85,49 @@ final class SiteTermsTest {
         .containsExactly("ship1", "ship4");
     assertThat(terms().isPriced("ship1", "yard")).isTrue();
   }
+
+  private void admit(String... sites) {
+    for (String site : sites) {
+      policy.put("Node", site, "{\"labels\":{\"site\":\"%s\"}}".formatted(site));
+    }
+  }
+
+  @Test
+  void fourEdgeSitesOfAPatternAreLeavesWithoutAPrice() {
+    site("shops", "'sites': 'shop-*', 'tier': 'edge'");
+    site("halls", "'sites': 'hall-*', 'tier': 'core'");
+    site("yard", "'tier': 'edge'");
+    admit("hall-1", "yard", "shop-1", "shop-2", "shop-3");
+    assertThat(terms().isPriced("shop-1", "yard")).isFalse();
+
+    admit("shop-4");
+
+    assertThat(Stream.of("shop-1", "shop-4", "hall-1", "yard").filter(terms()::isLeaf))
+        .containsExactly("shop-1", "shop-4");
+    assertThat(terms().isPricedSite("shop-1")).as("last in line for duties").isTrue();
+    assertThat(terms().paysForTraffic("shop-1")).isFalse();
+    assertThat(between("shop-1", "yard")).isEqualTo(SiteFacts.Link.FREE);
+  }
+
+  @Test
+  void sitesOnFreeLinksStayFlatWithoutACoreOrIfTheyNameAFreeLink() {
+    site("shops", "'sites': 'shop-*', 'tier': 'edge'");
+    admit("shop-1", "shop-2", "shop-3", "shop-4");
+    assertThat(terms().isLeaf("shop-1")).isFalse();
+
+    admit("hq");
+    assertThat(terms().isLeaf("shop-1")).isTrue();
+
+    site("shops", "'sites': 'shop-*', 'tier': 'edge', 'links': [{'to': 'hq', 'pricePerGb': 0}]");
+    assertThat(terms().isLeaf("shop-1")).isFalse();
+  }
+
+  @Test
+  void aPatternThatMatchesEveryNameMakesNoLeavesWithoutAPrice() {
+    site("all", "'sites': '*', 'tier': 'edge'");
+    site("laptop", "'tier': 'edge'");
+    admit("hq", "laptop", "shop-1", "shop-2", "shop-3");
+
+    assertThat(terms().isLeaf("hq")).isFalse();
+  }
 }
