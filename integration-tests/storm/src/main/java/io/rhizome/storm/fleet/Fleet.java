@@ -19,7 +19,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /** A head office of three nodes, and ships of one node, set up as the fleet guide says. */
 final class Fleet {
@@ -33,8 +32,20 @@ final class Fleet {
   private static final Duration SATELLITE_DELAY = Duration.ofMillis(300);
   private static final Pattern JOINED = Pattern.compile("joined as \\S+ \\((\\w+)\\)");
 
-  private static final Pattern USABLE =
-      Pattern.compile("^rhizome_members\\{status=\"(?:alive|suspect)\"} (\\d+)", Pattern.MULTILINE);
+  private static final Pattern ALIVE =
+      Pattern.compile("^rhizome_members\\{status=\"alive\"} (\\d+)", Pattern.MULTILINE);
+
+  /**
+   * The guide's document. The second ship has no price, and the third the document of release 0.4.
+   */
+  private static final String SITES =
+      """
+      {kind: Site, name: ships, spec: {sites: "ship*", tier: edge, region: sea, uplink: {pricePerGb: 8, monthlyCapGb: 100}}}
+      ---
+      {kind: Site, name: flat-rate, spec: {sites: ship2, tier: edge, region: sea}}
+      ---
+      {kind: Site, name: ship3, spec: {tier: edge, region: sea, links: [{to: h, pricePerGb: 8, monthlyCapGb: 100}]}}
+      """;
 
   private final Stage stage;
   private final Mesh mesh;
@@ -44,14 +55,7 @@ final class Fleet {
     mesh = new Mesh(world, List.of(OFFICE, OFFICE, OFFICE), "--no-default-placement");
     stage = new Stage(world, mesh);
     mesh.start();
-    mesh.apply(
-            entry(),
-            IntStream.rangeClosed(1, shipCount)
-                .mapToObj(
-                    "{kind: Site, name: ship%d, spec: {tier: edge, region: sea, links: [{to: h, pricePerGb: 8, monthlyCapGb: 100}]}}"
-                        ::formatted)
-                .collect(Collectors.joining("\n---\n")))
-        .orThrow();
+    mesh.apply(entry(), SITES).orThrow();
     for (int i = 1; i <= shipCount; i++) {
       addShip("ship" + i);
     }
@@ -96,6 +100,11 @@ final class Fleet {
     ship.pin(JOINED.matcher(out).results().findFirst().orElseThrow().group(1));
     ship.start();
     ships.add(ship);
+  }
+
+  /** Gives the ships their satellite links again, after faults have changed their delays. */
+  void restoreDelays() {
+    ships.forEach(ship -> uplink(ship).delay(SATELLITE_DELAY));
   }
 
   /** Puts models on every ship, and waits until the office knows that all serve them. */
@@ -153,19 +162,18 @@ final class Fleet {
     return stage.world().now().minus(start).toMillis() / 1e3;
   }
 
-  /** True if the office can use every node, and every ship the whole office. */
+  /** True if the office sees every node alive, and every ship the whole office. */
   boolean isWhole() {
-    return office().stream().allMatch(node -> countUsable(node) == mesh.nodes().size())
-        && ships.stream().allMatch(ship -> countUsable(ship) > office().size());
+    return office().stream().allMatch(node -> countAlive(node) == mesh.nodes().size())
+        && ships.stream().allMatch(ship -> countAlive(ship) > office().size());
   }
 
-  /** A member that has refuted a suspicion is in use, though it stays a suspect for a minute. */
-  int countUsable(MeshNode node) {
+  int countAlive(MeshNode node) {
     String metrics =
         mesh.http()
             .get(mesh.url(node, "/metrics"), mesh.key("viewer"), Duration.ofSeconds(10))
             .text();
-    return USABLE
+    return ALIVE
         .matcher(metrics)
         .results()
         .mapToInt(count -> Integer.parseInt(count.group(1)))

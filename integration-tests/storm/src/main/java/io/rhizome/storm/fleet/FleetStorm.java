@@ -7,6 +7,7 @@ import io.rhizome.storm.faults.ProcessFaults;
 import io.rhizome.storm.faults.Weather;
 import io.rhizome.storm.models.Inference;
 import io.rhizome.storm.stage.Fault;
+import io.rhizome.storm.stage.Outage;
 import io.rhizome.storm.stage.Stage;
 import io.rhizome.storm.world.MeshNode;
 import io.rhizome.storm.world.Scenario;
@@ -14,6 +15,7 @@ import io.rhizome.storm.world.World;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
@@ -33,20 +35,13 @@ public final class FleetStorm implements Scenario {
     Stage stage = fleet.stage();
     new Logs(stage).setUp();
     CompletableFuture<Void> clients = world.spawn("clients", () -> sendRequests(fleet));
-    Map<String, Fault> faults = new TreeMap<>(ProcessFaults.all());
-    faults.putAll(new LinkFaults().all());
-    faults
-        .keySet()
-        .removeAll(
-            List.of(
-                "nat",
-                "thin-link",
-                "proxy-only")); // These would change the ships' uplinks for good.
-    CompletableFuture<Void> weather = world.spawn("weather", new Weather(stage, faults)::run);
+    CompletableFuture<Void> weather =
+        world.spawn("weather", new Weather(stage, faults(fleet))::run);
     world.pass(Duration.ofMinutes(Long.parseLong(world.option("minutes").orElseThrow())));
     world.journal().note("CALM: no new faults begin");
     stage.calm();
     weather.join();
+    fleet.restoreDelays();
     fleet.await("the fleet is whole", fleet::isWhole);
 
     FleetTrials trials = new FleetTrials(fleet);
@@ -61,6 +56,38 @@ public final class FleetStorm implements Scenario {
     trials.useFarModel();
     trials.judge("ship_voters", (double) fleet.countVotersOnShips(), 0);
     world.measured("onboard_failed", failedRequests);
+  }
+
+  private static Map<String, Fault> faults(Fleet fleet) {
+    Map<String, Fault> faults = new TreeMap<>(new LinkFaults().all());
+    // Their cures would take the ships' NATs away.
+    faults.keySet().removeAll(List.of("nat", "proxy-only"));
+    for (String name : List.of("one-way", "broken-link")) {
+      faults.computeIfPresent(name, (same, fault) -> onLinkOfOffice(fleet, fault));
+    }
+    faults.putAll(ProcessFaults.all());
+    return faults;
+  }
+
+  /** Draws a fault again while it lies between two ships, where nothing passes anyway. */
+  private static Fault onLinkOfOffice(Fleet fleet, Fault fault) {
+    return (stage, random) -> {
+      Optional<Outage> drawn = fault.strike(stage, random);
+      while (drawn.isPresent() && !touchesOffice(fleet, drawn.get())) {
+        stage.world().journal().note("drawn again, because ships have no link: " + drawn.get());
+        drawn.get().end(stage.world());
+        drawn = fault.strike(stage, random);
+      }
+      return drawn;
+    };
+  }
+
+  private static boolean touchesOffice(Fleet fleet, Outage outage) {
+    return fleet.office().stream()
+        .anyMatch(
+            one ->
+                fleet.stage().mesh().nodes().stream()
+                    .anyMatch(other -> outage.separates(one, other)));
   }
 
   private void sendRequests(Fleet fleet) {

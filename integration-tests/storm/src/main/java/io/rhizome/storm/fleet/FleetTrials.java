@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /** The promises of a fleet, each tried once in calm weather. Prints what it measures. */
@@ -23,6 +24,8 @@ final class FleetTrials {
   private static final Duration CONSOLE_PERIOD = Duration.ofSeconds(5);
   private static final Duration REQUEST_LIMIT = Duration.ofSeconds(10);
   private static final int MODEL_BYTES = 2 << 20;
+  private static final Pattern BACKGROUND =
+      Pattern.compile("rhizome_link_background_bytes_total\\{kind=\"(\\w+)\".*} (\\S+)");
 
   private final Fleet fleet;
   private final Stage stage;
@@ -87,9 +90,11 @@ final class FleetTrials {
   void spreadModel() throws IOException {
     LinearModel model = new LinearModel("new", 5, MODEL_BYTES);
     model.push(stage, fleet.entry()).orThrow();
+    noteTraffic();
     Map<MeshNode, Long> before = uplinkBytes();
     fleet.placeOnAllShips(List.of(model.name()));
     judge("copies", mostBytesSince(before) / (double) model.bytes().length, 1.1);
+    noteTraffic();
   }
 
   /** A ship uses and lists what only another ship has. */
@@ -124,6 +129,7 @@ final class FleetTrials {
             .filter(i -> i % 4 == 3)
             .mapToObj(fleet.ships()::get)
             .toList();
+    noteTraffic();
     Map<MeshNode, Long> before = uplinkBytes();
     before.keySet().removeAll(roaming);
     Duration start = world.now();
@@ -143,21 +149,20 @@ final class FleetTrials {
         1);
     judge(
         "followed_members",
-        before.keySet().stream().mapToInt(fleet::countUsable).max().orElseThrow(),
+        before.keySet().stream().mapToInt(fleet::countAlive).max().orElseThrow(),
         fleet.office().size() + 1);
-    world
-        .journal()
-        .note(
-            "background traffic of a ship: "
-                + mesh.http()
-                    .get(
-                        mesh.url(fleet.ships().get(0), "/metrics"),
-                        mesh.key("viewer"),
-                        REQUEST_LIMIT)
-                    .text()
-                    .lines()
-                    .filter(line -> line.startsWith("rhizome_link_background"))
-                    .toList());
+    noteTraffic();
+  }
+
+  /** Writes each ship's bytes so far into the journal, which then explains a missed figure. */
+  private void noteTraffic() {
+    for (MeshNode ship : fleet.ships()) {
+      String metrics =
+          mesh.http().get(mesh.url(ship, "/metrics"), mesh.key("viewer"), REQUEST_LIMIT).text();
+      List<String> kinds =
+          BACKGROUND.matcher(metrics).results().map(m -> m.group(1) + "=" + m.group(2)).toList();
+      world.journal().note("TRAFFIC of " + ship + ": " + fleet.uplink(ship).bytes() + " " + kinds);
+    }
   }
 
   private Map<MeshNode, Long> uplinkBytes() {
