@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.fleet;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
 import io.rhizome.it.bench.Readings;
@@ -21,8 +22,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
@@ -34,6 +33,14 @@ final class RealFleet {
   private static final Duration SETTLING = Duration.ofMinutes(3);
   private static final Duration CONSOLE_PERIOD = Duration.ofSeconds(5);
   private static final Duration LIMIT = Duration.ofMinutes(10);
+
+  /** The documents of the fleet guide. */
+  private static final String GUIDE =
+      """
+      {kind: Site, name: ships, spec: {sites: "ship*", tier: edge, region: sea, uplink: {pricePerGb: 8, monthlyCapGb: 100}}}
+      ---
+      {kind: Placement, name: on-board, spec: {model: "*", nodes: 'tier = "edge"', replicas: {min: 2, per: site}}}
+      """;
 
   private final WanMesh mesh;
   private final List<WanNode> ships = new ArrayList<>();
@@ -68,9 +75,8 @@ final class RealFleet {
   private void start(int shipCount) throws IOException, InterruptedException {
     mesh.startAll();
     mesh.awaitMembers();
-    apply(
-        shipCount,
-        "{kind: Site, name: ship%d, spec: {tier: edge, region: sea, links: [{to: hq, pricePerGb: 8, monthlyCapGb: 100}]}}");
+    Path documents = Files.writeString(mesh.directory().resolve("fleet.yaml"), GUIDE);
+    operate("apply", "-f", documents.toString());
     for (int i = 1; i <= shipCount; i++) {
       WanNode ship = mesh.add(mesh.bed().addNatSite("ship" + i, SATELLITE).addHost());
       ship.process()
@@ -94,17 +100,14 @@ final class RealFleet {
           "--output",
           "y:FP32[-1]");
     }
-    apply(
-        MODELS,
-        "{kind: Placement, name: model-%1$d, spec: {model: model-%1$d, nodes: 'region = \"sea\"', replicas: {min: 1, per: site}}}");
     Awaitility.await("all models on all ships")
         .pollInSameThread()
         .pollInterval(CONSOLE_PERIOD)
         .atMost(LIMIT)
         .until(
             () ->
-                operate("model", "ls", "--json").json().findValues("readyOn").stream()
-                        .filter(holders -> holders.size() >= shipCount)
+                operate("model", "ls", "--json").json().findValues("ready_on").stream()
+                        .filter(holders -> holders.size() > shipCount) // The office keeps its copy.
                         .count()
                     == MODELS);
   }
@@ -113,13 +116,12 @@ final class RealFleet {
     return mesh.node(1).tryToOperateInProcess(arguments).orThrow();
   }
 
-  private void apply(int count, String numberedDocument) throws IOException, InterruptedException {
-    mesh.node(1)
-        .tryToApply(
-            IntStream.rangeClosed(1, count)
-                .mapToObj(numberedDocument::formatted)
-                .collect(Collectors.joining("\n---\n")))
-        .orThrow();
+  private String ask(String path) throws IOException, InterruptedException {
+    HttpResponse<String> answer = mesh.node(1).get("/admin/v1/" + path);
+    if (answer.statusCode() != 200) {
+      throw new IOException("the office's " + path + " failed: " + answer.body());
+    }
+    return answer.body();
   }
 
   private boolean roams(WanNode ship) {
@@ -137,12 +139,8 @@ final class RealFleet {
           .filter(this::roams)
           .map(ship -> ship.host().site())
           .forEach(away ? WanSite::cut : WanSite::restore);
-      for (String path : List.of("mesh?limit=300", "problems")) {
-        HttpResponse<String> answer = mesh.node(1).get("/admin/v1/" + path);
-        if (answer.statusCode() != 200) {
-          throw new IOException("the console's " + path + " failed: " + answer.body());
-        }
-      }
+      ask("mesh?limit=300");
+      ask("problems");
       Thread.sleep(CONSOLE_PERIOD.toMillis());
     }
   }
@@ -174,7 +172,7 @@ final class RealFleet {
       add.accept("disk_kb_per_s", (now.diskBytes() - ship.getValue().diskBytes()) / seconds / 1e3);
     }
     List<String> connections = officeConnections();
-    String voters = operate("policy", "status", "--json").json().path("voters").toString();
+    String voters = new ObjectMapper().readTree(ask("policy/status")).required("voters").toString();
     int shipVoters = 0;
     for (WanNode ship : ships) {
       shipVoters += voters.contains(ship.process().key().id().toString()) ? 1 : 0;
