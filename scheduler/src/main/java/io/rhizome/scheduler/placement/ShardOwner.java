@@ -104,8 +104,19 @@ public final class ShardOwner {
     owned.forEach(shard -> shard.leases.put(from, lease));
     return new Answer(
         intents,
-        owned.stream().flatMap(shard -> shard.guard.attempts().stream()).toList(),
+        owned.stream()
+            .flatMap(shard -> shard.guard.attempts().stream())
+            .filter(attempt -> term != ReportTerm.METERED || isWorthTelling(from, attempt))
+            .toList(),
         term.isStanding());
+  }
+
+  /**
+   * True if a node behind a metered link should remember a load. It reports often while it knows of
+   * a running one, so it would otherwise pay for as long as any ship of a fleet loads.
+   */
+  private boolean isWorthTelling(NodeId node, LoadHistory.Attempt attempt) {
+    return attempt.crashed() || attempt.node().equals(node) || !view.isMetered(attempt.node());
   }
 
   /**

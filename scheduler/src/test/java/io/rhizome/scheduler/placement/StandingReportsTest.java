@@ -264,4 +264,27 @@ final class StandingReportsTest {
 
     assertThat(round).isBetween(120, 130);
   }
+
+  @Test
+  void paysNothingForTheRunningLoadOfAnotherShipButRemembersItsCrash() {
+    PlannerFixture.Machine ship = mesh.node("c1").has(Replica.State.LOADING);
+    ship.metered = true;
+    ship.dutyRank = 2;
+    NodeId shipId = PlannerFixture.id("c1");
+    ship.history = new LoadHistory(0, List.of(new LoadHistory.Attempt(MODEL, shipId, 0, false)));
+    Shards shard = Shards.NONE.with(Shards.of(MODEL.model()));
+    int reports = 0;
+    for (int i = 0; i < 10; i++) {
+      ShardOwner.Answer answer =
+          owner.onReport(nowNanos, shipId, shard, ship.measure(), ReportTerm.METERED);
+      assertThat(answer.attempts()).hasSize(1);
+      reports += run(10);
+    }
+    assertThat(reports).isEqualTo(1);
+
+    ship.status = Member.Status.DEAD;
+    agent.onReportWanted(farId);
+    run(1);
+    assertThat(agent.report().history().attempts()).hasSize(1);
+  }
 }
