@@ -88,6 +88,7 @@ final class FleetTrials {
   }
 
   void spreadModel() throws IOException {
+    world.pass(OUTAGE); // The reconnections of earlier trials are no bytes of the model.
     LinearModel model = new LinearModel("new", 5, MODEL_BYTES);
     model.push(stage, fleet.entry()).orThrow();
     noteTraffic();
@@ -123,7 +124,6 @@ final class FleetTrials {
    * and goes.
    */
   void idle() {
-    world.pass(OUTAGE);
     List<MeshNode> roaming =
         IntStream.range(0, fleet.ships().size())
             .filter(i -> i % 4 == 3)
