@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it;
 
+import io.rhizome.node.core.identity.enrollment.JoinText;
+import io.rhizome.node.base.config.NodeConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -116,6 +118,20 @@ final class EnrollmentIT {
   private int joined(String token) throws IOException, InterruptedException {
     mesh.join(token).awaitReady(LIMIT);
     return mesh.nodes().size();
+  }
+
+  @Test
+  void aNodeJoinsAtAnotherAddressOfASeedAndKeepsThat() throws IOException, InterruptedException {
+    JoinToken genuine = JoinText.parse(mesh.operate(2, "token", "create", "--json").json().get("token").asText());
+    String working = genuine.getSeeds(0).getAddress();
+    JoinToken moved = genuine.toBuilder().clearSeeds()
+        .addSeeds(genuine.getSeeds(0).toBuilder().setAddress(working.replace("127.0.0.1", "127.0.0.2")).addOtherHosts("127.0.0.1"))
+        .build();
+    Path dir = mesh.directory().resolve("travelling");
+
+    mesh.rhizome("join", JoinText.of(moved), dir.toString()).orThrow();
+
+    assertThat(dir.resolve(NodeConfig.FILE)).content().contains(working);
   }
 
   @Test

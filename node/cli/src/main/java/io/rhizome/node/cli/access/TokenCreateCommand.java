@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
+import io.rhizome.node.core.mesh.MemberAddresses;
 import com.google.protobuf.ByteString;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.Bytes;
@@ -150,6 +151,7 @@ final class TokenCreateCommand implements Callable<Integer> {
   private static JoinSeed seed(NodeInfo node) {
     return JoinSeed.newBuilder()
         .setAddress(node.getMeshAddress())
+        .addAllOtherHosts(MemberAddresses.otherHosts(node.getLabelsMap()))
         .setNode(ByteString.copyFrom(NodeId.parse(node.getNodeId()).bytes()))
         .build();
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
+import java.util.stream.Stream;
+import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.cli.options.NodeChoice;
@@ -52,13 +54,18 @@ record TokenSeeds(List<NodeInfo> nodes) {
     if (node.getRelaysCount() > 0) {
       return Reach.OWN_SITE;
     }
-    return OwnAddress.isPrivate(host) ? Reach.PRIVATE_NETWORK : Reach.ANYWHERE;
+    return OwnAddress.isPrivate(host) && MemberAddresses.otherHosts(node.getLabelsMap()).stream().allMatch(OwnAddress::isPrivate) ? Reach.PRIVATE_NETWORK : Reach.ANYWHERE;
+  }
+
+  private static String describeAddresses(NodeInfo node) {
+    return Stream.concat(Stream.of(node.getMeshAddress()), MemberAddresses.otherHosts(node.getLabelsMap()).stream())
+        .collect(Collectors.joining(" or "));
   }
 
   /** Says which machines can use the token, unless that is any. */
   Optional<String> limit() {
     String addresses =
-        nodes.stream().map(NodeInfo::getMeshAddress).collect(Collectors.joining(", "));
+        nodes.stream().map(TokenSeeds::describeAddresses).collect(Collectors.joining(", "));
     String forward = "forward a node's mesh.port, TCP and UDP, and set its mesh.advertise";
     return switch (nodes.isEmpty() ? Reach.ANYWHERE : reach(nodes.get(0))) {
       case ANYWHERE -> Optional.empty();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
+import java.util.stream.Stream;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinResponse;
@@ -220,13 +221,13 @@ public final class JoinCommand implements Callable<Integer> {
         new JoinClient(identity, joinToken, new Tunnels(System.getenv(), runtime), runtime)
             .join(nodeName, Map.of(), err::println);
     saveEnrollments(dir, joined.response(), identity);
-    return new PairedMachine.Admitted(joined.seed(), seeds(joinToken));
+    return new PairedMachine.Admitted(joined.seed(), seeds(joinToken, joined));
   }
 
-  private static List<Endpoint> seeds(JoinToken joinToken) {
-    return joinToken.getSeedsList().stream()
-        .map(JoinSeed::getAddress)
-        .map(Endpoint::parse)
+  /** Returns the main address of each seed, and the address that has worked. */
+  private static List<Endpoint> seeds(JoinToken joinToken, JoinClient.Joined joined) {
+    return Stream.concat(joinToken.getSeedsList().stream().map(JoinSeed::getAddress).map(Endpoint::parse), Stream.of(joined.seed()))
+        .distinct()
         .toList();
   }
 
@@ -247,7 +248,7 @@ public final class JoinCommand implements Callable<Integer> {
     JoinBinding binding =
         JoinBinding.choose(advertised, joined.seed(), joined.response().getClientsOpen());
     // Written last: the configuration file marks the directory as complete.
-    DurableFiles.replacePrivate(dir.resolve(NodeConfig.FILE), yaml(nodeName, joinToken, binding));
+    DurableFiles.replacePrivate(dir.resolve(NodeConfig.FILE), yaml(nodeName, seeds(joinToken, joined), binding));
     PrintWriter out = spec.commandLine().getOut();
     out.println("joined as " + nodeName + " (" + identity.nodeId() + ")");
     binding.advice(nodeName).forEach(out::println);
@@ -345,7 +346,7 @@ public final class JoinCommand implements Callable<Integer> {
         PolicyImage.EMPTY);
   }
 
-  private String yaml(String nodeName, JoinToken joinToken, JoinBinding binding) {
+  private String yaml(String nodeName, List<Endpoint> seeds, JoinBinding binding) {
     return new NodeYaml(
             nodeName,
             "",
@@ -354,7 +355,7 @@ public final class JoinCommand implements Callable<Integer> {
             binding.clients(),
             host,
             new NodeYaml.Ports(apiPort, httpPort, meshPort),
-            seeds(joinToken))
+            seeds)
         .text();
   }
 }

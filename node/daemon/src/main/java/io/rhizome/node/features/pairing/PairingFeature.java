@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pairing;
 
+import io.rhizome.node.core.mesh.MemberAddresses;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -76,7 +77,7 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
             .map(
                 member ->
                     JoinSeed.newBuilder()
-                        .setAddress(member.state().mesh().toString())
+                        .setAddress(member.state().mesh().toString()).addAllOtherHosts(MemberAddresses.otherHosts(member.state().labels()))
                         .setNode(ByteString.copyFrom(member.id().bytes()))
                         .build())
             .toList());

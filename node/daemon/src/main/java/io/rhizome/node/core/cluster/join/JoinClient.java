@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.cluster.join;
 
+import java.util.stream.Collectors;
+import io.rhizome.node.core.identity.enrollment.JoinText;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -88,7 +90,7 @@ public final class JoinClient {
   }
 
   /**
-   * Tries the token's seeds in order, for a few rounds.
+   * Tries the token's seeds in order, for a few rounds. The addresses of each seed race.
    *
    * @param labels the policy-relevant labels, which the token must allow
    * @param progress receives a line for each attempt and each failure
@@ -103,11 +105,9 @@ public final class JoinClient {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS.after(round - 1)));
       }
       for (JoinSeed seed : token.getSeedsList()) {
-        progress.accept("asking " + seed.getAddress());
+        progress.accept("asking " + JoinText.addresses(seed).stream().map(Endpoint::toString).collect(Collectors.joining(" or ")));
         try {
-          return new Joined(
-              Endpoint.parse(seed.getAddress()),
-              ask(seed, name, labels, Duration.ofSeconds((1L << round) - 1)));
+          return ask(seed, name, labels, Duration.ofSeconds((1L << round) - 1));
         } catch (StatusRuntimeException e) {
           String why = reason(e);
           if (isFinal(e)) {
@@ -151,18 +151,22 @@ public final class JoinClient {
         : cause.getMessage();
   }
 
-  private JoinResponse ask(
+  private Joined ask(
       JoinSeed seed, String name, Map<String, String> labels, Duration roundTrip)
       throws IOException {
-    Endpoint address = Endpoint.parse(seed.getAddress());
+    List<Endpoint> addresses = JoinText.addresses(seed);
     SslContext pinned = tls.client(NodeId.of(seed.getNode().toByteArray()));
     EventLoops loops = runtime.eventLoops(1);
-    ManagedChannel channel =
-        ConnectionTimeouts.unmeasuredChannel(address, tunnels, loops, roundTrip)
+    List<ManagedChannel> channels = new ArrayList<>();
+    try {
+      for (Endpoint address : addresses) {
+        channels.add(ConnectionTimeouts.unmeasuredChannel(address, tunnels, loops, roundTrip)
             .sslContext(pinned)
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-            .build();
-    try {
+            .build());
+      }
+      int winner = AddressRace.run(channels, loops.current());
+      ManagedChannel channel = channels.get(winner);
       ByteString nonce =
           ClientCalls.blockingUnaryCall(
                   channel,
@@ -181,7 +185,7 @@ public final class JoinClient {
               .build()
               .toByteArray();
       TokenKey key = new TokenKey(token.getSecret().toByteArray());
-      return JoinServiceGrpc.newBlockingStub(channel)
+      JoinResponse response = JoinServiceGrpc.newBlockingStub(channel)
           .withDeadlineAfter(JOIN_MINUTES, TimeUnit.MINUTES)
           .join(
               JoinRequest.newBuilder()
@@ -189,8 +193,9 @@ public final class JoinClient {
                   .setSignature(ByteString.copyFrom(key.sign(statement)))
                   .setTokenId(key.id())
                   .build());
+      return new Joined(addresses.get(winner), response);
     } finally {
-      channel.shutdownNow();
+      channels.forEach(ManagedChannel::shutdownNow);
       loops.close();
     }
   }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.identity.enrollment;
 
+import java.util.stream.Stream;
+import java.util.List;
+import io.rhizome.mesh.v1.JoinSeed;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
@@ -13,8 +16,18 @@ public final class JoinText {
   private static final String PREFIX = "rzt1.";
   private static final int MAX_CHARACTERS = 4096;
   private static final int MAX_SEEDS = 8;
+  private static final int MAX_ADDRESSES = 8;
 
   private JoinText() {}
+
+  /** Returns the addresses of a seed, its main one first. */
+  public static List<Endpoint> addresses(JoinSeed seed) {
+    Endpoint main = Endpoint.parse(seed.getAddress());
+    return Stream.concat(Stream.of(main), seed.getOtherHostsList().stream().map(host -> new Endpoint(host, main.port())))
+        .distinct()
+        .limit(MAX_ADDRESSES)
+        .toList();
+  }
 
   /** The text of that token. */
   public static String of(JoinToken token) {
@@ -37,7 +50,7 @@ public final class JoinText {
           .getSeedsList()
           .forEach(
               seed -> {
-                Endpoint.parse(seed.getAddress());
+                var unused = addresses(seed);
                 NodeId.of(seed.getNode().toByteArray());
               });
       return token;
