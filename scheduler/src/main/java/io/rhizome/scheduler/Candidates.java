@@ -392,7 +392,7 @@ public final class Candidates {
       return new Action.RunHere(version);
     }
     return node.reachability() instanceof Reachability.Via via
-        ? new Action.Forward(eligibility.chooseRelay(node.id(), via), node.id(), version)
+        ? new Action.Forward(via.relay(), node.id(), version)
         : new Action.Forward(node.id(), null, version);
   }
 

@@ -49,9 +49,12 @@ public interface ClusterView {
   }
 
   /**
-   * Returns the nodes that may lead around a broken link to a node, best first. Unlike the relay
-   * that the node's reachability names, they are not known to reach it.
+   * Returns no nodes. Routers of release 0.4 may still call it.
+   *
+   * @deprecated the node chooses the path to a holder; {@link #relays} tells its choice
    */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   default List<NodeId> detours(NodeId id) {
     return List.of();
   }

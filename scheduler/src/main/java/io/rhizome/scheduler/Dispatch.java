@@ -51,6 +51,8 @@ import org.jspecify.annotations.Nullable;
  *            otherwise                                 PENDING  GiveUp, RunHere or Forward
  * PENDING  hedge delay elapses:
  *            one attempt, budget and another holder    PENDING  RunHere or Forward in parallel
+ * PENDING  the path of an attempt stalls:
+ *            one attempt, budget and another holder    PENDING  RunHere or Forward in parallel
  * STREAMS  response completes                          ENDED    -
  * STREAMS  any failure                                 ENDED    Fail
  * STREAMS  holder or relay is suspect, and a healthy
@@ -63,6 +65,9 @@ import org.jspecify.annotations.Nullable;
  * idempotent requests, and only on the entry node, which knows the full deadline. Retrying an
  * attempt that provably reached no executor costs no budget. A node is used neither as holder nor
  * as relay if an attempt is pending there or may have been lost there.
+ *
+ * <p>An attempt whose path has stalled goes on, because the node may find it another path. It does
+ * not count as "another attempt" at a time-out or a suspicion, so the first path that works wins.
  *
  * <p>Suspicion needs no samples. The driver finds it with a {@link PeerWatch}, for cold attempts
  * too.
@@ -233,7 +238,7 @@ public final class Dispatch {
       return;
     }
     attempt.timeoutNanos = after(now, attempt.allowedNanos);
-    if (pending.size() > 1) {
+    if (hasUnstalledBeside(attempt)) {
       abandonTimedOut(view, attempt, steps);
     } else if (attemptCount < maxAttempts) {
       RouteDecision decision = decideWithFallback(view).decision();
@@ -267,7 +272,7 @@ public final class Dispatch {
     if (silent == null || !mayMove()) {
       return steps;
     }
-    if (pending.size() > 1) {
+    if (hasUnstalledBeside(silent)) {
       abandonTimedOut(view, silent, steps);
     } else if (state == State.STREAMS) {
       if (leadsToHealthyNode(view, decide(view).decision())) {
@@ -289,6 +294,32 @@ public final class Dispatch {
     return steps;
   }
 
+  /** Handles an attempt whose path has stalled. Like a hedge, this needs latency samples. */
+  List<Step> onStalled(ClusterView view, int attempt) {
+    List<Step> steps = new ArrayList<>();
+    PendingAttempt waiting = pending(attempt);
+    long now = view.nowNanos();
+    if (waiting == null || state != State.PENDING || waiting.allowedNanos == NEVER || isLate(now)) {
+      return steps;
+    }
+    waiting.stalled = true;
+    if (pending.size() == 1 && attemptCount < maxAttempts) {
+      RouteDecision decision = decideWithFallback(view).decision();
+      if (leadsToWarmHolder(view, decision) && resilience.retries().tryTake(now)) {
+        startAttempt(view, decision, steps);
+      }
+    }
+    return steps;
+  }
+
+  private boolean hasUnstalledBeside(PendingAttempt attempt) {
+    return pending.stream().anyMatch(other -> other.number != attempt.number && !other.stalled);
+  }
+
+  private boolean leadsToWarmHolder(ClusterView view, RouteDecision decision) {
+    return !(decision.action() instanceof Action.Refuse) && !isCold(view, decision.action());
+  }
+
   private static boolean leadsToHealthyNode(ClusterView view, RouteDecision decision) {
     return decision.action() instanceof Action.Forward forward
         ? view.node(forward.holder()).filter(node -> !node.isDoubted()).isPresent()
@@ -300,8 +331,7 @@ public final class Dispatch {
       return;
     }
     RouteDecision decision = decide(view).decision();
-    if (!(decision.action() instanceof Action.Refuse)
-        && !isCold(view, decision.action())
+    if (leadsToWarmHolder(view, decision)
         && resilience.hedges().tryTake(view.nowNanos())) {
       startAttempt(view, decision, steps);
     }
@@ -339,7 +369,7 @@ public final class Dispatch {
     long now = view.nowNanos();
     pending.remove(answered);
     reportOutcome(now, answered, null, load);
-    if (request.isEntering() && !answered.cold && state == State.PENDING) {
+    if (request.isEntering() && !answered.cold && !answered.stalled && state == State.PENDING) {
       resilience.latencies().add(now, request.model(), now - answered.sentNanos);
     }
     end(now, Failure.Kind.CANCELLED, steps);

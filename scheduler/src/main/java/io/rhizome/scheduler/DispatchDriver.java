@@ -121,6 +121,9 @@ public final class DispatchDriver {
     /** Cancels the attempt because its result is no longer needed. */
     protected abstract void cancel();
 
+    /** Tells the owner of the attempt's path that nothing has come from the next hop lately. */
+    protected void onQuiet() {}
+
     /** The next hop; null for a local attempt. */
     public final @Nullable NodeId peer() {
       return forward == null ? null : forward.to();
@@ -257,6 +260,13 @@ public final class DispatchDriver {
     }
   }
 
+  /** The owner of the paths has found that the connection of an attempt has stalled. */
+  public void onStalled(Attempt attempt) {
+    if (isPending(attempt)) {
+      executeSteps(dispatch.onStalled(port.view(), attempt.number));
+    }
+  }
+
   /** Ends the request and cancels its pending attempts. Idempotent. */
   public void end() {
     ended = true;
@@ -328,7 +338,12 @@ public final class DispatchDriver {
     long silentNanos = Math.min(port.silentNanos(watch.node), peers.silentNanos(now, watch.node));
     switch (watch.onCheck(view, silentNanos, port.allowanceNanos(watch.node))) {
       case NONE -> {}
-      case PROBE -> port.probeLoad(new Step.ProbeLoad(List.of(watch.node), ""));
+      case PROBE -> {
+        if (Objects.equals(watch.node, attempt.peer())) {
+          attempt.onQuiet();
+        }
+        port.probeLoad(new Step.ProbeLoad(List.of(watch.node), ""));
+      }
       case SUSPECT -> {
         if (!attempt.suspected) {
           // Ejects the node before the router is asked, so that a stored copy may take over.

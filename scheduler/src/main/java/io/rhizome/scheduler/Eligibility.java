@@ -118,7 +118,7 @@ final class Eligibility {
       return forbidden;
     }
     if (node.reachability() instanceof Reachability.Via via) {
-      String relay = objectionToRelay(chooseRelay(node.id(), via));
+      String relay = objectionToForwarder(via.relay());
       if (relay != null) {
         return relay;
       }
@@ -168,18 +168,8 @@ final class Eligibility {
     return slow;
   }
 
-  /** Returns the relay that is known to reach a holder, or another if the request cannot use it. */
-  NodeId chooseRelay(NodeId holder, Reachability.Via via) {
-    if (objectionToRelay(via.relay()) == null) {
-      return via.relay();
-    }
-    return view.detours(holder).stream()
-        .filter(other -> objectionToRelay(other) == null)
-        .findFirst()
-        .orElse(via.relay());
-  }
-
-  private @Nullable String objectionToRelay(NodeId id) {
+  /** Keeps a relay that forwards the request itself from making a loop or a longer path. */
+  private @Nullable String objectionToForwarder(NodeId id) {
     Request.Path path = request.path();
     if (path.target() != null) {
       return "behind a second relay";
@@ -196,8 +186,7 @@ final class Eligibility {
     if (path.visited().contains(id) || path.tried().contains(id)) {
       return "behind a relay that was tried";
     }
-    String forbidden = rules.objectionToPass(relay.place());
-    return forbidden == null ? null : "behind a relay: " + forbidden;
+    return null;
   }
 
   /** Records that a holder was skipped only because of its queue, which is temporary. */

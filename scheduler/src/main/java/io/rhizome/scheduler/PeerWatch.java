@@ -4,16 +4,17 @@ package io.rhizome.scheduler;
 import io.rhizome.gossip.NodeId;
 
 /**
- * Finds out whether a node that an attempt waits for is still there. Needs no latency samples, and
- * judges the node and its link only: a holder that loads a model or computes for minutes answers
- * load probes meanwhile. A state machine without clock or IO. Not thread-safe.
+ * Decides how long an attempt waits for a silent node. It needs no latency samples: a holder that
+ * loads a model or computes for minutes answers load probes meanwhile. It judges no path. Each PROBE
+ * is reported to the owner of the paths, whose verdict returns in the view and shortens the
+ * patience. A state machine without clock or IO. Not thread-safe.
  *
  * <pre>
  * state    event                                      next     action
  * HEARD    nothing came for the quiet time            PROBING  PROBE
  * PROBING  anything came from the node                HEARD    NONE
  * PROBING  the patience has passed                    PROBING  SUSPECT, at each further check
- * PROBING  gossip suspects the node or its link,
+ * PROBING  the view doubts the node or its paths,
  *          and the least patience has passed          PROBING  SUSPECT, at each further check
  * PROBING  the check is late: this node was paused    PROBING  PROBE, and the patience restarts
  * </pre>

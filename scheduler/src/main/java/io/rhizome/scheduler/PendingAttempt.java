@@ -27,6 +27,9 @@ final class PendingAttempt {
   /** The time at which the attempt times out. */
   long timeoutNanos;
 
+  /** True once its path has stalled. It may still be answered, on that path or another. */
+  boolean stalled;
+
   PendingAttempt(
       int number, Action action, NodeId self, boolean cold, long sentNanos, long allowedNanos) {
     Action.Forward forward = action instanceof Action.Forward there ? there : null;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler;
 
+import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.NodeId;
 import java.util.Collections;
 import java.util.List;
@@ -175,11 +176,16 @@ public record RouteRules(
   }
 
   /**
-   * Returns the rule that forbids all {@linkplain ClusterView#relays relays} of a node, or null.
+   * Returns the rule that forbids every relay to a node, or null. Those are the one that its
+   * reachability names, or else its {@linkplain ClusterView#relays relays}.
    */
   public @Nullable String objectionToRelays(ClusterView view, NodeId node) {
+    List<NodeId> relays =
+        view.node(node).map(NodeView::reachability).orElse(null) instanceof Reachability.Via via
+            ? List.of(via.relay())
+            : view.relays(node);
     String objection = null;
-    for (NodeId relay : view.relays(node)) {
+    for (NodeId relay : relays) {
       String forbidden = objectionToPass(view, relay);
       if (forbidden == null) {
         return null;

@@ -36,7 +36,10 @@ final class RouterContract {
     }
     String objection =
         rules.objectionToRun(view.node(holder).map(NodeView::place).orElse(Place.UNKNOWN));
-    return objection == null ? rules.objectionToRelays(view, holder) : objection;
+    // A custom router may name another forwarder than the view does, which is checked above.
+    return objection != null || view.relays(holder).isEmpty()
+        ? objection
+        : rules.objectionToRelays(view, holder);
   }
 
   private static void requirePath(Router router, Action action, Request.Path path, NodeId self) {

@@ -202,26 +202,7 @@ class CandidatesTest {
                 new Views().holder(holder, 1).put(with(relay, PARIS)).rules(rules).from(0)))
         .containsExactly(
             "residencyZones [de] exclude zone ''",
-            "behind a relay: residencyZones [de] exclude zone 'fr'");
-  }
-
-  @Test
-  void leavesTheRelayThatIsKnownToWorkOnlyIfTheRequestCannotUseIt() {
-    Views views =
-        new Views()
-            .put(with(bare(0), BERLIN))
-            .holder(with(with(bare(1), new Reachability.Via(node(2))), BERLIN), 1)
-            .put(with(bare(2), PARIS))
-            .put(with(bare(3), BERLIN))
-            .detours(node(2), node(3));
-
-    assertThat(actions(request(0), views.from(0)))
-        .containsExactly(new Action.Forward(node(2), node(1), 1));
-    assertThat(actions(tried(2), views.from(0)))
-        .containsExactly(new Action.Forward(node(3), node(1), 1));
-    views.rules(new RouteRules(List.of("de"), List.of(), 0));
-    assertThat(actions(request(0), views.from(0)))
-        .containsExactly(new Action.Forward(node(3), node(1), 1));
+            "behind the relay " + node(2).shortName() + ": residencyZones [de] exclude zone 'fr'");
   }
 
   @Test

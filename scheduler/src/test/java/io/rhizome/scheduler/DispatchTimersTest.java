@@ -42,6 +42,43 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   @Test
+  void aStalledPathStartsASecondAttemptAtOnceAndBothWaitIfBothStall() {
+    answersTake10Millis();
+    Dispatch dispatch = dispatchWith(9, 0);
+    dispatch.start(holders(0, 1, 2));
+
+    assertThat(dispatch.onStalled(holders(MILLI, 1, 2), 1)).containsExactly(forward(2, 2, DEADLINE - MILLI));
+    assertThat(dispatch.onStalled(holders(2 * MILLI, 1, 2), 2)).isEmpty();
+    assertThat(dispatch.onTimer(holders(2 * timeout(), 1, 2))).isEmpty();
+    assertThat(dispatch.onSuspect(holders(2 * timeout(), 1, 2), 1)).isEmpty();
+    assertThat(dispatch.onAnswer(holders(3 * timeout(), 1, 2), 1, null)).containsExactly(new Step.GiveUp(2, false));
+  }
+
+  @Test
+  void twoStalledAttemptsGiveWayToAThirdHolder() {
+    answersTake10Millis();
+    Dispatch dispatch = dispatchWith(9, 0);
+    dispatch.start(holders(0, 1, 2, 3));
+    dispatch.onStalled(holders(MILLI, 1, 2, 3), 1);
+    dispatch.onStalled(holders(2 * MILLI, 1, 2, 3), 2);
+
+    assertThat(dispatch.onTimer(holders(timeout(), 1, 2, 3)))
+        .containsExactly(new Step.GiveUp(1, true), forward(3, 3, DEADLINE - timeout()));
+  }
+
+  @Test
+  void aStalledPathStartsNothingWithoutSamplesOrBudget() {
+    Dispatch unmeasured = dispatchWith(9, 0);
+    unmeasured.start(holders(0, 1, 2));
+    assertThat(unmeasured.onStalled(holders(MILLI, 1, 2), 1)).isEmpty();
+
+    answersTake10Millis();
+    Dispatch withoutBudget = dispatchWith(0, 0);
+    withoutBudget.start(holders(0, 1, 2));
+    assertThat(withoutBudget.onStalled(holders(MILLI, 1, 2), 1)).isEmpty();
+  }
+
+  @Test
   void retriesATimedOutHolderIfNoOtherIsLeft() {
     answersTake10Millis();
     Dispatch dispatch = dispatchWith(2, 0);

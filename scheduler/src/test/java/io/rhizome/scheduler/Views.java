@@ -23,7 +23,6 @@ public final class Views {
   private RouteRules rules = RouteRules.NONE;
   private final SortedMap<NodeId, Long> full = new TreeMap<>();
   private final SortedMap<NodeId, List<NodeId>> relays = new TreeMap<>();
-  private List<NodeId> detours = List.of();
   private long nowNanos;
 
   public Views() {
@@ -164,12 +163,6 @@ public final class Views {
     return this;
   }
 
-  /** Names the nodes that may lead around any broken link. */
-  public Views detours(NodeId... others) {
-    detours = List.of(others);
-    return this;
-  }
-
   /** Adds a node that holds no model. */
   public Views put(NodeView node) {
     nodes.put(node.id(), node);
@@ -195,8 +188,7 @@ public final class Views {
         new Holders(holders, evicted, cold),
         rules,
         new TreeMap<>(full),
-        new TreeMap<>(relays),
-        detours);
+        new TreeMap<>(relays));
   }
 
   private record Snapshot(
@@ -206,8 +198,7 @@ public final class Views {
       Holders held,
       RouteRules rules,
       SortedMap<NodeId, Long> full,
-      SortedMap<NodeId, List<NodeId>> behind,
-      List<NodeId> around)
+      SortedMap<NodeId, List<NodeId>> behind)
       implements ClusterView {
     @Override
     public Holders holders(String model) {
@@ -222,11 +213,6 @@ public final class Views {
     @Override
     public List<NodeId> relays(NodeId id) {
       return behind.getOrDefault(id, List.of());
-    }
-
-    @Override
-    public List<NodeId> detours(NodeId id) {
-      return around;
     }
 
     @Override

@@ -59,11 +59,6 @@ record PromptView(
   }
 
   @Override
-  public List<NodeId> detours(NodeId id) {
-    return view.detours(id);
-  }
-
-  @Override
   public RouteRules rules(Request request) {
     return view.rules(request);
   }

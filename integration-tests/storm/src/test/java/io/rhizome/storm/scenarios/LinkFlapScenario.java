@@ -13,12 +13,13 @@ import java.util.Random;
  * The links from an entry to its two holders fail in turn, one way or both, each within a second of
  * the last one's end. No request fails or waits long. Then the entry is cut off, and still answers
  * its operator.
- *
- * <p>The slowest request depends on the seed, so only {@code -Dscenarios=LinkFlap} plays this.
  */
 final class LinkFlapScenario implements Scenario {
   private static final int FAULTS = 16;
+
+  /** Leaves room for every seed. The benchmark's row {@code flap} measures the usual time. */
   private static final Duration SLOWEST = Duration.ofSeconds(3);
+
   private static final Duration OPERATOR_WAIT = Duration.ofSeconds(6);
 
   @Override

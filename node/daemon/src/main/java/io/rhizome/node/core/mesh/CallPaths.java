@@ -28,6 +28,7 @@ final class CallPaths implements FailoverCall.Paths {
   private final NodeId peer;
   private final Lane lane;
   private final CallOptions options;
+  private final AttemptPath attempt;
   private final List<PeerPath> tried = new ArrayList<>(2);
   private Status whyNone = NO_PATH;
   private int moves;
@@ -48,6 +49,7 @@ final class CallPaths implements FailoverCall.Paths {
     this.peer = peer;
     this.lane = lane;
     this.options = options;
+    attempt = Objects.requireNonNullElseGet(options.getOption(MeshChannels.ATTEMPT_PATH), AttemptPath::new);
   }
 
   @Override
@@ -65,9 +67,18 @@ final class CallPaths implements FailoverCall.Paths {
                 : driver.pool().get(nowNanos, path, lane);
         if (made != null) {
           connection = made;
+          attempt.onConnection(made);
+          if (!path.isDirect() && !path.firstHop().equals(driver.view().self())) {
+            attempt.onRelay(path.firstHop());
+          }
           startedNanos = nowNanos;
-          move = onBetterPath;
-          made.addWaiting(nowNanos, onBetterPath);
+          move = () -> {
+            onBetterPath.run();
+            if (made.isStalled(driver.nanos())) {
+              attempt.onStalled(path);
+            }
+          };
+          made.addWaiting(nowNanos, move);
           return made.channel();
         }
       }
@@ -92,7 +103,7 @@ final class CallPaths implements FailoverCall.Paths {
       return List.of();
     }
     PathRanking ranking = driver.table().ranking(nowNanos, view, member);
-    List<PeerPath> paths = ranking.toTry();
+    List<PeerPath> paths = attempt.isRetry() ? ranking.toRetry(attempt::avoids) : ranking.toTry();
     if (options.getOption(MeshChannels.DIRECT_ONLY)) {
       return paths.get(0).isDirect()
           ? paths.stream().filter(PeerPath::isDirect).toList()
@@ -125,7 +136,6 @@ final class CallPaths implements FailoverCall.Paths {
     return objection == null;
   }
 
-  /** A new connection on the same path is better only if the path has worked since the stall. */
   @Override
   public synchronized boolean offerBetterPath() {
     PeerConnection current = connection;
@@ -133,17 +143,26 @@ final class CallPaths implements FailoverCall.Paths {
       return false;
     }
     long nowNanos = driver.nanos();
-    PeerPath best = ranked(nowNanos).stream().filter(this::isAllowed).findFirst().orElse(null);
-    if (best == null
-        || !(best.equals(current.path())
-            ? current.isStalled(nowNanos)
-                && driver.table().hasWorkedSince(best, current.readNanos())
-            : driver.table().works(best))) {
+    List<PeerPath> paths = ranked(nowNanos);
+    PeerPath best = paths.stream().filter(this::isAllowed).findFirst().orElse(null);
+    if (best == null || !isBetter(nowNanos, best, paths.get(0), current)) {
       return false;
     }
     moves++;
     tried.remove(best);
     return true;
+  }
+
+  /**
+   * A new connection on the same path is better only if the path has worked since the stall. Probes
+   * end at the first path that works, so a call that may not use that one takes its own best unprobed.
+   */
+  private boolean isBetter(long nowNanos, PeerPath allowed, PeerPath first, PeerConnection current) {
+    PathTable table = driver.table();
+    if (allowed.equals(current.path())) {
+      return current.isStalled(nowNanos) && table.hasWorkedSince(allowed, current.readNanos());
+    }
+    return table.works(allowed) || (table.works(first) && !table.hasFailed(allowed));
   }
 
   @Override
@@ -157,8 +176,8 @@ final class CallPaths implements FailoverCall.Paths {
   @Override
   public synchronized void onGivenUp() {
     stopWaiting();
-    if (connection != null) {
-      connection.onCallGivenUp(startedNanos);
+    if (connection != null && connection.onCallGivenUp(startedNanos)) {
+      attempt.onLost(connection.path());
     }
   }
 
@@ -175,8 +194,8 @@ final class CallPaths implements FailoverCall.Paths {
     }
     PathFault fault = PathFault.of(status);
     hostIsSilent |= path.isDirect() && fault == PathFault.UNREACHABLE;
-    // Only a probe tells a path that stalls from one that is cut.
-    driver.onFailed(path, fault == PathFault.STALLED ? PathFault.UNREACHABLE : fault);
+    attempt.onLost(path);
+    driver.onFailed(path, fault);
   }
 
   private void stopWaiting() {

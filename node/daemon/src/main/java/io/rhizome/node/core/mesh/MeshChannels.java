@@ -44,6 +44,10 @@ public final class MeshChannels implements AutoCloseable {
   public static final CallOptions.Key<RelayRule> RELAY_RULE =
       CallOptions.Key.createWithDefault("rhizome-relay-rule", RelayRule.ANY);
 
+  /** Receives the path of a request's attempt, and knows those of the attempts before it. */
+  public static final CallOptions.Key<AttemptPath> ATTEMPT_PATH =
+      CallOptions.Key.create("rhizome-attempt-path");
+
   /** Marks a call that needs a connection which this node has dialled to the peer itself. */
   public static final CallOptions.Key<Boolean> DIRECT_ONLY =
       CallOptions.Key.createWithDefault("rhizome-direct-only", false);
@@ -173,9 +177,9 @@ public final class MeshChannels implements AutoCloseable {
     CompletableFuture<Boolean> any = new CompletableFuture<>();
     var unused = any.thenAccept(reached);
     for (Endpoint address : addresses) {
-      PathProbe.run(
-          driver.pool().connectOnce(PeerPath.direct(member.id(), address), member, member),
-          false,
+      driver.dialBack(
+          member,
+          address,
           fault -> {
             if (fault == null || left.decrementAndGet() == 0) {
               any.complete(fault == null);

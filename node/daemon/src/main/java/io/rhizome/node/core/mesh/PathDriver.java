@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh;
 
+import java.util.function.Consumer;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.rhizome.gossip.Endpoint;
@@ -120,8 +121,10 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
   }
 
   void onFailed(PeerPath path, PathFault fault) {
-    log.debug("the path {} {}", describe(path), fault.text());
-    table.onFailed(nanos(), path, fault);
+    // Only a probe with full packets tells a path that stalls from one that is cut.
+    PathFault seen = fault == PathFault.STALLED ? PathFault.UNREACHABLE : fault;
+    log.debug("the path {} {}", describe(path), seen.text());
+    table.onFailed(nanos(), path, seen);
     reviewWithin(EVIDENCE_NANOS);
   }
 
@@ -296,6 +299,23 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
               TimeUnit.NANOSECONDS.toMillis(nanos() - probe.startedNanos()));
           table.onProbed(nanos(), probe, fault, connection.connectRttNanos());
           reviewWithin(0);
+        });
+  }
+
+  /** Probes an address because its member asks for that. The result is evidence here too. */
+  void dialBack(Member member, Endpoint address, Consumer<@Nullable PathFault> result) {
+    PeerPath path = PeerPath.direct(member.id(), address);
+    PeerConnection connection = pool.connectOnce(path, member, member);
+    PathProbe.run(
+        connection,
+        false,
+        fault -> {
+          if (fault == null) {
+            onAnswered(connection);
+          } else if (table.works(path) && !table.hasWorkedSince(path, connection.madeNanos())) {
+            onFailed(path, fault);
+          }
+          result.accept(fault);
         });
   }
 

@@ -74,6 +74,13 @@ record PathRanking(
     return paths.stream().filter(path -> !ignoresProbes(path) || path.equals(first)).toList();
   }
 
+  /** Like {@link #toTry}, with the paths that a request avoids just before those that fail. */
+  List<PeerPath> toRetry(Predicate<PeerPath> avoided) {
+    return toTry().stream()
+        .sorted(Comparator.comparing(this::fails).thenComparing(avoided::test))
+        .toList();
+  }
+
   private boolean ignoresProbes(PeerPath path) {
     return path.isDirect()
         && findings.get(path) instanceof Finding.Fails fails

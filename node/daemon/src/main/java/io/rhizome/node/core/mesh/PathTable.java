@@ -160,9 +160,9 @@ public final class PathTable {
     return state == null ? Map.of() : state.findings;
   }
 
-  /** True if a ping to the relay is unanswered, or its direct paths have failed. */
-  private boolean isInDoubt(long nowNanos, NodeId relay) {
-    PeerState state = peers.get(relay);
+  /** True if a ping to a peer is unanswered, or its direct paths have failed. */
+  public boolean isInDoubt(long nowNanos, NodeId peer) {
+    PeerState state = peers.get(peer);
     if (state == null) {
       return false;
     }
@@ -183,6 +183,27 @@ public final class PathTable {
             || paths.stream().anyMatch(path -> path.isDirect() && !ranking.fails(path))
         ? List.of()
         : paths.stream().filter(path -> !path.isDirect()).map(PeerPath::firstHop).toList();
+  }
+
+  /**
+   * Returns how routers see a peer. A circuit counts as direct, since a call takes it by itself.
+   * Nodes of 0.2 take no circuits, so gossip's helper must forward the request if the peer is one,
+   * or if the helper is one and no other relay leads there.
+   */
+  public Reachability reachability(long nowNanos, MembershipView view, Member peer) {
+    boolean blocked = isBlocked(peer.id());
+    if (!(peer.reachability() instanceof Reachability.Via via)) {
+      return blocked ? Reachability.NONE : peer.reachability();
+    }
+    if (!peer.relaying().supported()) {
+      return via;
+    }
+    if (view.member(via.relay()).filter(helper -> helper.relaying().supported()).isPresent()) {
+      return blocked ? Reachability.NONE : Reachability.DIRECT;
+    }
+    return blocked || ranking(nowNanos, view, peer).forCalls().stream().allMatch(PeerPath::isDirect)
+        ? via
+        : Reachability.DIRECT;
   }
 
   /**

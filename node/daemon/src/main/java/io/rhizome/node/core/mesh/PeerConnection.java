@@ -235,14 +235,20 @@ final class PeerConnection implements PathWatch {
     }
     if (check) {
       // The new call is most likely the load probe for a silent request, and is answered at once.
-      schedule(
-          () -> {
-            if (readNanos() == readNanos) {
-              onTrouble();
-            }
-          },
-          answerNanos());
+      onQuiet();
     }
+  }
+
+  /** Pings the peer, unless bytes arrive within the time that an answer takes. */
+  void onQuiet() {
+    long readNanos = readNanos();
+    schedule(
+        () -> {
+          if (readNanos() == readNanos) {
+            onTrouble();
+          }
+        },
+        answerNanos());
   }
 
   void removeWaiting(Runnable move) {
@@ -260,14 +266,16 @@ final class PeerConnection implements PathWatch {
     moves.forEach(Runnable::run);
   }
 
-  /** Doubts the connection if a call that was given up has lately heard nothing. */
-  void onCallGivenUp(long startedNanos) {
+  /** Doubts the connection, and returns true, if a call that was given up has lately heard nothing. */
+  boolean onCallGivenUp(long startedNanos) {
     long nowNanos = nanoClock.getAsLong();
     long silentNanos = Math.min(nowNanos - startedNanos, nowNanos - readNanos());
-    if (silentNanos > MIN_SILENCE_NANOS
-        && silentNanos > MIN_SILENCE_NANOS + 2 * link.get().rttNanos()) {
+    boolean silent = silentNanos > MIN_SILENCE_NANOS
+        && silentNanos > MIN_SILENCE_NANOS + 2 * link.get().rttNanos();
+    if (silent) {
       onTrouble();
     }
+    return silent;
   }
 
   /** Pings the peer, unless an earlier ping is unanswered. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
+import io.rhizome.node.core.mesh.AttemptPath;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.ListEngineModelsRequest;
@@ -85,6 +86,11 @@ public interface Forwarder {
     /** Returns the rule of policy that forbids the request to pass through a relay, or null. */
     default @Nullable String objectionToRelay(Member relay) {
       return null;
+    }
+
+    /** The record of the attempt's path. */
+    default AttemptPath path() {
+      return new AttemptPath();
     }
 
     /** The peer rejected or failed the request with this error. */

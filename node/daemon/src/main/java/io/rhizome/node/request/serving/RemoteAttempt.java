@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import java.util.List;
+import io.rhizome.node.core.mesh.AttemptPath;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.executor.Executor.Cancellable;
@@ -20,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * reports failures. Subclasses send the request and handle the response.
  */
 abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
+  private static final Logger log = LoggerFactory.getLogger(RemoteAttempt.class);
+
   private final RequestExecution execution;
+  private final AttemptPath path;
   private final Step.Forward step;
   private Tracing.@Nullable Span hopSpan;
   private Cancellable sent = () -> {};
@@ -29,6 +36,7 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
     super(step);
     this.execution = execution;
     this.step = step;
+    this.path = execution.nextAttemptPath(this::onStalled);
   }
 
   /** Sends the request. */
@@ -77,12 +85,40 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
   }
 
   @Override
+  public final AttemptPath path() {
+    return path;
+  }
+
+  @Override
+  protected final void onQuiet() {
+    path.onQuiet();
+  }
+
+  private void onStalled() {
+    execution.driver().onStalled(this);
+  }
+
+  private List<String> relayNames() {
+    return path.relays().stream().map(execution.node.view()::nameOf).toList();
+  }
+
+  private void logRelays() {
+    if (log.isDebugEnabled()) {
+      for (String relay : relayNames()) {
+        log.debug("a request for model '{}' was sent to {} via {}",
+            execution.request().model(), execution.node.view().nameOf(step.to()), relay);
+      }
+    }
+  }
+
+  @Override
   protected final void cancel() {
     sent.cancel();
   }
 
   /** Ends the attempt's span after a successful response. */
   final void traceAnswer(@Nullable HopReport report) {
+    logRelays();
     if (hopSpan != null) {
       traceReport(hopSpan, report);
       hopSpan.end();
@@ -97,6 +133,7 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
 
   @Override
   public final void onFailure(ServingError error, @Nullable HopReport report) {
+    logRelays();
     if (hopSpan != null) {
       traceReport(hopSpan, report);
       hopSpan.fail(error);
@@ -105,7 +142,10 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
   }
 
   @Override
-  public final void onBroken(String why, boolean sent) {
+  public final void onBroken(String failure, boolean sent) {
+    logRelays();
+    List<String> relays = relayNames();
+    String why = relays.isEmpty() ? failure : failure + ", via " + String.join(" and then ", relays);
     if (hopSpan != null) {
       hopSpan.fail(why);
     }

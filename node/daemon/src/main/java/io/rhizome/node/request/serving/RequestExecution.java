@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
+import io.rhizome.node.core.mesh.AttemptPath;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.runtime.SerialContext;
 import io.rhizome.node.base.runtime.Timers;
@@ -54,6 +55,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
   private Request request;
   private DispatchDriver driver;
   private @Nullable ServingError finalError;
+  private @Nullable AttemptPath latestPath;
   private int rejections;
 
   /** The number of attempts rejected as {@link ErrorCode#UNSUITABLE}. */
@@ -127,6 +129,12 @@ abstract class RequestExecution implements DispatchDriver.Port {
 
   final Request request() {
     return request;
+  }
+
+  /** Returns the record for the path of a new remote attempt. */
+  final AttemptPath nextAttemptPath(Runnable onStalled) {
+    latestPath = new AttemptPath(latestPath, () -> context.execute(onStalled));
+    return latestPath;
   }
 
   final DispatchDriver driver() {

@@ -218,6 +218,33 @@ class PathTableTest {
   }
 
   @Test
+  void aRetryAtAnotherHolderAvoidsTheRelayAtWhichAnAttemptWasLost() {
+    peer = via(member(2, "b", id(3), id(4)), id(3));
+    AttemptPath first = new AttemptPath();
+    first.onLost(PeerPath.through(id(8), id(3)));
+    AttemptPath third = new AttemptPath(new AttemptPath(first, () -> {}), () -> {});
+
+    assertThat(table.ranking(nowNanos, view(), peer).toRetry(third::avoids))
+        .extracting(PeerPath::firstHop).containsExactly(id(4), id(3));
+
+    breakPath(PeerPath.through(id(2), id(4)));
+    assertThat(table.ranking(nowNanos, view(), peer).toRetry(third::avoids))
+        .as("a known fault weighs more")
+        .extracting(PeerPath::firstHop).containsExactly(id(3), id(4));
+  }
+
+  @Test
+  void routersNameNoRelayForAPeerThatTakesCircuits() {
+    relays = 1;
+    peer = via(peer, id(3));
+    assertThat(table.reachability(nowNanos, view(), peer)).isEqualTo(Reachability.DIRECT);
+
+    faults.put(PeerPath.through(id(2), id(3)), PathFault.REFUSED);
+    breakPath(DIRECT);
+    assertThat(table.reachability(nowNanos, view(), peer)).isEqualTo(Reachability.NONE);
+  }
+
+  @Test
   void usesTheConnectionsOfAPeerThatOnlyDialsWithoutSayingSo() {
     relays = 0;
     faults.remove(REVERSE);

@@ -19,7 +19,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when to ask which peer to connect to this node, and concludes whether peers can. A state
+ * Decides when to ask which peer to connect to this node, and concludes whether peers can. It judges this node's own port, and reads from the {@code PathTable} whom it can ask. A state
  * machine without clock or IO. Not thread-safe.
  *
  * <p>It asks after the start and after a change of address, a peer of another site if there is one.
@@ -41,6 +41,7 @@ final class DialBackCheck {
 
   private final Map<NodeId, Integer> timesAsked = new HashMap<>();
   private final Predicate<NodeId> metered;
+  private final Predicate<NodeId> inDoubt;
   private @Nullable Question pending;
   private @Nullable Question answered;
   private List<Endpoint> addresses = List.of();
@@ -57,7 +58,8 @@ final class DialBackCheck {
   /** A request to dial back. {@code starts} is the {@link #hashOfStarts} at its time. */
   private record Question(NodeId peer, boolean otherSite, long incarnation, long starts) {}
 
-  DialBackCheck(long nowNanos, Predicate<NodeId> metered) {
+  DialBackCheck(long nowNanos, Predicate<NodeId> metered, Predicate<NodeId> inDoubt) {
+    this.inDoubt = inDoubt;
     this.metered = metered;
     nextNanos = nowNanos;
   }
@@ -120,6 +122,7 @@ final class DialBackCheck {
         .filter(peer -> mayAsk.test(peer.id()))
         .min(
             Comparator.comparing((Member peer) -> !isInOtherSite(self, peer))
+                .thenComparing(peer -> inDoubt.test(peer.id()))
                 .thenComparing(peer -> failed == null || !peer.id().equals(failed))
                 .thenComparing(peer -> Objects.equals(peer.id(), knocker))
                 .thenComparing(peer -> timesAsked.getOrDefault(peer.id(), 0))

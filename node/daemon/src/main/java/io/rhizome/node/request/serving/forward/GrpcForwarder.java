@@ -97,6 +97,7 @@ public final class GrpcForwarder implements Forwarder {
   private static CallOptions options(CallOptions base, Failures attempt, PeerFailures tracer) {
     return base.withStreamTracerFactory(tracer)
         .withOption(MeshChannels.REPEATABLE, attempt.isRepeatable())
+        .withOption(MeshChannels.ATTEMPT_PATH, attempt.path())
         .withOption(MeshChannels.RELAY_RULE, attempt::objectionToRelay);
   }
 

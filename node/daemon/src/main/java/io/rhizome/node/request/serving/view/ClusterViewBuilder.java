@@ -239,33 +239,7 @@ public final class ClusterViewBuilder {
       return peerStats.learnt(
           nowNanos,
           NodeView.unheard(
-              member.id(), suspect, reachability(member), member.rttNanos(), place(member)));
-    }
-
-    /**
-     * The channel to a peer goes around a broken link by itself. Only for a node of 0.2, which
-     * takes no circuits, does a router name a relay that forwards the request.
-     */
-    private Reachability reachability(Member member) {
-      if (paths.isBlocked(member.id())) {
-        return Reachability.NONE;
-      }
-      return member.reachability() instanceof Reachability.Via via
-              && member.relaying().supported()
-              && (!relays(member.id()).isEmpty()
-                  || index
-                      .members
-                      .member(via.relay())
-                      .filter(helper -> helper.relaying().supported())
-                      .isPresent())
-          ? Reachability.DIRECT
-          : member.reachability();
-    }
-
-    @Override
-    public List<NodeId> detours(NodeId id) {
-      Member member = index.members.members().get(id);
-      return member == null ? List.of() : PeerPaths.detours(index.members, member);
+              member.id(), suspect, paths.reachability(nowNanos, index.members, member), member.rttNanos(), place(member)));
     }
 
     @Override

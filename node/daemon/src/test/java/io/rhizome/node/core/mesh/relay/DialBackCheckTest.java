@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh.relay;
 
+import java.util.HashSet;
+import java.util.Set;
+import io.rhizome.gossip.NodeId;
 import static io.rhizome.node.core.mesh.RelayViews.id;
 import static io.rhizome.node.core.mesh.RelayViews.member;
 import static io.rhizome.node.core.mesh.RelayViews.view;
@@ -14,12 +17,20 @@ class DialBackCheckTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long DAY = 86_400 * SECOND;
 
+  private final Set<NodeId> inDoubt = new HashSet<>();
   private boolean metered;
-  private final DialBackCheck check = new DialBackCheck(0, peer -> metered);
+  private final DialBackCheck check = new DialBackCheck(0, peer -> metered, inDoubt::contains);
   private final Member self = member(0, "a");
   private final Member neighbour = member(1, "a");
   private final Member remote = member(2, "b");
   private final Member third = member(3, "c");
+
+  @Test
+  void prefersAPeerWhoseDirectPathIsNotInDoubt() {
+    inDoubt.add(id(2));
+
+    assertThat(check.onTick(0, view(self, neighbour, remote, third))).isEqualTo(id(3));
+  }
 
   @Test
   void asksAnotherSiteOnceAndAgainAfterAChangeOfAddress() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh.relay;
 
+import io.rhizome.node.core.mesh.AttemptPath;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -306,6 +307,18 @@ class RelaysTest {
     var answer = caller.call(Lane.CONTROL, ONCE);
     arrived.take().answer(7);
     assertThat(answer.get().getData().size()).isEqualTo(7);
+  }
+
+  @Test
+  void anAttemptNamesEachRelayThatItsCallHasTaken() throws Exception {
+    AttemptPath path = new AttemptPath();
+    var answer = caller.call(Lane.REQUESTS, REPEATABLE.withOption(MeshChannels.ATTEMPT_PATH, path));
+    arrived.take();
+    first.kill();
+    arrived.take().answer(7);
+    answer.get();
+
+    assertThat(path.relays()).containsExactly(first.id, second.id);
   }
 
   @Test
