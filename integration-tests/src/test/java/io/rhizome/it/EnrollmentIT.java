@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it;
 
-import io.rhizome.node.core.identity.enrollment.JoinText;
-import io.rhizome.node.base.config.NodeConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -22,6 +20,8 @@ import io.rhizome.mesh.v1.ModelServiceGrpc;
 import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
 import io.rhizome.mesh.v1.RaftServiceGrpc;
 import io.rhizome.mesh.v1.SightingServiceGrpc;
+import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.core.identity.enrollment.JoinText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -122,11 +122,17 @@ final class EnrollmentIT {
 
   @Test
   void aNodeJoinsAtAnotherAddressOfASeedAndKeepsThat() throws IOException, InterruptedException {
-    JoinToken genuine = JoinText.parse(mesh.operate(2, "token", "create", "--json").json().get("token").asText());
+    JoinToken genuine =
+        JoinText.parse(mesh.operate(2, "token", "create", "--json").json().get("token").asText());
     String working = genuine.getSeeds(0).getAddress();
-    JoinToken moved = genuine.toBuilder().clearSeeds()
-        .addSeeds(genuine.getSeeds(0).toBuilder().setAddress(working.replace("127.0.0.1", "127.0.0.2")).addOtherHosts("127.0.0.1"))
-        .build();
+    JoinToken moved =
+        genuine.toBuilder()
+            .clearSeeds()
+            .addSeeds(
+                genuine.getSeeds(0).toBuilder()
+                    .setAddress(working.replace("127.0.0.1", "127.0.0.2"))
+                    .addOtherHosts("127.0.0.1"))
+            .build();
     Path dir = mesh.directory().resolve("travelling");
 
     mesh.rhizome("join", JoinText.of(moved), dir.toString()).orThrow();

@@ -331,8 +331,7 @@ public final class Dispatch {
       return;
     }
     RouteDecision decision = decide(view).decision();
-    if (leadsToWarmHolder(view, decision)
-        && resilience.hedges().tryTake(view.nowNanos())) {
+    if (leadsToWarmHolder(view, decision) && resilience.hedges().tryTake(view.nowNanos())) {
       startAttempt(view, decision, steps);
     }
   }

@@ -5,8 +5,8 @@ import io.rhizome.gossip.NodeId;
 
 /**
  * Decides how long an attempt waits for a silent node. It needs no latency samples: a holder that
- * loads a model or computes for minutes answers load probes meanwhile. It judges no path. Each PROBE
- * is reported to the owner of the paths, whose verdict returns in the view and shortens the
+ * loads a model or computes for minutes answers load probes meanwhile. It judges no path. Each
+ * PROBE is reported to the owner of the paths, whose verdict returns in the view and shortens the
  * patience. A state machine without clock or IO. Not thread-safe.
  *
  * <pre>

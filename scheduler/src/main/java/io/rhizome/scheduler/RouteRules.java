@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler;
 
-import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Reachability;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

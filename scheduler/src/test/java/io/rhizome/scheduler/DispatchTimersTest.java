@@ -47,11 +47,13 @@ class DispatchTimersTest extends DispatchFixture {
     Dispatch dispatch = dispatchWith(9, 0);
     dispatch.start(holders(0, 1, 2));
 
-    assertThat(dispatch.onStalled(holders(MILLI, 1, 2), 1)).containsExactly(forward(2, 2, DEADLINE - MILLI));
+    assertThat(dispatch.onStalled(holders(MILLI, 1, 2), 1))
+        .containsExactly(forward(2, 2, DEADLINE - MILLI));
     assertThat(dispatch.onStalled(holders(2 * MILLI, 1, 2), 2)).isEmpty();
     assertThat(dispatch.onTimer(holders(2 * timeout(), 1, 2))).isEmpty();
     assertThat(dispatch.onSuspect(holders(2 * timeout(), 1, 2), 1)).isEmpty();
-    assertThat(dispatch.onAnswer(holders(3 * timeout(), 1, 2), 1, null)).containsExactly(new Step.GiveUp(2, false));
+    assertThat(dispatch.onAnswer(holders(3 * timeout(), 1, 2), 1, null))
+        .containsExactly(new Step.GiveUp(2, false));
   }
 
   @Test

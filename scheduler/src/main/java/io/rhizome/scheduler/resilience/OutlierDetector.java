@@ -10,7 +10,8 @@ import java.util.TreeMap;
 
 /**
  * Ejects peers after consecutive failures, like Envoy's outlier detection. An ejected peer is
- * readmitted when it answers a load probe, so no request is risked to test it. It judges holders, and not paths: a connection failure arrives here only after the call has tried its other paths.
+ * readmitted when it answers a load probe, so no request is risked to test it. It judges holders,
+ * and not paths: a connection failure arrives here only after the call has tried its other paths.
  *
  * <pre>
  * state    event                                                        next

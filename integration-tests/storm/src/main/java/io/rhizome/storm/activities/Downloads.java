@@ -14,10 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 
-/**
- * Loads a model at nodes that reach its only holder through a relay. Requests do not test this
- * path, because a relay forwards them itself, and a download needs a connection through it.
- */
+/** Loads a model at nodes that reach its only holder through a relay. */
 public final class Downloads implements Activity {
   private static final LinearModel MODEL = new LinearModel("fetched", 7, 100_000);
   private static final Duration MEAN_PAUSE = Duration.ofSeconds(20);

@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Judges each request of {@link Serving} when it ends. A node counts as a holder if the model is
@@ -29,6 +31,9 @@ final class RequestJudge {
 
   /** The statuses for a known model without a holder in reach; 0 is a failed command. */
   private static final Set<Integer> UNAVAILABLE = Set.of(0, 503, 504);
+
+  private static final Pattern RELAYED =
+      Pattern.compile("a request for model '(.+)' was sent to .+ via (.+)");
 
   private final Stage stage;
   private final World world;
@@ -65,6 +70,21 @@ final class RequestJudge {
     this.stage = stage;
     this.versions = versions;
     world = stage.world();
+    world.journal().onDebug("io.rhizome.node.request.serving.RemoteAttempt", this::judgeRelay);
+  }
+
+  /** Checks an entry's line about a relayed attempt. The relay itself sees only encrypted bytes. */
+  private void judgeRelay(String line) {
+    Matcher sent = RELAYED.matcher(line);
+    if (!sent.matches()) {
+      world.violation("the log names the relay of a request", line);
+      return;
+    }
+    world.reached("a request passes through a relay");
+    if (stage.mesh().nodes().stream()
+        .anyMatch(node -> node.name().equals(sent.group(2)) && !Zone.allows(sent.group(1), node))) {
+      world.violation("a request passes only relays of its zone", line);
+    }
   }
 
   /** Records a node that must have a model loaded whenever it is up. */

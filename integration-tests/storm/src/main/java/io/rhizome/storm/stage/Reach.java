@@ -4,20 +4,10 @@ package io.rhizome.storm.stage;
 import io.rhizome.storm.world.MeshNode;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /** The paths between nodes that worked from a time until now, by the record of outages. */
 public final class Reach {
-  /** The kinds of outage that change no path between nodes. */
-  private static final Set<String> STAND_INS = Set.of("engine", "broker", "sink", "receiver");
-
-  /** docs/reference/timeouts.md: a connection may wait 15 s, plus the link's allowance. */
-  private static final Duration RELAY_TIME = Duration.ofSeconds(20);
-
-  /** The same across a thin link, on which paths are checked once a minute. */
-  private static final Duration THIN_RELAY_TIME = Duration.ofSeconds(90);
-
   /** docs/reference/links.md: nodes treat a link as thin for two more minutes, or longer. */
   private static final Duration THIN_MEMORY = Duration.ofMinutes(4);
 
@@ -41,22 +31,13 @@ public final class Reach {
     return stage.wasReachable(from, to, since) && (from.site().equals(to.site()) || !wasHidden(to));
   }
 
-  /** Whether a permitted relay led from one node to another, and there was time to find it. */
+  /** Whether a permitted relay led from one node to another. */
   public boolean wasRelayed(MeshNode from, MeshNode to, Predicate<MeshNode> mayRelay) {
-    return countNewOutages(wasThin() ? THIN_RELAY_TIME : RELAY_TIME) == 0
-        && stage.members().stream()
-            .filter(relay -> mayRelay.test(relay) && !wasHidden(relay))
-            .anyMatch(
-                relay ->
-                    stage.wasReachable(from, relay, since) && stage.wasReachable(relay, to, since));
-  }
-
-  /** Counts the outages of nodes and links that began since a while before the time. */
-  private long countNewOutages(Duration before) {
-    Duration from = since.minus(before);
-    return stage.outagesSince(from).stream()
-        .filter(outage -> outage.start().compareTo(from) >= 0 && !STAND_INS.contains(outage.kind()))
-        .count();
+    return stage.members().stream()
+        .filter(relay -> mayRelay.test(relay) && !wasHidden(relay))
+        .anyMatch(
+            relay ->
+                stage.wasReachable(from, relay, since) && stage.wasReachable(relay, to, since));
   }
 
   /** Whether nodes may have used the longer time-outs of a thin link. */

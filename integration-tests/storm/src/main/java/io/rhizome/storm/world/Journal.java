@@ -51,6 +51,17 @@ public final class Journal {
         });
   }
 
+  /** Turns on the debug lines of one logger, and calls a listener with each of its messages. */
+  public void onDebug(String logger, Consumer<String> listener) {
+    ((Logger) LoggerFactory.getLogger(logger)).setLevel(Level.DEBUG);
+    onLog(
+        event -> {
+          if (event.getLoggerName().equals(logger)) {
+            listener.accept(event.getFormattedMessage());
+          }
+        });
+  }
+
   /** Calls a listener with each event of any level, in the thread that logs it. */
   public void onLog(Consumer<ILoggingEvent> listener) {
     listeners.add(listener);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.faults;
 
+import io.rhizome.it.PublicPortClient;
+import io.grpc.StatusRuntimeException;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.PaddedModel;
 import io.rhizome.it.bench.Readings;
@@ -42,6 +44,9 @@ final class LossyTcpRow implements FaultsRow {
   private static final WanLink LINK = WanLink.ofMillis(150).withLoss(0.05);
   private static final Duration ADAPTATION = Duration.ofSeconds(15);
 
+  /** The usual 2 s would cut off the tail that this row measures. */
+  private static final Duration DEADLINE = Duration.ofMinutes(1);
+
   private static final String CHAT =
       """
       {"model": "talk", "stream": true, "max_tokens": 200, "messages": [{"role": "user", "content": "hello"}]}
@@ -67,8 +72,8 @@ final class LossyTcpRow implements FaultsRow {
         Two nodes, 300 ms apart, with 5%% loss in each direction. The entry downloads a model and
         forwards %d streams. For %d s, %d clients send small requests, and as many exchange %d
         bytes with a server on the holder that waits as long as the model, each on a TCP connection
-        of its own. ratio: the p99 of the requests / that of the exchanges. A request that fails at
-        its deadline counts with that time.
+        of its own. ratio: the p99 of the requests / that of the exchanges. The deadline is a minute,
+        and a request that fails counts with that time.
         """
         .formatted(STREAMS, length(scale).toSeconds(), CLIENTS, MESSAGE_BYTES)
         .lines()
@@ -107,7 +112,7 @@ final class LossyTcpRow implements FaultsRow {
         transfer.destroy();
       }
     } catch (ExecutionException e) {
-      throw new IOException("an exchange on plain TCP failed", e);
+      throw new IOException("a client failed", e);
     } finally {
       threads.shutdownNow();
       holder.site().setLink(WanLink.UNSHAPED);
@@ -138,18 +143,49 @@ final class LossyTcpRow implements FaultsRow {
       var unused = threads.submit(() -> answer(echo, mesh.environment().serviceMillis()));
       plain.add(threads.submit(() -> exchange(mesh, echo.getLocalPort(), from, to)));
     }
-    try (ClosedLoop load = mesh.load(CLIENTS, Float.BYTES, new ErrorCounts())) {
-      List<Samples> parts = new ArrayList<>();
-      for (Future<Samples> part : plain) {
-        parts.add(part.get());
-      }
-      RequestWindow window = load.stop().span(from, to);
-      double plainMillis = Samples.merged(parts).quantile(0.99) / 1e6;
-      return window
-          .readings()
-          .with("tcp_p99_ms", plainMillis)
-          .with("ratio", window.quantileMillis(0.99) / plainMillis);
+    LongAdder failed = new LongAdder();
+    List<Future<Samples>> clients = new ArrayList<>();
+    for (int i = 0; i < CLIENTS; i++) {
+      clients.add(threads.submit(() -> request(mesh, failed, from, to)));
     }
+    Samples requests = merge(clients);
+    double millis = requests.quantile(0.99) / 1e6;
+    double plainMillis = merge(plain).quantile(0.99) / 1e6;
+    return new Readings()
+        .with("requests", requests.count())
+        .with("failed", failed.intValue())
+        .with("p50_ms", requests.quantile(0.5) / 1e6)
+        .with("p99_ms", millis)
+        .with("tcp_p99_ms", plainMillis)
+        .with("ratio", millis / plainMillis);
+  }
+
+  private static Samples merge(List<Future<Samples>> clients)
+      throws InterruptedException, ExecutionException {
+    List<Samples> parts = new ArrayList<>();
+    for (Future<Samples> client : clients) {
+      parts.add(client.get());
+    }
+    return Samples.merged(parts);
+  }
+
+  private static Samples request(FaultMesh mesh, LongAdder failed, long from, long to) {
+    Samples samples = new Samples();
+    try (PublicPortClient client = new PublicPortClient(mesh.entryPort())) {
+      for (long sent = System.nanoTime(); sent - to < 0; sent = System.nanoTime()) {
+        long nanos = DEADLINE.toNanos();
+        try {
+          var unused = client.infer(TimerRequest.of(FaultMesh.MODEL, Float.BYTES), DEADLINE);
+          nanos = System.nanoTime() - sent;
+        } catch (StatusRuntimeException e) {
+          failed.increment();
+        }
+        if (sent - from >= 0) {
+          samples.add(nanos);
+        }
+      }
+    }
+    return samples;
   }
 
   private static Samples exchange(FaultMesh mesh, int port, long from, long to) throws IOException {

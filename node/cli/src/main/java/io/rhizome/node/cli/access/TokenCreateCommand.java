@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
-import io.rhizome.node.core.mesh.MemberAddresses;
 import com.google.protobuf.ByteString;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.Bytes;
@@ -18,6 +17,7 @@ import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.JoinText;
 import io.rhizome.node.core.identity.enrollment.TokenBody;
 import io.rhizome.node.core.identity.enrollment.TokenKey;
+import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.node.policy.Change;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
-import java.util.stream.Stream;
-import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.core.discovery.OwnAddress;
+import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.v1.NodeInfo;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The nodes that a join token names as seeds, those that most machines can reach first. */
 record TokenSeeds(List<NodeInfo> nodes) {
@@ -54,11 +54,17 @@ record TokenSeeds(List<NodeInfo> nodes) {
     if (node.getRelaysCount() > 0) {
       return Reach.OWN_SITE;
     }
-    return OwnAddress.isPrivate(host) && MemberAddresses.otherHosts(node.getLabelsMap()).stream().allMatch(OwnAddress::isPrivate) ? Reach.PRIVATE_NETWORK : Reach.ANYWHERE;
+    return OwnAddress.isPrivate(host)
+            && MemberAddresses.otherHosts(node.getLabelsMap()).stream()
+                .allMatch(OwnAddress::isPrivate)
+        ? Reach.PRIVATE_NETWORK
+        : Reach.ANYWHERE;
   }
 
   private static String describeAddresses(NodeInfo node) {
-    return Stream.concat(Stream.of(node.getMeshAddress()), MemberAddresses.otherHosts(node.getLabelsMap()).stream())
+    return Stream.concat(
+            Stream.of(node.getMeshAddress()),
+            MemberAddresses.otherHosts(node.getLabelsMap()).stream())
         .collect(Collectors.joining(" or "));
   }
 

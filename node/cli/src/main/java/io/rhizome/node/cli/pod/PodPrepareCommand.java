@@ -144,7 +144,9 @@ final class PodPrepareCommand implements Callable<Integer> {
       prepareInFoundingRelease(pod, directory, founding);
     } else {
       JoinToken token = JoinText.parse(TextFiles.read(release.tokenFile).strip());
-      token.getSeedsList().forEach(seed -> JoinText.addresses(seed).forEach(each -> allSeeds.add(each.toString())));
+      token
+          .getSeedsList()
+          .forEach(seed -> JoinText.addresses(seed).forEach(each -> allSeeds.add(each.toString())));
       if (!directory.isEnrolled()) {
         join(pod, directory, token);
       }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
-import java.util.stream.Stream;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.JoinResponse;
@@ -39,6 +38,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -226,7 +226,9 @@ public final class JoinCommand implements Callable<Integer> {
 
   /** Returns the main address of each seed, and the address that has worked. */
   private static List<Endpoint> seeds(JoinToken joinToken, JoinClient.Joined joined) {
-    return Stream.concat(joinToken.getSeedsList().stream().map(JoinSeed::getAddress).map(Endpoint::parse), Stream.of(joined.seed()))
+    return Stream.concat(
+            joinToken.getSeedsList().stream().map(JoinSeed::getAddress).map(Endpoint::parse),
+            Stream.of(joined.seed()))
         .distinct()
         .toList();
   }
@@ -248,7 +250,8 @@ public final class JoinCommand implements Callable<Integer> {
     JoinBinding binding =
         JoinBinding.choose(advertised, joined.seed(), joined.response().getClientsOpen());
     // Written last: the configuration file marks the directory as complete.
-    DurableFiles.replacePrivate(dir.resolve(NodeConfig.FILE), yaml(nodeName, seeds(joinToken, joined), binding));
+    DurableFiles.replacePrivate(
+        dir.resolve(NodeConfig.FILE), yaml(nodeName, seeds(joinToken, joined), binding));
     PrintWriter out = spec.commandLine().getOut();
     out.println("joined as " + nodeName + " (" + identity.nodeId() + ")");
     binding.advice(nodeName).forEach(out::println);

@@ -26,7 +26,8 @@ public final class AttemptPath {
    * Creates the path of a request's next attempt.
    *
    * @param previous null for its first attempt
-   * @param onStalled runs, on any thread and maybe repeatedly, if the attempt waits on a connection whose ping is overdue
+   * @param onStalled runs, on any thread and maybe repeatedly, if the attempt waits on a connection
+   *     whose ping is overdue
    */
   public AttemptPath(@Nullable AttemptPath previous, Runnable onStalled) {
     this.onStalled = onStalled;

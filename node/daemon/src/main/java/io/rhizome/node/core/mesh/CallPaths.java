@@ -49,7 +49,9 @@ final class CallPaths implements FailoverCall.Paths {
     this.peer = peer;
     this.lane = lane;
     this.options = options;
-    attempt = Objects.requireNonNullElseGet(options.getOption(MeshChannels.ATTEMPT_PATH), AttemptPath::new);
+    attempt =
+        Objects.requireNonNullElseGet(
+            options.getOption(MeshChannels.ATTEMPT_PATH), AttemptPath::new);
   }
 
   @Override
@@ -72,12 +74,13 @@ final class CallPaths implements FailoverCall.Paths {
             attempt.onRelay(path.firstHop());
           }
           startedNanos = nowNanos;
-          move = () -> {
-            onBetterPath.run();
-            if (made.isStalled(driver.nanos())) {
-              attempt.onStalled(path);
-            }
-          };
+          move =
+              () -> {
+                onBetterPath.run();
+                if (made.isStalled(driver.nanos())) {
+                  attempt.onStalled(path);
+                }
+              };
           made.addWaiting(nowNanos, move);
           return made.channel();
         }
@@ -155,9 +158,11 @@ final class CallPaths implements FailoverCall.Paths {
 
   /**
    * A new connection on the same path is better only if the path has worked since the stall. Probes
-   * end at the first path that works, so a call that may not use that one takes its own best unprobed.
+   * end at the first path that works, so a call that may not use that one takes its own best
+   * unprobed.
    */
-  private boolean isBetter(long nowNanos, PeerPath allowed, PeerPath first, PeerConnection current) {
+  private boolean isBetter(
+      long nowNanos, PeerPath allowed, PeerPath first, PeerConnection current) {
     PathTable table = driver.table();
     if (allowed.equals(current.path())) {
       return current.isStalled(nowNanos) && table.hasWorkedSince(allowed, current.readNanos());

@@ -266,12 +266,15 @@ final class PeerConnection implements PathWatch {
     moves.forEach(Runnable::run);
   }
 
-  /** Doubts the connection, and returns true, if a call that was given up has lately heard nothing. */
+  /**
+   * Doubts the connection, and returns true, if a call that was given up has lately heard nothing.
+   */
   boolean onCallGivenUp(long startedNanos) {
     long nowNanos = nanoClock.getAsLong();
     long silentNanos = Math.min(nowNanos - startedNanos, nowNanos - readNanos());
-    boolean silent = silentNanos > MIN_SILENCE_NANOS
-        && silentNanos > MIN_SILENCE_NANOS + 2 * link.get().rttNanos();
+    boolean silent =
+        silentNanos > MIN_SILENCE_NANOS
+            && silentNanos > MIN_SILENCE_NANOS + 2 * link.get().rttNanos();
     if (silent) {
       onTrouble();
     }

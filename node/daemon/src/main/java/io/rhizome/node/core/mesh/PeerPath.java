@@ -23,7 +23,7 @@ public record PeerPath(NodeId peer, NodeId firstHop, @Nullable Endpoint address)
 
   /** True if both paths begin at the same node, unless they name two of its addresses. */
   boolean sharesFirstLink(PeerPath other) {
-    return isDirect() && other.isDirect() ? equals(other) : firstHop.equals(other.firstHop);
+    return (isDirect() && other.isDirect()) ? equals(other) : firstHop.equals(other.firstHop);
   }
 
   public boolean isDirect() {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.pairing;
 
-import io.rhizome.node.core.mesh.MemberAddresses;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -10,6 +9,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.mesh.v1.JoinSeed;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
@@ -77,7 +77,8 @@ public final class PairingFeature extends PairingServiceGrpc.PairingServiceImplB
             .map(
                 member ->
                     JoinSeed.newBuilder()
-                        .setAddress(member.state().mesh().toString()).addAllOtherHosts(MemberAddresses.otherHosts(member.state().labels()))
+                        .setAddress(member.state().mesh().toString())
+                        .addAllOtherHosts(MemberAddresses.otherHosts(member.state().labels()))
                         .setNode(ByteString.copyFrom(member.id().bytes()))
                         .build())
             .toList());

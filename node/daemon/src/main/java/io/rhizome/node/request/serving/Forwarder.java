@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
-import io.rhizome.node.core.mesh.AttemptPath;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.ListEngineModelsRequest;
 import io.rhizome.mesh.v1.ListEngineModelsResponse;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.StreamHandle;
+import io.rhizome.node.core.mesh.AttemptPath;
 import io.rhizome.node.core.mesh.PathTable;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.executor.devices.Gpu;

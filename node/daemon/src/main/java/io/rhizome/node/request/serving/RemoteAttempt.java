@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.serving;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import java.util.List;
-import io.rhizome.node.core.mesh.AttemptPath;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.mesh.AttemptPath;
 import io.rhizome.node.executor.Executor.Cancellable;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.protocol.HopReport;
@@ -16,8 +13,11 @@ import io.rhizome.scheduler.DispatchDriver.Attempt;
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.Step;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An attempt that forwards the request to a peer. Builds the hop metadata, traces the hop and
@@ -105,8 +105,11 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
   private void logRelays() {
     if (log.isDebugEnabled()) {
       for (String relay : relayNames()) {
-        log.debug("a request for model '{}' was sent to {} via {}",
-            execution.request().model(), execution.node.view().nameOf(step.to()), relay);
+        log.debug(
+            "a request for model '{}' was sent to {} via {}",
+            execution.request().model(),
+            execution.node.view().nameOf(step.to()),
+            relay);
       }
     }
   }
@@ -145,7 +148,8 @@ abstract class RemoteAttempt extends Attempt implements Forwarder.Failures {
   public final void onBroken(String failure, boolean sent) {
     logRelays();
     List<String> relays = relayNames();
-    String why = relays.isEmpty() ? failure : failure + ", via " + String.join(" and then ", relays);
+    String why =
+        relays.isEmpty() ? failure : failure + ", via " + String.join(" and then ", relays);
     if (hopSpan != null) {
       hopSpan.fail(why);
     }

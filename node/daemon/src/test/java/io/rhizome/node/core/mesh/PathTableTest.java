@@ -225,12 +225,14 @@ class PathTableTest {
     AttemptPath third = new AttemptPath(new AttemptPath(first, () -> {}), () -> {});
 
     assertThat(table.ranking(nowNanos, view(), peer).toRetry(third::avoids))
-        .extracting(PeerPath::firstHop).containsExactly(id(4), id(3));
+        .extracting(PeerPath::firstHop)
+        .containsExactly(id(4), id(3));
 
     breakPath(PeerPath.through(id(2), id(4)));
     assertThat(table.ranking(nowNanos, view(), peer).toRetry(third::avoids))
         .as("a known fault weighs more")
-        .extracting(PeerPath::firstHop).containsExactly(id(3), id(4));
+        .extracting(PeerPath::firstHop)
+        .containsExactly(id(3), id(4));
   }
 
   @Test

@@ -21,7 +21,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes other voters for liveness, round-trip time and their voter sets. They serve Raft's own timers and say whether a voter's Raft runs; the transport chooses their path. Thread-safe.
+ * Probes other voters for liveness, round-trip time and their voter sets. They serve Raft's own
+ * timers and say whether a voter's Raft runs; the transport chooses their path. Thread-safe.
  *
  * <p>Round trips are measured each second. While all are short, the time-outs have their minimum
  * and the probes <em>rest</em>: they come every 8 s, until one is slow or {@link #hurry} reports a

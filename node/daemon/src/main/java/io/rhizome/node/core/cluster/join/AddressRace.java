@@ -32,7 +32,9 @@ final class AddressRace {
     AddressRace race = new AddressRace(channels);
     for (int i = 0; i < channels.size(); i++) {
       int index = i;
-      var unused = timers.schedule(() -> race.watch(index, true), i * HEAD_START_MILLIS, TimeUnit.MILLISECONDS);
+      var unused =
+          timers.schedule(
+              () -> race.watch(index, true), i * HEAD_START_MILLIS, TimeUnit.MILLISECONDS);
     }
     return race.winner.join();
   }
@@ -45,7 +47,8 @@ final class AddressRace {
     ConnectivityState state = channel.getState(starting);
     if (state == ConnectivityState.READY) {
       winner.complete(index);
-    } else if (state == ConnectivityState.CONNECTING || (starting && state == ConnectivityState.IDLE)) {
+    } else if (state == ConnectivityState.CONNECTING
+        || (starting && state == ConnectivityState.IDLE)) {
       channel.notifyWhenStateChanged(state, () -> watch(index, false));
     } else if (failures.incrementAndGet() == channels.size()) {
       winner.complete(0);

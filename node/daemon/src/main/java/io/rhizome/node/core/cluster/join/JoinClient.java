@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.cluster.join;
 
-import java.util.stream.Collectors;
-import io.rhizome.node.core.identity.enrollment.JoinText;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -24,6 +22,7 @@ import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.JoinText;
 import io.rhizome.node.core.identity.enrollment.TokenKey;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.link.ConnectionTimeouts;
@@ -38,6 +37,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Requests this node's enrollment to a mesh. Blocks; not thread-safe.
@@ -105,7 +105,11 @@ public final class JoinClient {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS.after(round - 1)));
       }
       for (JoinSeed seed : token.getSeedsList()) {
-        progress.accept("asking " + JoinText.addresses(seed).stream().map(Endpoint::toString).collect(Collectors.joining(" or ")));
+        progress.accept(
+            "asking "
+                + JoinText.addresses(seed).stream()
+                    .map(Endpoint::toString)
+                    .collect(Collectors.joining(" or ")));
         try {
           return ask(seed, name, labels, Duration.ofSeconds((1L << round) - 1));
         } catch (StatusRuntimeException e) {
@@ -151,8 +155,7 @@ public final class JoinClient {
         : cause.getMessage();
   }
 
-  private Joined ask(
-      JoinSeed seed, String name, Map<String, String> labels, Duration roundTrip)
+  private Joined ask(JoinSeed seed, String name, Map<String, String> labels, Duration roundTrip)
       throws IOException {
     List<Endpoint> addresses = JoinText.addresses(seed);
     SslContext pinned = tls.client(NodeId.of(seed.getNode().toByteArray()));
@@ -160,10 +163,11 @@ public final class JoinClient {
     List<ManagedChannel> channels = new ArrayList<>();
     try {
       for (Endpoint address : addresses) {
-        channels.add(ConnectionTimeouts.unmeasuredChannel(address, tunnels, loops, roundTrip)
-            .sslContext(pinned)
-            .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-            .build());
+        channels.add(
+            ConnectionTimeouts.unmeasuredChannel(address, tunnels, loops, roundTrip)
+                .sslContext(pinned)
+                .maxInboundMessageSize(MAX_MESSAGE_BYTES)
+                .build());
       }
       int winner = AddressRace.run(channels, loops.current());
       ManagedChannel channel = channels.get(winner);
@@ -185,14 +189,15 @@ public final class JoinClient {
               .build()
               .toByteArray();
       TokenKey key = new TokenKey(token.getSecret().toByteArray());
-      JoinResponse response = JoinServiceGrpc.newBlockingStub(channel)
-          .withDeadlineAfter(JOIN_MINUTES, TimeUnit.MINUTES)
-          .join(
-              JoinRequest.newBuilder()
-                  .setStatement(ByteString.copyFrom(statement))
-                  .setSignature(ByteString.copyFrom(key.sign(statement)))
-                  .setTokenId(key.id())
-                  .build());
+      JoinResponse response =
+          JoinServiceGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(JOIN_MINUTES, TimeUnit.MINUTES)
+              .join(
+                  JoinRequest.newBuilder()
+                      .setStatement(ByteString.copyFrom(statement))
+                      .setSignature(ByteString.copyFrom(key.sign(statement)))
+                      .setTokenId(key.id())
+                      .build());
       return new Joined(addresses.get(winner), response);
     } finally {
       channels.forEach(ManagedChannel::shutdownNow);

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.identity.enrollment;
 
-import java.util.stream.Stream;
-import java.util.List;
-import io.rhizome.mesh.v1.JoinSeed;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.JoinSeed;
 import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.text.ConfigException;
 import java.util.Base64;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** The text form of a join token: {@code rzt1.} and the base64url of a {@link JoinToken}. */
 public final class JoinText {
@@ -23,7 +23,9 @@ public final class JoinText {
   /** Returns the addresses of a seed, its main one first. */
   public static List<Endpoint> addresses(JoinSeed seed) {
     Endpoint main = Endpoint.parse(seed.getAddress());
-    return Stream.concat(Stream.of(main), seed.getOtherHostsList().stream().map(host -> new Endpoint(host, main.port())))
+    return Stream.concat(
+            Stream.of(main),
+            seed.getOtherHostsList().stream().map(host -> new Endpoint(host, main.port())))
         .distinct()
         .limit(MAX_ADDRESSES)
         .toList();

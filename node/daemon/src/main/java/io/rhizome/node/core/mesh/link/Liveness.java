@@ -5,7 +5,8 @@ import io.rhizome.node.core.mesh.link.PathWatch.Trust;
 import java.time.Duration;
 
 /**
- * Decides when a connection pings its peer, and when it is dead. It judges no path: the {@code PathTable} gets a closed connection as evidence, and supplies the {@link Trust}. Not thread-safe.
+ * Decides when a connection pings its peer, and when it is dead. It judges no path: the {@code
+ * PathTable} gets a closed connection as evidence, and supplies the {@link Trust}. Not thread-safe.
  *
  * <p>Any byte from the peer is a sign of life. After a quiet time the connection pings, and it is
  * dead if still nothing arrives in the time that the link allows. A ping may wait behind a long

@@ -19,7 +19,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when to ask which peer to connect to this node, and concludes whether peers can. It judges this node's own port, and reads from the {@code PathTable} whom it can ask. A state
+ * Decides when to ask which peer to connect to this node, and concludes whether peers can. It
+ * judges this node's own port, and reads from the {@code PathTable} whom it can ask. A state
  * machine without clock or IO. Not thread-safe.
  *
  * <p>It asks after the start and after a change of address, a peer of another site if there is one.

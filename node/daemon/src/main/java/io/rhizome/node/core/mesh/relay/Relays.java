@@ -88,7 +88,10 @@ public final class Relays implements AutoCloseable {
     this.channels = channels;
     this.streams = streams;
     check =
-        new DialBackCheck(loops.runtime().nanos(), peer -> channels.links().to(peer).isMetered(), peer -> channels.paths().isInDoubt(loops.runtime().nanos(), peer));
+        new DialBackCheck(
+            loops.runtime().nanos(),
+            peer -> channels.links().to(peer).isMetered(),
+            peer -> channels.paths().isInDoubt(loops.runtime().nanos(), peer));
     this.circuits = new Circuits(self, loops, channels.links(), enrolled::isNode, this::invite);
   }
 

@@ -4,10 +4,8 @@ package io.rhizome.node.request.serving.view;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.mesh.PathTable;
-import io.rhizome.node.core.mesh.PeerPaths;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.Load;
@@ -239,7 +237,11 @@ public final class ClusterViewBuilder {
       return peerStats.learnt(
           nowNanos,
           NodeView.unheard(
-              member.id(), suspect, paths.reachability(nowNanos, index.members, member), member.rttNanos(), place(member)));
+              member.id(),
+              suspect,
+              paths.reachability(nowNanos, index.members, member),
+              member.rttNanos(),
+              place(member)));
     }
 
     @Override

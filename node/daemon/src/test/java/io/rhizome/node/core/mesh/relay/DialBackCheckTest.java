@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh.relay;
 
-import java.util.HashSet;
-import java.util.Set;
-import io.rhizome.gossip.NodeId;
 import static io.rhizome.node.core.mesh.RelayViews.id;
 import static io.rhizome.node.core.mesh.RelayViews.member;
 import static io.rhizome.node.core.mesh.RelayViews.view;
@@ -11,6 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
+import io.rhizome.gossip.NodeId;
+import java.util.HashSet;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class DialBackCheckTest {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.mesh.relay;
 
-import io.rhizome.node.core.mesh.AttemptPath;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,6 +26,7 @@ import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
 import io.rhizome.node.core.identity.MeshTls;
+import io.rhizome.node.core.mesh.AttemptPath;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.Circuits;
 import io.rhizome.node.core.mesh.Lane;
