@@ -20,8 +20,6 @@ import io.rhizome.mesh.v1.ModelServiceGrpc;
 import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
 import io.rhizome.mesh.v1.RaftServiceGrpc;
 import io.rhizome.mesh.v1.SightingServiceGrpc;
-import io.rhizome.node.base.config.NodeConfig;
-import io.rhizome.node.core.identity.enrollment.JoinText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -123,7 +121,7 @@ final class EnrollmentIT {
   @Test
   void aNodeJoinsAtAnotherAddressOfASeedAndKeepsThat() throws IOException, InterruptedException {
     JoinToken genuine =
-        JoinText.parse(mesh.operate(2, "token", "create", "--json").json().get("token").asText());
+        JoinToken.parseFrom(Base64.getUrlDecoder().decode(mesh.token(2).substring(TOKEN.length())));
     String working = genuine.getSeeds(0).getAddress();
     JoinToken moved =
         genuine.toBuilder()
@@ -135,9 +133,13 @@ final class EnrollmentIT {
             .build();
     Path dir = mesh.directory().resolve("travelling");
 
-    mesh.rhizome("join", JoinText.of(moved), dir.toString()).orThrow();
+    mesh.rhizome(
+            "join",
+            TOKEN + Base64.getUrlEncoder().encodeToString(moved.toByteArray()),
+            dir.toString())
+        .orThrow();
 
-    assertThat(dir.resolve(NodeConfig.FILE)).content().contains(working);
+    assertThat(dir.resolve("rhizome.yaml")).content().contains(working);
   }
 
   @Test

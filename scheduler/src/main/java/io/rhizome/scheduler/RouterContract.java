@@ -36,8 +36,9 @@ final class RouterContract {
     }
     String objection =
         rules.objectionToRun(view.node(holder).map(NodeView::place).orElse(Place.UNKNOWN));
-    // A custom router may name another forwarder than the view does, which is checked above.
-    return objection != null || view.relays(holder).isEmpty()
+    // A router that names a forwarder may name another than the view does. That is checked above.
+    boolean hasForwarder = action instanceof Action.Forward forward && forward.target() != null;
+    return (objection != null || hasForwarder || view.relays(holder).isEmpty())
         ? objection
         : rules.objectionToRelays(view, holder);
   }

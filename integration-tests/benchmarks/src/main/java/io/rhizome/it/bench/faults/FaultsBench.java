@@ -136,7 +136,8 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
   private static String[] endless() {
     return ROWS.stream()
         .map(FaultsRow::name)
-        .filter(row -> !List.of("cancel", "lossy_tcp").contains(row) && !List.of(QUIET).contains(row))
+        .filter(
+            row -> !List.of("cancel", "lossy_tcp").contains(row) && !List.of(QUIET).contains(row))
         .map(row -> row + ".endless")
         .toArray(String[]::new);
   }

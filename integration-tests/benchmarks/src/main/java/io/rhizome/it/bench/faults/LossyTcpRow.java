@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.faults;
 
-import io.rhizome.it.PublicPortClient;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.PaddedModel;
+import io.rhizome.it.PublicPortClient;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Samples;
 import io.rhizome.it.bench.Scale;
@@ -19,6 +19,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 
 /**
  * Compares small requests on a far and lossy link, beside a transfer and streams, with plain TCP.
@@ -94,20 +96,25 @@ final class LossyTcpRow implements FaultsRow {
       mesh.node(FaultMesh.ENTRY).kill();
       mesh.restart(FaultMesh.ENTRY);
       mesh.nodes().awaitHolder("talk", HOLDER);
+      mesh.nodes().awaitHolder("large", HOLDER);
       mesh.awaitHolders();
       Process transfer = mesh.nodes().startOperating(FaultMesh.ENTRY, "model", "load", "large");
       try {
-        LongAdder chats = new LongAdder();
+        LongAdder chunks = new LongAdder();
         HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         for (int i = 0; i < STREAMS; i++) {
-          var unused = threads.submit(() -> chat(http, mesh, chats));
+          var unused = threads.submit(() -> chat(http, mesh, chunks));
         }
         Readings readings = compare(mesh, echo, threads, length(scale));
-        if (!transfer.isAlive() || chats.sum() == 0) {
+        if (!transfer.isAlive()) {
           throw new IllegalStateException(
-              "the transfer or the streams did not run beside the requests");
+              "the transfer ended before the requests: "
+                  + new String(transfer.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
         }
-        return readings.with("chats", chats.doubleValue());
+        if (chunks.sum() == 0) {
+          throw new IllegalStateException("no stream ran beside the requests");
+        }
+        return readings.with("chunks", chunks.doubleValue());
       } finally {
         transfer.destroy();
       }
@@ -214,8 +221,8 @@ final class LossyTcpRow implements FaultsRow {
     return null;
   }
 
-  /** Streams one chat after another, until the thread is interrupted. */
-  private static Void chat(HttpClient http, FaultMesh mesh, LongAdder chats)
+  /** Streams one chat after another, until the thread is interrupted. One may last a minute. */
+  private static Void chat(HttpClient http, FaultMesh mesh, LongAdder chunks)
       throws IOException, InterruptedException {
     HttpRequest request =
         HttpRequest.newBuilder(
@@ -227,9 +234,12 @@ final class LossyTcpRow implements FaultsRow {
             .POST(HttpRequest.BodyPublishers.ofString(CHAT))
             .build();
     while (true) {
-      if (http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode() == 200) {
-        chats.increment();
-      } else {
+      HttpResponse<Stream<String>> response =
+          http.send(request, HttpResponse.BodyHandlers.ofLines());
+      try (Stream<String> lines = response.body()) {
+        lines.filter(line -> line.startsWith("data:")).forEach(line -> chunks.increment());
+      }
+      if (response.statusCode() != 200) {
         Thread.sleep(TimeUnit.SECONDS.toMillis(1));
       }
     }

@@ -54,11 +54,7 @@ record TokenSeeds(List<NodeInfo> nodes) {
     if (node.getRelaysCount() > 0) {
       return Reach.OWN_SITE;
     }
-    return OwnAddress.isPrivate(host)
-            && MemberAddresses.otherHosts(node.getLabelsMap()).stream()
-                .allMatch(OwnAddress::isPrivate)
-        ? Reach.PRIVATE_NETWORK
-        : Reach.ANYWHERE;
+    return OwnAddress.isPrivate(host) ? Reach.PRIVATE_NETWORK : Reach.ANYWHERE;
   }
 
   private static String describeAddresses(NodeInfo node) {

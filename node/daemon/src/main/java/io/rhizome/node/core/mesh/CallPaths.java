@@ -77,6 +77,7 @@ final class CallPaths implements FailoverCall.Paths {
           move =
               () -> {
                 onBetterPath.run();
+                // A call that moves counts too, since a new circuit takes eight round trips.
                 if (made.isStalled(driver.nanos())) {
                   attempt.onStalled(path);
                 }
@@ -106,7 +107,7 @@ final class CallPaths implements FailoverCall.Paths {
       return List.of();
     }
     PathRanking ranking = driver.table().ranking(nowNanos, view, member);
-    List<PeerPath> paths = attempt.isRetry() ? ranking.toRetry(attempt::avoids) : ranking.toTry();
+    List<PeerPath> paths = attempt.isRetry() ? ranking.toRetry(this::isAvoided) : ranking.toTry();
     if (options.getOption(MeshChannels.DIRECT_ONLY)) {
       return paths.get(0).isDirect()
           ? paths.stream().filter(PeerPath::isDirect).toList()
@@ -119,6 +120,12 @@ final class CallPaths implements FailoverCall.Paths {
             && !driver.table().isBlocked(peer)
         ? Stream.concat(paths.stream(), ranking.lastResorts().stream()).toList()
         : paths;
+  }
+
+  /** A path that has worked since this attempt began is no longer held against the request. */
+  private boolean isAvoided(PeerPath path) {
+    return attempt.avoids(path)
+        && (connection == null || !driver.table().hasWorkedSince(path, startedNanos));
   }
 
   private boolean isAllowed(PeerPath path) {
@@ -167,7 +174,10 @@ final class CallPaths implements FailoverCall.Paths {
     if (allowed.equals(current.path())) {
       return current.isStalled(nowNanos) && table.hasWorkedSince(allowed, current.readNanos());
     }
-    return table.works(allowed) || (table.works(first) && !table.hasFailed(allowed));
+    return table.works(allowed)
+        || (table.works(first)
+            && !table.hasFailed(allowed)
+            && !table.isInDoubt(nowNanos, allowed.firstHop()));
   }
 
   @Override

@@ -112,28 +112,43 @@ final class ConnectionPool implements AutoCloseable {
 
   /**
    * Returns a connection without other calls if the peer is far, so that the call waits for no lost
-   * packet but its own. A further connection is used only once it is ready.
+   * packet but its own. A further connection is used only once it is ready. If all are busy, the
+   * call shares one of them, since the usual connection may have a backlog of streams.
    */
   @Nullable PeerConnection getUnshared(long nowNanos, PeerPath path, Lane lane) {
     PeerConnection usual = get(nowNanos, path, lane);
     if (usual == null
-        || usual.connectRttNanos() < FAR_NANOS
-        || usual.use() == Liveness.Use.IDLE
+        || !isFar(usual, lane)
+        || (usual.use() == Liveness.Use.IDLE && usual.isReady())
         || !path.isDirect()
         || links.to(path.peer()).priced()
         || links.dialsOutOnly(membership.get().self())) {
       return usual;
     }
+    PeerConnection shared = usual;
+    boolean opening = false;
     for (int number = 1; number <= MAX_SPARES; number++) {
-      PeerConnection spare = get(nowNanos, new Key(path, lane, loops.of(path.peer()), number));
+      Key key = spareKey(path, lane, number);
+      PeerConnection spare = (opening && !connections.containsKey(key)) ? null : get(nowNanos, key);
       if (spare == null || spare.channel().getState(true) != ConnectivityState.READY) {
-        break;
-      }
-      if (spare.use() == Liveness.Use.IDLE) {
+        opening = true;
+      } else if (spare.use() == Liveness.Use.IDLE) {
         return spare;
+      } else {
+        shared = spare;
       }
     }
-    return usual;
+    return shared;
+  }
+
+  /** A connection that replaces a stalled one has no round trip yet. */
+  private boolean isFar(PeerConnection usual, Lane lane) {
+    return usual.connectRttNanos() >= FAR_NANOS
+        || (!usual.isReady() && connections.containsKey(spareKey(usual.path(), lane, 1)));
+  }
+
+  private Key spareKey(PeerPath path, Lane lane, int number) {
+    return new Key(path, lane, loops.of(path.peer()), number);
   }
 
   private @Nullable PeerConnection get(long nowNanos, Key key) {
