@@ -33,7 +33,7 @@ final class FaultsBenchTest {
   void countsFailuresOfRowsThatAllowNone() {
     assertThat(figure("failed", "failed")).isEqualTo("9");
     assertThat(figure("rejected", "failed")).as("not the crowd's").isEqualTo("8");
-    assertThat(figure("endless", "endless")).as("of all but cancelled ones").isEqualTo("15");
+    assertThat(figure("endless", "endless")).as("unless the client ends them").isEqualTo("14");
   }
 
   @Test
