@@ -6,22 +6,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.net.httpserver.HttpServer;
+import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -38,7 +45,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 /**
  * Models travel between two real Ollamas, each beside its own node. {@code RHIZOME_REAL_ENGINES}
  * names a directory that {@code .ci/install-engines} filled. Without it the tests are skipped, and
- * say so. No test pulls a name that a peer lacks, so Ollama calls no registry.
+ * say so. The only registry that Ollama calls is a mock on loopback.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -197,6 +204,94 @@ name: both
 spec: {model: pirate-135m, replicas: {min: 2}}
 """);
     await(() -> digest(ollama(2), VARIANT).equals(digest(ollama(1), VARIANT)));
+  }
+
+  @Test
+  @Order(5)
+  void onlyTheRegistryReplacesAModelAndAPeerSuppliesTheLayers() throws Exception {
+    AtomicReference<String> published = new AtomicReference<>("");
+    HttpServer registry = startRegistryWithoutLayers(published);
+    try {
+      String repository = "127.0.0.1:" + registry.getAddress().getPort() + "/team/seeing";
+      String name = repository + ":latest";
+      install(2, repository, manifestOfModel());
+      await(() -> digest(node(2), name).isPresent());
+      Optional<String> own = digest(ollama(2), name);
+      // A GGUF file of version 3 without tensors or metadata.
+      byte[] projector = Arrays.copyOf(new byte[] {'G', 'G', 'U', 'F', 3}, 2 << 20);
+      ObjectNode newer = withLayer("projector", projector, projector.length);
+      install(1, repository, newer);
+
+      await(() -> runOllama("pull", "--insecure", name).err().contains("keeps its own"));
+      assertThat(digest(ollama(2), name)).isEqualTo(own);
+      assertThat(blob(2, projector)).doesNotExist();
+
+      published.set(newer.toString());
+      runOllama("pull", "--insecure", name).orThrow();
+
+      assertThat(digest(ollama(2), name)).isEqualTo(digest(ollama(1), name)).isNotEqualTo(own);
+      assertThat(blob(2, projector)).hasBinaryContent(projector);
+      assertThat(names(ollama(2) + "/api/tags")).noneMatch(tag -> tag.contains("arriving"));
+    } finally {
+      registry.stop(0);
+    }
+  }
+
+  @Test
+  @Order(6)
+  void aCopyThatDoesNotFitOnTheDiskFetchesNothing() throws Exception {
+    long tooMany = Files.getFileStore(models(2)).getUsableSpace() + (20L << 30);
+    install(1, "127.0.0.1:1/team/huge", withLayer("adapter", new byte[1], tooMany));
+    String name = "127.0.0.1:1/team/huge:latest";
+    await(() -> digest(node(2), name).isPresent());
+    long before = fetchedBytes();
+
+    assertThat(mesh.tryToOperate(2, "model", "load", name).err()).contains("MiB to spare");
+    assertThat(fetchedBytes()).isEqualTo(before);
+  }
+
+  /** Starts a registry that has only this manifest, and nothing while that is empty. */
+  private static HttpServer startRegistryWithoutLayers(AtomicReference<String> manifest)
+      throws IOException {
+    HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    server.createContext(
+        "/v2/team/seeing/manifests/",
+        exchange -> {
+          try (exchange) {
+            byte[] body = manifest.get().getBytes(StandardCharsets.UTF_8);
+            exchange.sendResponseHeaders(body.length == 0 ? 404 : 200, body.length);
+            exchange.getResponseBody().write(body);
+          }
+        });
+    server.start();
+    return server;
+  }
+
+  private ObjectNode manifestOfModel() throws IOException {
+    return (ObjectNode)
+        json(Files.readString(models(1).resolve("manifests/registry.ollama.ai/library/smol/135m")));
+  }
+
+  /** Gives the first Ollama a layer, and returns the model's manifest with it. */
+  private ObjectNode withLayer(String kind, byte[] content, long statedBytes) throws IOException {
+    Files.write(blob(1, content), content);
+    ObjectNode manifest = manifestOfModel();
+    manifest
+        .withArrayProperty("layers")
+        .addObject()
+        .put("mediaType", "application/vnd.ollama.image." + kind)
+        .put("digest", "sha256:" + Digest.sha256(content))
+        .put("size", statedBytes);
+    return manifest;
+  }
+
+  private Path blob(int i, byte[] content) {
+    return models(i).resolve("blobs/sha256-" + Digest.sha256(content));
+  }
+
+  private void install(int i, String repository, JsonNode manifest) throws IOException {
+    Path directory = Files.createDirectories(models(i).resolve("manifests").resolve(repository));
+    Files.writeString(directory.resolve("latest"), manifest.toString());
   }
 
   private void apply(String yaml) throws IOException, InterruptedException {

@@ -12,6 +12,7 @@ import io.rhizome.node.features.engines.AttachedOllama;
 import io.rhizome.node.features.ollama.OllamaManifest.Layer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -20,13 +21,16 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
- * Copies one model into this machine's Ollama. Ollama pulls it under a temporary name, and then
- * gives it its own. Only a pull keeps the manifest's bytes, and so the model's ID. Blocks; one copy
+ * Copies one model into this machine's Ollama. Ollama pulls it under a temporary name, and a
+ * {@link LastStep} gives it its own. Only a pull keeps the manifest's bytes, and so the model's ID. Blocks; one copy
  * runs at a time.
  */
 final class ModelCopy {
   /** Smaller layers are uploaded, because Ollama's pull takes a second for each layer. */
   private static final int MAX_UPLOAD_BYTES = 1 << 20;
+
+  /** The most models that are asked for Ollama's directory. Its cloud models name none. */
+  private static final int MAX_SHOWN = 4;
 
   /** The time in which Ollama hangs up if it wants only the head of a response. */
   private static final long HANG_UP_MILLIS = 250;
@@ -34,12 +38,23 @@ final class ModelCopy {
   /** The time in which Ollama reads a range, unless it hangs. */
   private static final long READ_SECONDS = 120;
 
+  /** The time in which Ollama reports on a download that it has begun. */
+  private static final long REPORT_SECONDS = 10;
+
   private final OllamaApi api;
   private final OllamaManifest manifest;
   private final LayerReader reader;
   private final EventLoops loops;
   private final Consumer<LoadProgress> listener;
   private final PullProgress progress = new PullProgress();
+
+  /** Completes when the progress includes what Ollama has kept of an interrupted copy. */
+  private final CompletableFuture<Void> resumed = new CompletableFuture<>();
+
+  /** Uses a model that has arrived. Layers that no other name refers to are deleted afterwards. */
+  interface LastStep {
+    void run(String temporaryName) throws ModelException, InterruptedException;
+  }
 
   ModelCopy(
       OllamaApi api,
@@ -54,7 +69,7 @@ final class ModelCopy {
     this.listener = listener;
   }
 
-  void run(OllamaName name) throws ModelException, InterruptedException {
+  void run(LastStep last) throws ModelException, InterruptedException {
     for (Layer layer : manifest.layers()) {
       if (OllamaApi.await(api.hasLayer(layer.digest())) || uploadIfSmall(layer)) {
         progress.set(layer.digest(), layer.bytes(), layer.bytes());
@@ -63,9 +78,16 @@ final class ModelCopy {
     report();
     try (LoopbackRegistry registry = new LoopbackRegistry(manifest, loops)) {
       pull(registry);
-      OllamaApi.await(api.copy(registry.modelName(), name.toString()));
+      try {
+        last.run(registry.modelName());
+      } finally {
+        deleteTemporaryNames();
+      }
     }
-    // This includes what a copy left behind whose node crashed in its last moment.
+  }
+
+  /** Also deletes the name of an earlier copy whose node crashed in its last moment. */
+  private void deleteTemporaryNames() throws ModelException, InterruptedException {
     for (String listed : OllamaApi.await(api.names())) {
       if (AttachedOllama.isArriving(listed)) {
         OllamaApi.await(api.delete(listed));
@@ -84,6 +106,7 @@ final class ModelCopy {
   }
 
   private void pull(LoopbackRegistry registry) throws ModelException, InterruptedException {
+    long spareBytes = spareBytes();
     CompletableFuture<AttachedOllama.Answer> pull =
         api.pull(
             registry.modelName(),
@@ -91,11 +114,17 @@ final class ModelCopy {
             line -> {
               if (progress.read(line)) {
                 report();
+                if (line.path("completed").asLong() < line.path("total").asLong()) {
+                  resumed.complete(null);
+                }
               }
             });
     var unused = pull.whenComplete((answer, failure) -> registry.endRequests());
     try {
       for (var part = registry.next(); part.isPresent(); part = registry.next()) {
+        if (part.get().ranged()) {
+          requireRoom(spareBytes);
+        }
         send(part.get());
       }
       AttachedOllama.Answer answer = OllamaApi.await(pull);
@@ -110,6 +139,37 @@ final class ModelCopy {
       // Ollama keeps the bytes that it has if the pull is cancelled.
       pull.cancel(false);
     }
+  }
+
+  /**
+   * Returns the room on Ollama's disk, or {@link Long#MAX_VALUE} if it is unknown. Ollama names its
+   * directory only in the Modelfile of a model that it has.
+   */
+  private long spareBytes() throws ModelException, InterruptedException {
+    for (String name : OllamaApi.await(api.names()).stream().limit(MAX_SHOWN).toList()) {
+      Optional<OllamaDirectory> directory =
+          OllamaDirectory.of(OllamaApi.await(api.modelfile(name).exceptionally(failure -> "")));
+      if (directory.isPresent()) {
+        return directory.get().spareBytes().orElse(Long.MAX_VALUE);
+      }
+    }
+    return Long.MAX_VALUE;
+  }
+
+  private void requireRoom(long spareBytes) throws ModelException, InterruptedException {
+    if (missingBytes() > spareBytes) {
+      var unused = succeeds(resumed, REPORT_SECONDS, TimeUnit.SECONDS);
+    }
+    if (missingBytes() > spareBytes) {
+      throw new ModelException(
+          ModelException.Code.FULL,
+          "the copy needs %d MiB, but Ollama's disk has only %d MiB to spare; delete files there, or a model with `ollama rm`"
+              .formatted((missingBytes() >> 20) + 1, spareBytes >> 20));
+    }
+  }
+
+  private long missingBytes() {
+    return manifest.totalBytes() - progress.doneBytes();
   }
 
   private void send(LoopbackRegistry.Part part) throws ModelException, InterruptedException {

@@ -3,6 +3,7 @@ package io.rhizome.node.features.ollama;
 
 import com.google.protobuf.ByteString;
 import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.store.DiskReserve;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -60,6 +62,15 @@ record OllamaDirectory(Path models) {
       }
     }
     return data.flip();
+  }
+
+  /** Returns the room for new layers; empty if the node cannot see the directory. */
+  OptionalLong spareBytes() {
+    try {
+      return OptionalLong.of(new DiskReserve(Files.getFileStore(models.resolve("blobs"))).spareBytes());
+    } catch (IOException e) {
+      return OptionalLong.empty();
+    }
   }
 
   private Path path(OllamaManifest.Layer layer) {

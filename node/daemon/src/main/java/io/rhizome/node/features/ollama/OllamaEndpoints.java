@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers {@code ollama pull}, {@code rm} and {@code cp}. They change only the Ollama of the node's
- * machine, and only for callers on that machine, who can call that Ollama themselves.
+ * machine, and only for callers on that machine, who can call that Ollama themselves. System
+ * services do not count, because a reverse proxy among them calls for strangers.
  */
 public final class OllamaEndpoints {
   private final RestRoutes routes;
@@ -43,29 +44,36 @@ public final class OllamaEndpoints {
   }
 
   public void add() {
-    add(HttpMethod.POST, "/api/pull", "rhizome model pull MODEL --on MACHINE", this::pull);
+    add(HttpMethod.POST, "/api/pull", "rhizome model pull MODEL --on MACHINE", this::parsePull);
     add(
         HttpMethod.DELETE,
         "/api/delete",
         "rhizome model rm MODEL --on MACHINE",
-        (ctx, body) -> answer(models.get().removeOnThisMachine(model(body)), ""));
+        (ctx, body) -> {
+          String name = model(body);
+          return () -> answer(models.get().removeOnThisMachine(name), "");
+        });
     add(
         HttpMethod.POST,
         "/api/copy",
         "rhizome apply, with a document of the kind Model",
-        (ctx, body) ->
-            answer(models.get().addName(text(body, "source"), text(body, "destination")), ""));
+        (ctx, body) -> {
+          String source = text(body, "source");
+          String destination = text(body, "destination");
+          return () -> answer(models.get().addName(source, destination), "");
+        });
   }
 
+  /** Adds a route. Its {@code parser} reads the body, and returns the operation without starting it. */
   private void add(
       HttpMethod method,
       String path,
       String ofOperators,
-      BiFunction<ServiceRequestContext, JsonNode, HttpResponse> handler) {
+      BiFunction<ServiceRequestContext, JsonNode, Supplier<HttpResponse>> parser) {
     ServingError refusal =
         new ServingError(
             ErrorCode.FORBIDDEN,
-            "only a program on a node's own machine may change its Ollama, at 127.0.0.1 and without an API key; from elsewhere, an operator may: "
+            "only a program on a node's own machine may change its Ollama, at 127.0.0.1, without an API key, and under a person's or the node's account; from elsewhere, an operator may: "
                 + ofOperators);
     RestServer.at(routes.server(), path, method)
         .build(
@@ -75,20 +83,36 @@ public final class OllamaEndpoints {
                     Permission.CONTROL,
                     (ctx, body) ->
                         RestGuard.isOnThisMachine(ctx)
-                            ? handler.apply(ctx, body)
+                            ? runUnlessOfService(ctx, parser.apply(ctx, body), refusal)
                             : RestErrors.respond(refusal)));
   }
 
-  private HttpResponse pull(ServiceRequestContext ctx, JsonNode body) {
+  private HttpResponse runUnlessOfService(
+      ServiceRequestContext ctx, Supplier<HttpResponse> operation, ServingError refusal) {
+    return HttpResponse.of(
+        CompletableFuture.supplyAsync(
+                () -> CallerAccounts.OF_THIS_PROCESS.admits(ctx.remoteAddress(), ctx.localAddress()),
+                routes.blocking())
+            .thenApplyAsync(
+                admitted -> admitted ? operation.get() : RestErrors.respond(refusal), ctx.eventLoop())
+            .exceptionally(failure -> RestErrors.respond(errorOf(failure))));
+  }
+
+  private Supplier<HttpResponse> parsePull(ServiceRequestContext ctx, JsonNode body) {
     String name = model(body);
     boolean streams = body.path("stream").asBoolean(true);
+    boolean insecure = body.path("insecure").asBoolean();
+    return () -> pull(ctx, name, insecure, streams);
+  }
+
+  private HttpResponse pull(ServiceRequestContext ctx, String name, boolean insecure, boolean streams) {
     ctx.clearRequestTimeout();
     PullStream stream = new PullStream();
     CompletableFuture<Void> pull =
         models
             .get()
             .pull(
-                name, body.path("insecure").asBoolean(), streams ? stream::onProgress : step -> {});
+                name, insecure, streams ? stream::onProgress : step -> {});
     // As at Ollama, a client that leaves stops the download.
     var unused = ctx.log().whenComplete().thenRun(() -> pull.cancel(false));
     if (!streams) {

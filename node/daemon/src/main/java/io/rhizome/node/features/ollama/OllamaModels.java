@@ -97,18 +97,19 @@ public final class OllamaModels {
                 "'%s' is only on machines that are away: %s; start one of them"
                     .formatted(model, Holder.names(holders(model))));
           }
-          PeerCopies.Source source = copies.find(holders);
-          requireNoOtherSpelling(target, source.name().toString());
-          copy(source, target, step);
+          copy(copies.find(holders), target, step);
         },
         progress);
   }
 
-  /** The mesh tells {@code Mine} from {@code mine}. Ollama does not, and would overwrite it. */
-  private static void requireNoOtherSpelling(OllamaApi target, String name)
+  /**
+   * Keeps a copy from overwriting a model that the node does not list under this name: one that was
+   * made a moment ago, or {@code Mine}, which the mesh tells from {@code mine} and Ollama does not.
+   */
+  private static void requireUnused(OllamaApi target, String name)
       throws ModelException, InterruptedException {
     for (String listed : OllamaApi.await(target.names())) {
-      if (!listed.equals(name) && OllamaName.isSame(listed, name)) {
+      if (OllamaName.isSame(listed, name)) {
         throw new ModelException(
             ModelException.Code.LOCAL_FAULT,
             "a copy of %s would replace %s in this machine's Ollama; rename or delete that first"
@@ -119,7 +120,8 @@ public final class OllamaModels {
 
   /**
    * Does what {@code ollama pull} does, but asks peers before the model's registry. If the model is
-   * here, only peers with newer weights count. Cancelling the future stops the download.
+   * here, only the registry may replace it, because either side may have customised it. A peer with
+   * newer weights then supplies the layers. Cancelling the future stops the download.
    *
    * @param insecure lets Ollama use a registry without TLS
    */
@@ -156,19 +158,33 @@ public final class OllamaModels {
       log.warn("{} comes from its registry, because no peer sends it: {}", name, e.getMessage());
       ofPeers = ". No peer sends it either: " + e.getMessage();
     }
-    if (source != null) {
+    if (source != null && own == null) {
       copy(source, target, progress);
       return;
     }
     String ownName = own == null ? name.toString() : own.model().ownName();
     requireOffered(target, ownName, model);
+    if (source == null) {
+      pullFromRegistry(target, ownName, insecure, progress, ofPeers);
+    } else {
+      String advice =
+          ". This machine keeps its own; to replace that with the one on %s, delete it and pull again"
+              .formatted(Holder.names(newer));
+      copies.copy(
+          source, target, progress, arrived -> pullFromRegistry(target, ownName, insecure, progress, advice));
+    }
+    OllamaApi.await(target.awaitProbe(() -> target.ollama().model(model).isPresent()));
+  }
+
+  private static void pullFromRegistry(
+      OllamaApi target, String ownName, boolean insecure, Consumer<LoadProgress> progress, String advice)
+      throws ModelException, InterruptedException {
     AttachedOllama.Answer answer = download(target, ownName, insecure, progress);
     if (!answer.isOk()) {
       throw new ModelException(
           ModelException.Code.LOCAL_FAULT,
-          "Ollama cannot pull %s: %s%s".formatted(ownName, answer.error(), ofPeers));
+          "Ollama cannot pull %s: %s%s".formatted(ownName, answer.error(), advice));
     }
-    OllamaApi.await(target.awaitProbe(() -> target.ollama().model(model).isPresent()));
   }
 
   private static boolean isNewer(ModelOrigin other, ModelOrigin own) {
@@ -202,8 +218,17 @@ public final class OllamaModels {
 
   private void copy(PeerCopies.Source source, OllamaApi target, Consumer<LoadProgress> progress)
       throws ModelException, InterruptedException {
-    requireOffered(target, source.name().toString(), source.model());
-    copies.copy(source, target, progress);
+    String name = source.name().toString();
+    requireOffered(target, name, source.model());
+    requireUnused(target, name);
+    copies.copy(
+        source,
+        target,
+        progress,
+        arrived -> {
+          requireUnused(target, name);
+          OllamaApi.await(target.copy(arrived, name));
+        });
     OllamaApi.await(
         target.awaitProbe(
             () ->

@@ -107,12 +107,12 @@ final class PeerCopies {
   }
 
   /** Copies a model into an Ollama, after the copies that came before. Blocks. */
-  void copy(Source source, OllamaApi target, Consumer<LoadProgress> progress)
+  void copy(Source source, OllamaApi target, Consumer<LoadProgress> progress, ModelCopy.LastStep last)
       throws ModelException, InterruptedException {
     turn.lockInterruptibly();
     try {
       LayerReader reader = new LayerReader(new ReaderPorts(source), transfers.cap());
-      new ModelCopy(target, source.manifest(), reader, loops, progress).run(source.name());
+      new ModelCopy(target, source.manifest(), reader, loops, progress).run(last);
     } finally {
       turn.unlock();
     }
