@@ -277,6 +277,7 @@ public final class Node implements AutoCloseable {
             cluster.enrolled,
             policy.store(),
             policy.access::isOpen,
+            config.http().proxiedClients().equals("keys"),
             policy.voterSearch);
     return shutdown.add(
         MeshServer.start(

@@ -94,7 +94,7 @@ public record FirstRun(UserMesh mesh, PrintWriter out) {
                   NodeYaml.PAIRED,
                   "",
                   ports,
-                  List.of())
+                  List.of(), true)
               .text());
       Files.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);
     } finally {

@@ -221,7 +221,8 @@ public final class JoinCommand implements Callable<Integer> {
         new JoinClient(identity, joinToken, new Tunnels(System.getenv(), runtime), runtime)
             .join(nodeName, Map.of(), err::println);
     saveEnrollments(dir, joined.response(), identity);
-    return new PairedMachine.Admitted(joined.seed(), seeds(joinToken, joined));
+    return new PairedMachine.Admitted(
+        joined.seed(), seeds(joinToken, joined), joined.response().getProxiedNeedKeys());
   }
 
   /** Returns the main address of each seed, and the address that has worked. */
@@ -251,7 +252,8 @@ public final class JoinCommand implements Callable<Integer> {
         JoinBinding.choose(advertised, joined.seed(), joined.response().getClientsOpen());
     // Written last: the configuration file marks the directory as complete.
     DurableFiles.replacePrivate(
-        dir.resolve(NodeConfig.FILE), yaml(nodeName, seeds(joinToken, joined), binding));
+        dir.resolve(NodeConfig.FILE),
+        yaml(nodeName, seeds(joinToken, joined), binding, joined.response()));
     PrintWriter out = spec.commandLine().getOut();
     out.println("joined as " + nodeName + " (" + identity.nodeId() + ")");
     binding.advice(nodeName).forEach(out::println);
@@ -349,7 +351,8 @@ public final class JoinCommand implements Callable<Integer> {
         PolicyImage.EMPTY);
   }
 
-  private String yaml(String nodeName, List<Endpoint> seeds, JoinBinding binding) {
+  private String yaml(
+      String nodeName, List<Endpoint> seeds, JoinBinding binding, JoinResponse response) {
     return new NodeYaml(
             nodeName,
             "",
@@ -358,7 +361,8 @@ public final class JoinCommand implements Callable<Integer> {
             binding.clients(),
             host,
             new NodeYaml.Ports(apiPort, httpPort, meshPort),
-            seeds)
+            seeds,
+            response.getProxiedNeedKeys())
         .text();
   }
 }

@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
  * @param advertise the advertised host, and the port for peers if it differs; empty to use the
  *     listen address, or the machine's
  * @param seeds mesh addresses to join through
+ * @param proxiedNeedKeys true for a founder, and for a joiner whose admitting node has the setting
  */
 record NodeYaml(
     String name,
@@ -28,7 +29,8 @@ record NodeYaml(
     String clientBind,
     String advertise,
     Ports ports,
-    List<Endpoint> seeds) {
+    List<Endpoint> seeds,
+    boolean proxiedNeedKeys) {
   /** The client address of a paired machine, which also finds its engines and its certificate. */
   static final String PAIRED = "auto";
 
@@ -174,8 +176,7 @@ record NodeYaml(
                 advertise.isEmpty() ? "" : NodeConfig.Listen.parseAdvertised(advertise, 1).host()),
             scalar(clientBind),
             ports.http(),
-            // Only a founder knows that its mesh is new, and so has no clients without keys yet.
-            roster.isEmpty() ? "# " : "",
+            proxiedNeedKeys ? "" : "# ",
             seeds.isEmpty()
                 ? "  []"
                 : seeds.stream()

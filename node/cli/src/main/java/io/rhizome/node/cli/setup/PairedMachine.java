@@ -36,8 +36,9 @@ public record PairedMachine(UserMesh mesh, PrintWriter out) {
    *
    * @param seed the address at which the mesh answered
    * @param seeds the addresses for the node's settings
+   * @param proxiedNeedKeys true if the mesh asks the clients of a reverse proxy for keys
    */
-  public record Admitted(Endpoint seed, List<Endpoint> seeds) {}
+  public record Admitted(Endpoint seed, List<Endpoint> seeds, boolean proxiedNeedKeys) {}
 
   public static PairedMachine ofThisUser(PrintWriter out) {
     return new PairedMachine(UserMesh.ofThisUser(), out);
@@ -91,7 +92,7 @@ public record PairedMachine(UserMesh mesh, PrintWriter out) {
               NodeYaml.PAIRED,
               host,
               FreePorts.choose(ports, FreePorts.USUAL.with(ports)),
-              admitted.seeds());
+              admitted.seeds(), admitted.proxiedNeedKeys());
       DurableFiles.replacePrivate(draft.settings(), yaml.text());
       Files.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);
       out.println("joined as " + tried + "; after a restart of this machine, run: rhizome up");

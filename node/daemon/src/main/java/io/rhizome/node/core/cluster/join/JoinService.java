@@ -45,6 +45,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   private final PolicyEnrolledMembers enrolled;
   private final PolicyStore store;
   private final BooleanSupplier clientsOpen;
+  private final boolean proxiedNeedKeys;
   private final VoterSearch voters;
 
   public JoinService(
@@ -52,9 +53,11 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
       PolicyEnrolledMembers enrolled,
       PolicyStore store,
       BooleanSupplier clientsOpen,
+      boolean proxiedNeedKeys,
       VoterSearch voters) {
     this.voters = voters;
     this.clientsOpen = clientsOpen;
+    this.proxiedNeedKeys = proxiedNeedKeys;
     this.handler = handler;
     this.enrolled = enrolled;
     this.store = store;
@@ -111,6 +114,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
         JoinResponse.newBuilder()
             .setEpoch(voters.epoch())
             .setClientsOpen(clientsOpen.getAsBoolean())
+            .setProxiedNeedKeys(proxiedNeedKeys)
             .setAdmissions(
                 ByteString.copyFrom(EnrollmentFile.encode(Enrollments.of(store.snapshot()))));
     store.status().voters().forEach(id -> joinResponse.addVoters(ByteString.copyFrom(id.bytes())));
