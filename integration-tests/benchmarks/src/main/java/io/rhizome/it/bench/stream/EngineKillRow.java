@@ -52,8 +52,8 @@ final class EngineKillRow implements StreamRow {
     try (EngineProcess first = new EngineProcess(settings);
         EngineProcess second = new EngineProcess(settings)) {
       mesh.forbidContinuing(MODEL);
-      mesh.attach(1, first, MODEL);
-      mesh.attach(2, second, MODEL);
+      mesh.attachAll(List.of(first.url(), second.url()), MODEL);
+      EngineMesh.awaitAnswer(mesh.client(), mesh.port(EngineMesh.ENTRY), MODEL);
       Outcomes outcomes = new Outcomes();
       ChatRequest request = new ChatRequest(MODEL, 0, PROMPT_TOKENS, TOKENS);
       try (ChatLoop load =

@@ -99,8 +99,9 @@ final class MixedRow implements StreamRow {
                 "stepMillis=" + STEP_MILLIS * SLOWNESS[i],
                 "prefillPerSecond=" + PROMPT_TOKENS / (PREFILL_MILLIS * SLOWNESS[i]) * 1e3);
         engines.add(engine);
-        mesh.attach(i + 1, engine, MODEL);
       }
+      mesh.attachAll(engines.stream().map(EngineProcess::url).toList(), MODEL);
+      EngineMesh.awaitAnswer(mesh.client(), mesh.port(EngineMesh.ENTRY), MODEL);
       Readings readings = compare(mesh, engines, scale);
       for (int i = 0; i < SLOWNESS.length; i++) {
         mesh.detach(i + 1, engines.get(i));
