@@ -43,6 +43,7 @@ public final class OnDemandOllama implements AutoCloseable {
   private static final double TOKEN_NANOS = 7e6;
 
   private final double slowness;
+  private final List<String> installed;
   private final HttpServer server;
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final Set<String> loaded = ConcurrentHashMap.newKeySet();
@@ -51,7 +52,13 @@ public final class OnDemandOllama implements AutoCloseable {
 
   /** Starts an engine on loopback, whose times are all multiplied by {@code slowness}. */
   public OnDemandOllama(double slowness) throws IOException {
+    this(slowness, MODELS);
+  }
+
+  /** Starts an engine that lists only some of {@link #MODELS}. */
+  public OnDemandOllama(double slowness, List<String> installed) throws IOException {
     this.slowness = slowness;
+    this.installed = List.copyOf(installed);
     // Otherwise a token may wait for the acknowledgement of the one before.
     System.setProperty("sun.net.httpserver.nodelay", "true");
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -116,15 +123,12 @@ public final class OnDemandOllama implements AutoCloseable {
     switch (path) {
       case "/api/version" -> page.put("version", "0.24.0");
       case "/api/show" -> page.putArray("capabilities").add("completion");
-      case "/api/tags" -> list(MODELS, page.putArray("models"));
+      case "/api/tags" -> list(installed, page.putArray("models"));
       case "/api/ps" -> list(new TreeSet<>(loaded), page.putArray("models"));
-      case "/v1/models" ->
-          MODELS.forEach(
-              model ->
-                  page.withArrayProperty("data")
-                      .addObject()
-                      .put("id", model)
-                      .put("owned_by", "library"));
+      case "/v1/models" -> {
+        ArrayNode data = page.putArray("data");
+        installed.forEach(model -> data.addObject().put("id", model).put("owned_by", "library"));
+      }
       case "/api/generate" -> {
         if (request.path("keep_alive").asInt(-1) != 0) {
           return null;

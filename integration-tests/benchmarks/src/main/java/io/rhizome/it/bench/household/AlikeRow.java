@@ -92,7 +92,7 @@ final class AlikeRow {
         if (got.equals(expected)) {
           continue;
         }
-        if (!call.listedAs().isEmpty() && table.contains(call.listedAs())) {
+        if (isListed(call, table, expected, got)) {
           listed++;
         } else {
           others++;
@@ -110,6 +110,16 @@ final class AlikeRow {
             (double) listed,
             "differences",
             (double) others));
+  }
+
+  /** Returns whether the table has the call's row. A row must name a status that differs. */
+  private static boolean isListed(Call call, String table, String expected, String got) {
+    String status = got.substring(0, got.indexOf(' '));
+    return !call.listedAs().isEmpty()
+        && table
+            .lines()
+            .filter(row -> row.contains(call.listedAs()))
+            .anyMatch(row -> expected.startsWith(status) || row.contains(status));
   }
 
   private static List<Call> readCorpus() throws IOException {
@@ -145,7 +155,7 @@ final class AlikeRow {
     String allowed = answer.headers().firstValue("access-control-allow-origin").orElse("no origin");
     // A browser reads only this of a preflight or a refusal.
     if (preflight || answer.statusCode() == 403) {
-      return answer.statusCode() / 100 + "xx " + allowed;
+      return (answer.statusCode() / 100 == 2 ? "2xx" : answer.statusCode()) + " " + allowed;
     }
     String type = answer.headers().firstValue("content-type").orElse("").split(";", 2)[0];
     return String.join(
