@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
-import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -21,9 +20,12 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -253,12 +255,13 @@ spec: {model: pirate-135m, replicas: {min: 2}}
   /** Starts a registry that has only this manifest, and nothing while that is empty. */
   private static HttpServer startRegistryWithoutLayers(AtomicReference<String> manifest)
       throws IOException {
-    HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/v2/team/seeing/manifests/",
         exchange -> {
           try (exchange) {
-            byte[] body = manifest.get().getBytes(StandardCharsets.UTF_8);
+            byte[] body = String.valueOf(manifest.get()).getBytes(StandardCharsets.UTF_8);
             exchange.sendResponseHeaders(body.length == 0 ? 404 : 200, body.length);
             exchange.getResponseBody().write(body);
           }
@@ -280,13 +283,21 @@ spec: {model: pirate-135m, replicas: {min: 2}}
         .withArrayProperty("layers")
         .addObject()
         .put("mediaType", "application/vnd.ollama.image." + kind)
-        .put("digest", "sha256:" + Digest.sha256(content))
+        .put("digest", "sha256:" + sha256(content))
         .put("size", statedBytes);
     return manifest;
   }
 
   private Path blob(int i, byte[] content) {
-    return models(i).resolve("blobs/sha256-" + Digest.sha256(content));
+    return models(i).resolve("blobs/sha256-" + sha256(content));
+  }
+
+  private static String sha256(byte[] content) {
+    try {
+      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
+    } catch (NoSuchAlgorithmException e) {
+      throw new AssertionError(e);
+    }
   }
 
   private void install(int i, String repository, JsonNode manifest) throws IOException {

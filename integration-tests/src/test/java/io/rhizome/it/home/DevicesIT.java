@@ -112,13 +112,16 @@ final class DevicesIT {
         .hasSizeLessThan(3_000);
   }
 
-  /** A proxy that sends no forwarding header differs from a person's program only by its account. */
+  /**
+   * A proxy that sends no forwarding header differs from a person's program only by its account.
+   */
   @Test
   void aSystemServiceMayListModelsButNotDeleteThem() throws Exception {
     String curl = " --clear-groups --regid 65534 curl -s -o /dev/null -w '%{http_code}' ";
     String delete = "-X DELETE http://127.0.0.1:8000/api/delete -d '{\"model\":\"none\"}'";
 
-    assertThat(shell(desktop, "setpriv --reuid 33" + curl + "http://127.0.0.1:8000/api/tags")).isEqualTo("200");
+    assertThat(shell(desktop, "setpriv --reuid 33" + curl + "http://127.0.0.1:8000/api/tags"))
+        .isEqualTo("200");
     assertThat(shell(desktop, "setpriv --reuid 33" + curl + delete)).isEqualTo("403");
     assertThat(shell(desktop, "setpriv --reuid 1000" + curl + delete)).isEqualTo("404");
   }

@@ -60,7 +60,10 @@ final class EngineMesh implements MeshRow.Workload {
     return mesh.node(i).httpPort();
   }
 
-  /** Attaches a model's only engine to node i, and returns when the entry gets its answers. A second engine might get no chat while the first is free; use {@link #attachAll} for several. */
+  /**
+   * Attaches a model's only engine to node i, and returns when the entry gets its answers. A second
+   * engine might get no chat while the first is free; use {@link #attachAll} for several.
+   */
   void attach(int i, EngineProcess engine, String model) throws IOException, InterruptedException {
     mesh.operate(i, "engine", "add", engine.url());
     long before = engine.counters().completed();

@@ -94,7 +94,8 @@ public record FirstRun(UserMesh mesh, PrintWriter out) {
                   NodeYaml.PAIRED,
                   "",
                   ports,
-                  List.of(), true)
+                  List.of(),
+                  true)
               .text());
       Files.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);
     } finally {

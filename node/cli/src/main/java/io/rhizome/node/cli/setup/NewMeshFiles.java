@@ -242,7 +242,8 @@ public final class NewMeshFiles {
                 port(ports.api(), index), port(ports.http(), index), port(ports.mesh(), index)),
             IntStream.rangeClosed(1, Math.min(hosts.size(), MAX_SEEDS))
                 .mapToObj(i -> new Endpoint(hosts.get(i - 1), port(ports.mesh(), i)))
-                .toList(), true)
+                .toList(),
+            true)
         .text();
   }
 }

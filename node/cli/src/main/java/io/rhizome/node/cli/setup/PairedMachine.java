@@ -92,7 +92,8 @@ public record PairedMachine(UserMesh mesh, PrintWriter out) {
               NodeYaml.PAIRED,
               host,
               FreePorts.choose(ports, FreePorts.USUAL.with(ports)),
-              admitted.seeds(), admitted.proxiedNeedKeys());
+              admitted.seeds(),
+              admitted.proxiedNeedKeys());
       DurableFiles.replacePrivate(draft.settings(), yaml.text());
       Files.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);
       out.println("joined as " + tried + "; after a restart of this machine, run: rhizome up");

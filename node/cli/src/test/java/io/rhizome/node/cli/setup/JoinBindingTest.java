@@ -40,7 +40,8 @@ class JoinBindingTest {
             binding.clients(),
             host,
             new NodeYaml.Ports(8001, 8000, 7700),
-            List.of(seed), false);
+            List.of(seed),
+            false);
     Path file = Files.writeString(dir.resolve(NodeConfig.FILE), yaml.text());
 
     NodeConfig config = NodeConfig.load(file, Map.of(), new TreeMap<>());

@@ -21,9 +21,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /**
- * Copies one model into this machine's Ollama. Ollama pulls it under a temporary name, and a
- * {@link LastStep} gives it its own. Only a pull keeps the manifest's bytes, and so the model's ID. Blocks; one copy
- * runs at a time.
+ * Copies one model into this machine's Ollama. Ollama pulls it under a temporary name, and a {@link
+ * LastStep} gives it its own. Only a pull keeps the manifest's bytes, and so the model's ID.
+ * Blocks; one copy runs at a time.
  */
 final class ModelCopy {
   /** Smaller layers are uploaded, because Ollama's pull takes a second for each layer. */

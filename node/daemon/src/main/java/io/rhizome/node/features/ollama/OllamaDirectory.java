@@ -67,7 +67,8 @@ record OllamaDirectory(Path models) {
   /** Returns the room for new layers; empty if the node cannot see the directory. */
   OptionalLong spareBytes() {
     try {
-      return OptionalLong.of(new DiskReserve(Files.getFileStore(models.resolve("blobs"))).spareBytes());
+      return OptionalLong.of(
+          new DiskReserve(Files.getFileStore(models.resolve("blobs"))).spareBytes());
     } catch (IOException e) {
       return OptionalLong.empty();
     }

@@ -64,7 +64,9 @@ public final class OllamaEndpoints {
         });
   }
 
-  /** Adds a route. Its {@code parser} reads the body, and returns the operation without starting it. */
+  /**
+   * Adds a route. Its {@code parser} reads the body, and returns the operation without starting it.
+   */
   private void add(
       HttpMethod method,
       String path,
@@ -91,10 +93,12 @@ public final class OllamaEndpoints {
       ServiceRequestContext ctx, Supplier<HttpResponse> operation, ServingError refusal) {
     return HttpResponse.of(
         CompletableFuture.supplyAsync(
-                () -> CallerAccounts.OF_THIS_PROCESS.admits(ctx.remoteAddress(), ctx.localAddress()),
+                () ->
+                    CallerAccounts.OF_THIS_PROCESS.admits(ctx.remoteAddress(), ctx.localAddress()),
                 routes.blocking())
             .thenApplyAsync(
-                admitted -> admitted ? operation.get() : RestErrors.respond(refusal), ctx.eventLoop())
+                admitted -> admitted ? operation.get() : RestErrors.respond(refusal),
+                ctx.eventLoop())
             .exceptionally(failure -> RestErrors.respond(errorOf(failure))));
   }
 
@@ -105,14 +109,12 @@ public final class OllamaEndpoints {
     return () -> pull(ctx, name, insecure, streams);
   }
 
-  private HttpResponse pull(ServiceRequestContext ctx, String name, boolean insecure, boolean streams) {
+  private HttpResponse pull(
+      ServiceRequestContext ctx, String name, boolean insecure, boolean streams) {
     ctx.clearRequestTimeout();
     PullStream stream = new PullStream();
     CompletableFuture<Void> pull =
-        models
-            .get()
-            .pull(
-                name, insecure, streams ? stream::onProgress : step -> {});
+        models.get().pull(name, insecure, streams ? stream::onProgress : step -> {});
     // As at Ollama, a client that leaves stops the download.
     var unused = ctx.log().whenComplete().thenRun(() -> pull.cancel(false));
     if (!streams) {

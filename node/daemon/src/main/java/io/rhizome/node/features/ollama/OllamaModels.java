@@ -171,13 +171,20 @@ public final class OllamaModels {
           ". This machine keeps its own; to replace that with the one on %s, delete it and pull again"
               .formatted(Holder.names(newer));
       copies.copy(
-          source, target, progress, arrived -> pullFromRegistry(target, ownName, insecure, progress, advice));
+          source,
+          target,
+          progress,
+          arrived -> pullFromRegistry(target, ownName, insecure, progress, advice));
     }
     OllamaApi.await(target.awaitProbe(() -> target.ollama().model(model).isPresent()));
   }
 
   private static void pullFromRegistry(
-      OllamaApi target, String ownName, boolean insecure, Consumer<LoadProgress> progress, String advice)
+      OllamaApi target,
+      String ownName,
+      boolean insecure,
+      Consumer<LoadProgress> progress,
+      String advice)
       throws ModelException, InterruptedException {
     AttachedOllama.Answer answer = download(target, ownName, insecure, progress);
     if (!answer.isOk()) {

@@ -107,7 +107,8 @@ final class PeerCopies {
   }
 
   /** Copies a model into an Ollama, after the copies that came before. Blocks. */
-  void copy(Source source, OllamaApi target, Consumer<LoadProgress> progress, ModelCopy.LastStep last)
+  void copy(
+      Source source, OllamaApi target, Consumer<LoadProgress> progress, ModelCopy.LastStep last)
       throws ModelException, InterruptedException {
     turn.lockInterruptibly();
     try {
