@@ -203,7 +203,7 @@ spec: {models: other, residencyZones: [moon]}
 ---
 kind: Placement
 name: both
-spec: {model: pirate-135m, replicas: {min: 2}}
+spec: {model: "pirate:135m", replicas: {min: 2}}
 """);
     await(() -> digest(ollama(2), VARIANT).equals(digest(ollama(1), VARIANT)));
   }

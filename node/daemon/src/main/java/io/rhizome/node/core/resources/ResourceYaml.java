@@ -7,11 +7,14 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
 import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.fasterxml.jackson.dataformat.yaml.util.StringQuotingChecker;
+import io.rhizome.node.core.engines.ModelNaming;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
@@ -33,6 +36,9 @@ public final class ResourceYaml {
 
   /** Policy cannot hold a longer document, and a schema would keep an error for each value. */
   private static final int MAX_CHECKED_CHARS = 2 * PolicyLimits.MAX_BODY_BYTES;
+
+  /** Ollama's name with its tag. {@code digits:2} is none, because it more likely means a version. */
+  private static final Pattern OLLAMA_NAME = Pattern.compile("\\w[\\w./-]*:(?!v?\\d+$)\\w[\\w.-]*");
 
   private static final YAMLMapper WRITER =
       YAMLMapper.builder(YAMLFactory.builder().stringQuotingChecker(new Quoting()).build())
@@ -75,6 +81,7 @@ public final class ResourceYaml {
           "the document has %d characters as JSON; a resource has at most %d bytes"
               .formatted(chars, PolicyLimits.MAX_BODY_BYTES));
     }
+    useMeshNames(kind, document.path("spec"));
     Schemas.check(kind, document)
         .ifPresent(
             fault -> {
@@ -91,6 +98,22 @@ public final class ResourceYaml {
         new ResourceKey(kind.text(), document.path("name").asText()),
         version.isMissingNode() ? OptionalLong.empty() : OptionalLong.of(version.asLong()),
         CanonicalJson.text(document.path("spec")));
+  }
+
+  /** Replaces Ollama's names of models with the mesh's, which nodes of all releases understand. */
+  private static void useMeshNames(Kind kind, JsonNode spec) {
+    String field = kind == Kind.PLACEMENT ? "model" : "models";
+    if (kind == Kind.TENANT && spec.path(field) instanceof ArrayNode names) {
+      for (int i = 0; i < names.size(); i++) {
+        names.set(i, meshName(names.get(i)));
+      }
+    } else if ((kind == Kind.PLACEMENT || kind == Kind.ROUTE) && spec instanceof ObjectNode fields && fields.has(field)) {
+      fields.set(field, meshName(fields.get(field)));
+    }
+  }
+
+  private static JsonNode meshName(JsonNode name) {
+    return OLLAMA_NAME.matcher(name.asText()).matches() ? TextNode.valueOf(ModelNaming.meshName(name.asText())) : name;
   }
 
   /** A resource as a document that {@link #parse} takes, its version included. */

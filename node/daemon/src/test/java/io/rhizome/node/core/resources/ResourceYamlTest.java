@@ -98,6 +98,23 @@ class ResourceYamlTest {
       """;
 
   @Test
+  void takesOllamasNamesButNoVersionInTheirForm() {
+    String text =
+        """
+        {kind: Placement, name: a, spec: {model: "NAME"}}
+        ---
+        {kind: Route, name: a, spec: {models: "NAME"}}
+        ---
+        {kind: Tenant, name: a, spec: {models: [digits, "NAME"]}}
+        """;
+
+    assertThat(ResourceYaml.parse("f", text.replace("NAME", "team/llama3.2:3b")))
+        .isEqualTo(ResourceYaml.parse("f", text.replace("NAME", "team-llama3.2-3b")));
+    assertThatThrownBy(() -> ResourceYaml.parse("f", text.replace("NAME", "digits:2")))
+        .hasMessageContaining("model");
+  }
+
+  @Test
   void warnsOfFieldsThatHaveNoEffect() {
     String yaml =
         "{kind: Mesh, name: mesh, spec: {defaults: {timeout: 5s}, policy: {maxAge: 1h, replaceVoterAfter: 5m}}}";
