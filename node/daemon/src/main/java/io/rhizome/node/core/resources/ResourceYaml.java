@@ -37,7 +37,9 @@ public final class ResourceYaml {
   /** Policy cannot hold a longer document, and a schema would keep an error for each value. */
   private static final int MAX_CHECKED_CHARS = 2 * PolicyLimits.MAX_BODY_BYTES;
 
-  /** Ollama's name with its tag. {@code digits:2} is none, because it more likely means a version. */
+  /**
+   * Ollama's name with its tag. {@code digits:2} is none, because it more likely means a version.
+   */
   private static final Pattern OLLAMA_NAME = Pattern.compile("\\w[\\w./-]*:(?!v?\\d+$)\\w[\\w.-]*");
 
   private static final YAMLMapper WRITER =
@@ -107,13 +109,17 @@ public final class ResourceYaml {
       for (int i = 0; i < names.size(); i++) {
         names.set(i, meshName(names.get(i)));
       }
-    } else if ((kind == Kind.PLACEMENT || kind == Kind.ROUTE) && spec instanceof ObjectNode fields && fields.has(field)) {
+    } else if ((kind == Kind.PLACEMENT || kind == Kind.ROUTE)
+        && spec instanceof ObjectNode fields
+        && fields.has(field)) {
       fields.set(field, meshName(fields.get(field)));
     }
   }
 
   private static JsonNode meshName(JsonNode name) {
-    return OLLAMA_NAME.matcher(name.asText()).matches() ? TextNode.valueOf(ModelNaming.meshName(name.asText())) : name;
+    return OLLAMA_NAME.matcher(name.asText()).matches()
+        ? TextNode.valueOf(ModelNaming.meshName(name.asText()))
+        : name;
   }
 
   /** A resource as a document that {@link #parse} takes, its version included. */
