@@ -85,7 +85,8 @@ final class AlikeRow {
     int listed = 0;
     int others = 0;
     for (Call call : corpus) {
-      String expected = send(ollama, call);
+      // The table lists that a node answers with the model's own capitals. The rest must agree.
+      String expected = send(ollama, call).replaceAll("(?i)" + RealOllama.MODEL, RealOllama.MODEL);
       for (Household.Computer computer :
           List.of(Household.Computer.DESKTOP, Household.Computer.THIRD)) {
         String got = send(home.url(computer), call);
@@ -119,7 +120,10 @@ final class AlikeRow {
         && table
             .lines()
             .filter(row -> row.contains(call.listedAs()))
-            .anyMatch(row -> expected.startsWith(status) || row.contains(status));
+            .anyMatch(
+                row ->
+                    expected.startsWith(status)
+                        || row.substring(row.indexOf(" | ")).contains(status));
   }
 
   private static List<Call> readCorpus() throws IOException {

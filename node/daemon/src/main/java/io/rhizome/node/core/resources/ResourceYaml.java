@@ -38,9 +38,12 @@ public final class ResourceYaml {
   private static final int MAX_CHECKED_CHARS = 2 * PolicyLimits.MAX_BODY_BYTES;
 
   /**
-   * Ollama's name with its tag. {@code digits:2} is none, because it more likely means a version.
+   * A name as {@code ollama list} shows it. {@code digits:2} is none, because it more likely means
+   * a version.
    */
-  private static final Pattern OLLAMA_NAME = Pattern.compile("\\w[\\w./-]*:(?!v?\\d+$)\\w[\\w.-]*");
+  private static final Pattern OLLAMA_NAME =
+      Pattern.compile(
+          "(?i)(?!library/|registry\\.ollama\\.ai/)\\w[\\w./-]*:(?!v?\\d+$)\\w[\\w.-]*");
 
   private static final YAMLMapper WRITER =
       YAMLMapper.builder(YAMLFactory.builder().stringQuotingChecker(new Quoting()).build())

@@ -75,7 +75,7 @@ public final class OllamaEndpoints {
     ServingError refusal =
         new ServingError(
             ErrorCode.FORBIDDEN,
-            "only a program on a node's own machine may change its Ollama, at 127.0.0.1, without an API key, and under a person's or the node's account; from elsewhere, an operator may: "
+            "only a program on a node's own machine may change its Ollama, at 127.0.0.1, without an API key, and not as root or a system service; from elsewhere, an operator may: "
                 + ofOperators);
     RestServer.at(routes.server(), path, method)
         .build(

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -103,12 +104,15 @@ public final class OllamaModels {
   }
 
   /**
-   * Keeps a copy from overwriting a model that the node does not list under this name: one that was
-   * made a moment ago, or {@code Mine}, which the mesh tells from {@code mine} and Ollama does not.
+   * Returns whether Ollama has a model now, which the node may not have seen yet. Fails for another
+   * spelling: the mesh tells {@code Mine} from {@code mine}, but Ollama would overwrite it.
    */
-  private static void requireUnused(OllamaApi target, String name)
+  private static boolean hasAlready(OllamaApi target, String name)
       throws ModelException, InterruptedException {
     for (String listed : OllamaApi.await(target.names())) {
+      if (listed.equals(name)) {
+        return true;
+      }
       if (OllamaName.isSame(listed, name)) {
         throw new ModelException(
             ModelException.Code.LOCAL_FAULT,
@@ -116,6 +120,7 @@ public final class OllamaModels {
                 .formatted(name, listed));
       }
     }
+    return false;
   }
 
   /**
@@ -170,11 +175,23 @@ public final class OllamaModels {
       String advice =
           ". This machine keeps its own; to replace that with the one on %s, delete it and pull again"
               .formatted(Holder.names(newer));
-      copies.copy(
-          source,
-          target,
-          progress,
-          arrived -> pullFromRegistry(target, ownName, insecure, progress, advice));
+      AtomicBoolean copied = new AtomicBoolean();
+      try {
+        copies.copy(
+            source,
+            target,
+            progress,
+            arrived -> {
+              copied.set(true);
+              pullFromRegistry(target, ownName, insecure, progress, advice);
+            });
+      } catch (ModelException e) {
+        if (copied.get() || e.code() == ModelException.Code.FORBIDDEN) {
+          throw e;
+        }
+        log.warn("{} is updated without a peer's layers: {}", name, e.getMessage());
+        pullFromRegistry(target, ownName, insecure, progress, "");
+      }
     }
     OllamaApi.await(target.awaitProbe(() -> target.ollama().model(model).isPresent()));
   }
@@ -227,15 +244,17 @@ public final class OllamaModels {
       throws ModelException, InterruptedException {
     String name = source.name().toString();
     requireOffered(target, name, source.model());
-    requireUnused(target, name);
-    copies.copy(
-        source,
-        target,
-        progress,
-        arrived -> {
-          requireUnused(target, name);
-          OllamaApi.await(target.copy(arrived, name));
-        });
+    if (!hasAlready(target, name)) {
+      copies.copy(
+          source,
+          target,
+          progress,
+          arrived -> {
+            if (!hasAlready(target, name)) {
+              OllamaApi.await(target.copy(arrived, name));
+            }
+          });
+    }
     OllamaApi.await(
         target.awaitProbe(
             () ->

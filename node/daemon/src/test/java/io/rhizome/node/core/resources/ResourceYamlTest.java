@@ -110,8 +110,10 @@ class ResourceYamlTest {
 
     assertThat(ResourceYaml.parse("f", text.replace("NAME", "team/llama3.2:3b")))
         .isEqualTo(ResourceYaml.parse("f", text.replace("NAME", "team-llama3.2-3b")));
-    assertThatThrownBy(() -> ResourceYaml.parse("f", text.replace("NAME", "digits:2")))
-        .hasMessageContaining("model");
+    for (String other : List.of("digits:2", "library/a:1b")) {
+      assertThatThrownBy(() -> ResourceYaml.parse("f", text.replace("NAME", other)))
+          .hasMessageContaining("model");
+    }
   }
 
   @Test
