@@ -97,7 +97,7 @@ final class OllamaCopyIT {
                 .body())
         .contains("success");
     await(() -> digest(node(2), VARIANT).isPresent());
-    await(() -> mesh.operate(2, "engine", "ls").out().contains("Ollama"));
+    await(() -> mesh.tryToOperate(2, "engine", "ls").out().contains("Ollama"));
   }
 
   private void startOllama(int i) throws IOException {

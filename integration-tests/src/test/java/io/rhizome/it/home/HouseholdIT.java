@@ -56,7 +56,7 @@ final class HouseholdIT {
   void theThirdComputerListsTheMachinesAndOllamasNames() throws Exception {
     Household.await(
         "the third computer in its own list",
-        () -> home.type(THIRD, "node", "ls").out().contains("paired-"));
+        () -> home.type(THIRD, "node", "ls").out().matches("(?s).*LAST SEEN\n.*\\dZ.*"));
     assertThat(home.type(THIRD, "model", "ls").orThrow().out()).contains(MODEL, "laptop");
   }
 
