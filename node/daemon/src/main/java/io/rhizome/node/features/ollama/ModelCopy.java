@@ -122,9 +122,7 @@ final class ModelCopy {
     var unused = pull.whenComplete((answer, failure) -> registry.endRequests());
     try {
       for (var part = registry.next(); part.isPresent(); part = registry.next()) {
-        if (part.get().ranged()) {
-          requireRoom(spareBytes);
-        }
+        requireRoom(spareBytes);
         send(part.get());
       }
       AttachedOllama.Answer answer = OllamaApi.await(pull);
