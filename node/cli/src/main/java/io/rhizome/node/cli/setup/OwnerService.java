@@ -167,6 +167,8 @@ record OwnerService(String name, boolean root, Map<String, String> environment) 
         %sUMask=0077
         LimitNOFILE=65536
         LimitCORE=0
+        # Java ends with this status after SIGTERM.
+        SuccessExitStatus=143
         Restart=on-failure
         RestartSec=2s
         TimeoutStopSec=20s
