@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -55,18 +56,25 @@ record LocalModel(
   private static final List<String> ONNX_FOLDERS = List.of("", ONNX_FOLDER);
 
   /**
-   * Reads a model from a file or folder.
+   * Reads a model from a file or folder. A link that leaves the folder gets only a warning, because
+   * scripts for release 0.4 may push such models, as from the cache of DVC.
    *
    * @param described true if the user declares inputs and outputs, so they are not read from the
    *     file
    */
   static LocalModel read(Path given, boolean described) throws IOException, ModelException {
     Path file = Files.isDirectory(given) ? onnxIn(given) : given;
-    return read(file, described, folderOf(file));
+    return read(file, described, folderOf(file), links -> {});
   }
 
   /** Reads a model whose other files may be links into a wider folder, as Triton's versions may. */
   static LocalModel read(Path file, boolean described, Path home)
+      throws IOException, ModelException {
+    return read(file, described, home, LinkedFiles::requireNone);
+  }
+
+  private static LocalModel read(
+      Path file, boolean described, Path home, Consumer<List<String>> checkLinks)
       throws IOException, ModelException {
     if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
       throw new ConfigException(file + ": no such file, or not readable");
@@ -76,21 +84,27 @@ record LocalModel(
       return readGguf(file);
     }
     ModelBundle model;
-    List<String> warnings = List.of();
+    List<String> warnings = new ArrayList<>();
+    List<String> links = new ArrayList<>();
     List<String> optional = List.of();
-    LinkedFiles.requireInside(home, folderOf(file), TaskType.allFiles());
+    links.addAll(LinkedFiles.describeOutside(home, folderOf(file), TaskType.allFiles()));
     TaskFiles repository = TaskFiles.in(folderOf(file));
     if (engine.equals(ModelFile.PYTORCH)) {
       model = ModelBundle.torchScript(file, List.of(), List.of());
     } else {
       model = described ? ModelBundle.onnx(file, List.of(), List.of()) : ModelBundle.onnx(file);
       OnnxFile onnx = OnnxFile.read(file);
-      LinkedFiles.requireInside(
-          home, file.toAbsolutePath().resolveSibling(""), onnx.externalFiles());
+      links.addAll(
+          LinkedFiles.describeOutside(
+              home, file.toAbsolutePath().resolveSibling(""), onnx.externalFiles()));
       optional = onnx.externalFiles().isEmpty() ? OptionalInputs.find(file) : optional;
       repository = repository.forOnnx(onnx.metadata());
-      warnings = onnx.findsOnlyAsciiWords() ? List.of(ASCII_WORDS) : List.of();
+      if (onnx.findsOnlyAsciiWords()) {
+        warnings.add(ASCII_WORDS);
+      }
     }
+    checkLinks.accept(links);
+    links.forEach(link -> warnings.add("warning: " + link));
     return new LocalModel(
         model.engine(),
         model.files(),

@@ -5,7 +5,9 @@ import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 
 /**
  * The rule for links among a model's labels, settings and weights. Without it, a link in a
@@ -14,24 +16,38 @@ import java.util.Collection;
 public final class LinkedFiles {
   private LinkedFiles() {}
 
+  /** Throws {@link ConfigException} if {@link #describeOutside} finds a file. */
+  public static void requireInside(Path home, Path folder, Collection<String> names)
+      throws IOException {
+    requireNone(describeOutside(home, folder, names));
+  }
+
+  /** Throws {@link ConfigException} with the first of these descriptions, if there is one. */
+  public static void requireNone(List<String> links) {
+    if (!links.isEmpty()) {
+      throw new ConfigException(
+          links.get(0) + "; if nodes should get that file, replace the link by a copy");
+    }
+  }
+
   /**
-   * Throws {@link ConfigException} if one of a folder's files really lies elsewhere.
+   * Describes each of a folder's files that really lies elsewhere.
    *
    * @param home the whole model's folder, into which links may lead too
    * @param names the files; those that do not exist are skipped
    */
-  public static void requireInside(Path home, Path folder, Collection<String> names)
+  public static List<String> describeOutside(Path home, Path folder, Collection<String> names)
       throws IOException {
+    List<String> links = new ArrayList<>();
     for (Path file : names.stream().map(folder::resolve).filter(Files::exists).toList()) {
       Path target = file.toRealPath();
       if (!target.startsWith(folder.toRealPath())
           && !target.startsWith(home.toRealPath())
           && !isBlobOfHubCache(folder.toRealPath(), target)) {
-        throw new ConfigException(
-            "%s is a link to %s, outside the model's folder; if nodes should get that file, replace the link by a copy"
-                .formatted(file, target));
+        links.add("%s is a link to %s, outside the model's folder".formatted(file, target));
       }
     }
+    return links;
   }
 
   /**

@@ -126,16 +126,33 @@ class ModelImportTest {
   }
 
   @Test
-  void sendsNoWeightsFromOutsideTheModelsFolder() throws Exception {
+  void pushesLinkedWeightsOfAPlainModelWithAWarning() throws Exception {
     Path folder = Files.createDirectory(dir.resolve("net"));
     Files.copy(EXTERNAL, folder.resolve("model.onnx"));
-    Files.createSymbolicLink(folder.resolve("external.onnx_data"), dir.resolve("operator.key"));
+    Files.createSymbolicLink(
+        folder.resolve("external.onnx_data"),
+        EXTERNAL.toAbsolutePath().resolveSibling("external.onnx_data"));
 
-    assertThat(push(folder).err()).contains("operator.key, outside the model's folder");
+    CliRun run = push(folder);
+
+    assertThat(run.status()).as(run.err()).isZero();
+    assertThat(run.err()).containsPattern("warning: .*onnx_data, outside the model's folder");
   }
 
   @Test
-  void sendsNoSettingsFromOutsideTheModelsFolder() throws Exception {
+  void sendsNoWeightsFromOutsideATritonFolder() throws Exception {
+    Path folder = triton("net", "", 1);
+    Files.write(folder.resolve("1/model.onnx"), Files.readAllBytes(EXTERNAL));
+    Files.createSymbolicLink(folder.resolve("1/external.onnx_data"), dir.resolve("operator.key"));
+
+    CliRun run = push(folder);
+
+    assertThat(run.status()).isNotZero();
+    assertThat(run.err()).contains("operator.key, outside the model's folder");
+  }
+
+  @Test
+  void namesSettingsFromOutsideTheModelsFolder() throws Exception {
     Path own = Files.writeString(dir.resolve("own.json"), "{}");
     for (String name : List.of("model.onnx", "model.safetensors")) {
       Path folder = Files.createTempDirectory(dir, "net");
