@@ -86,6 +86,8 @@ public final class JobInputs {
           "warning: the node names no columns for model '%s', so it gets those of %s in the file's order; for another order, pass --columns"
               .formatted(model.getName(), file.name()));
     }
-    return JobTexts.ofColumns(file, rows, inputs);
+    JobInput input = JobTexts.ofColumns(file, rows, inputs);
+    inputs.warnings().forEach(warn);
+    return input;
   }
 }

@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /** Makes the request for one row of a table: a column for each input, or several for one matrix. */
@@ -22,6 +23,9 @@ final class RowInputs {
   private final SavedTable table;
   private final SavedNumbers numbers;
   private final Map<TensorMetadata, List<Integer>> columnsByInput = new LinkedHashMap<>();
+
+  /** One warning for each text column with a cell such as NA, which may be a category or none. */
+  private final Map<Integer, String> warningsByColumn = new TreeMap<>();
 
   /**
    * Finds the columns of each input.
@@ -97,8 +101,29 @@ final class RowInputs {
         (input, columns) -> {
           if (!input.getDatatype().equals(Datatype.BYTES.name())) {
             columns.forEach(column -> numbers.observe(row.cells().get(column).strip()));
+          } else {
+            columns.forEach(column -> observeText(row, column));
           }
         });
+  }
+
+  private void observeText(TextRows.Row row, int column) {
+    String cell = row.cells().get(column);
+    if (!cell.isEmpty() && !warningsByColumn.containsKey(column) && SavedNumbers.isMissing(cell)) {
+      warningsByColumn.put(
+          column,
+          "warning: %s:%d: column %s: the model gets %s as a text; if it means a missing value, leave such cells empty"
+              .formatted(
+                  table.name(),
+                  row.line(),
+                  Excerpt.of(table.columns().get(column)),
+                  Excerpt.of(cell)));
+    }
+  }
+
+  /** Returns the warnings about the rows that were observed. */
+  List<String> warnings() {
+    return List.copyOf(warningsByColumn.values());
   }
 
   /**

@@ -99,6 +99,13 @@ class RowInputsTest {
   }
 
   @Test
+  void warnsOnceOfATextColumnWhoseCellsLookMissing() throws IOException {
+    items("plan,age\n,NA\nNA,1\nNA,2\n", "age:FP64[-1,1] plan:BYTES[-1,1]");
+
+    assertThat(warnings).singleElement().asString().contains("in.csv:3: column 'plan'", "'NA'");
+  }
+
+  @Test
   void givesEachInputItsColumn() throws IOException {
     ModelInferRequest row = items("city,age\nOslo,31\n", "age:FP64[-1,1] city:BYTES[-1,1]").get(0);
 
