@@ -76,6 +76,9 @@ public final class EntryDriver<C> implements AutoCloseable {
   private int startAttempts;
   private boolean closed;
 
+  /** The entries whose last answer refused the API key. */
+  private final Set<Entry> refusing = new HashSet<>();
+
   /** What an entry's last answer has shown. */
   private record Answered(EntryPorts ports, @Nullable InetAddress local) {}
 
@@ -102,7 +105,7 @@ public final class EntryDriver<C> implements AutoCloseable {
    * Starts a driver. Unless it remembers entries, it first waits for the given node's list.
    *
    * @param state the file in which entries are remembered, or null
-   * @param report is told of each change of the entry
+   * @param report is told of each change of the entry, and of a refused key
    * @throws ConfigException if no entry is remembered, and the given node is unreachable, is not
    *     trusted or refuses the key
    */
@@ -172,6 +175,7 @@ public final class EntryDriver<C> implements AutoCloseable {
     choice.setEntries(known.entries(), System.nanoTime());
     answered.keySet().retainAll(known.entries());
     tried.retainAll(known.entries());
+    refusing.retainAll(known.entries());
   }
 
   private void readAddresses() {
@@ -285,6 +289,7 @@ public final class EntryDriver<C> implements AutoCloseable {
     }
     answered.put(entry, new Answered(ports, result.local()));
     choice.onAnswer(entry, System.nanoTime());
+    reportRefusal(entry, status);
     if (answer != null && known.learn(entry, answer)) {
       onEntriesChanged();
       save();
@@ -297,6 +302,19 @@ public final class EntryDriver<C> implements AutoCloseable {
       }
       // Queued behind the saving of the list.
       timer.execute(() -> started.complete(null));
+    }
+  }
+
+  /** Reports once that an entry refuses the key. A refusal at the first start fails that start. */
+  private void reportRefusal(Entry entry, Status status) {
+    if (status.isOk()) {
+      refusing.remove(entry);
+    } else if (status.getCode() == Status.Code.UNAUTHENTICATED
+        && started.isDone()
+        && refusing.add(entry)) {
+      report.accept(
+          "%s refuses the API key (%s); use another, or pair again with a code from `rhizome pair`"
+              .formatted(entry, status.getDescription()));
     }
   }
 

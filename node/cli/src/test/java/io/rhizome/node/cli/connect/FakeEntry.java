@@ -32,6 +32,7 @@ import java.util.function.Supplier;
 /** A node's two public ports on loopback. It has one job, whose id is its site's name. */
 final class FakeEntry implements AutoCloseable {
   final String site;
+  volatile boolean refusesKeys;
   private final String address;
   private final Server grpc;
   private final com.linecorp.armeria.server.Server http;
@@ -93,6 +94,10 @@ final class FakeEntry implements AutoCloseable {
 
     @Override
     public void listEntries(ListEntriesRequest request, StreamObserver<ListEntriesResponse> out) {
+      if (refusesKeys) {
+        out.onError(Status.UNAUTHENTICATED.withDescription("unknown key").asException());
+        return;
+      }
       ListEntriesResponse.Builder answer =
           ListEntriesResponse.newBuilder().setSite(site).setHttpPort(http.activeLocalPort());
       if (request.getWantsList()) {

@@ -37,6 +37,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,13 +67,7 @@ final class RoamingTest {
     for (String site : List.of("a", "b")) {
       mesh.add(new FakeEntry(site, () -> mesh, this::answer, () -> breakNext.getAndSet(false)));
     }
-    entries =
-        EntryDriver.start(
-            NodeAddress.parse("plain://" + mesh.get(0).address()),
-            new Credentials("rzk1.id.secret", null, null, KnownMesh.NOTHING),
-            null,
-            EntryConnection.TRANSPORT,
-            change -> {});
+    entries = startEntries(null, change -> {});
     endpoint =
         LocalEndpoint.start(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
@@ -85,6 +81,16 @@ final class RoamingTest {
             .blocking();
     await().atMost(LIMIT).until(() -> isFound("/v1/jobs/a") && isFound("/v1/jobs/b"));
     received.clear();
+  }
+
+  private EntryDriver<EntryConnection> startEntries(@Nullable Path state, Consumer<String> report)
+      throws IOException {
+    return EntryDriver.start(
+        NodeAddress.parse("plain://" + mesh.get(0).address()),
+        new Credentials("rzk1.id.secret", null, null, KnownMesh.NOTHING),
+        state,
+        EntryConnection.TRANSPORT,
+        report);
   }
 
   private boolean isFound(String path) {
@@ -161,6 +167,22 @@ final class RoamingTest {
 
     assertThat(answer.contentUtf8()).isEqualTo(TOKEN + DONE);
     assertThat(received).hasSize(3);
+  }
+
+  @Test
+  void saysAfterARestartThatItsKeyIsRefused(@TempDir Path dir) throws IOException {
+    List<String> reports = new CopyOnWriteArrayList<>();
+    startEntries(dir.resolve("entries"), reports::add).close();
+    assertThat(reports).noneMatch(line -> line.contains("refuses"));
+    mesh.forEach(entry -> entry.refusesKeys = true);
+
+    EntryDriver<EntryConnection> restarted = startEntries(dir.resolve("entries"), reports::add);
+
+    try (restarted) {
+      await()
+          .atMost(LIMIT)
+          .untilAsserted(() -> assertThat(reports).anyMatch(line -> line.contains("pair again")));
+    }
   }
 
   @Test
