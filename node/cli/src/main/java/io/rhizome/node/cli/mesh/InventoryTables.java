@@ -107,7 +107,7 @@ final class InventoryTables {
     if (links
         && gaps.isEmpty()
         && nodes.stream().allMatch(node -> node.getReport().getInventory().getLinksCount() == 0)) {
-      gaps.add("no node reports a link to another site yet");
+      gaps.add("the table of links is empty: no node reports a link to another site yet");
     }
     return gaps;
   }
