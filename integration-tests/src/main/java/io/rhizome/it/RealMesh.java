@@ -40,16 +40,18 @@ public abstract class RealMesh implements AutoCloseable {
   private final Checkout checkout;
   private final Path directory;
   private final Deque<AutoCloseable> parts = new ConcurrentLinkedDeque<>();
-  private final Thread atExit = new Thread(this::destroy, "mesh-at-exit");
+  private final Thread atExit;
 
   /** Steps that prepare a mesh for a test. */
   public interface SetUp<T> {
     T run() throws IOException, InterruptedException;
   }
 
+  @SuppressWarnings("this-escape") // The hook runs only when the JVM exits.
   protected RealMesh(Checkout checkout) throws IOException {
     this.checkout = checkout;
     this.directory = Files.createTempDirectory("rhizome-mesh-");
+    this.atExit = new Thread(this::destroy, "mesh-at-exit");
     Runtime.getRuntime().addShutdownHook(atExit);
   }
 
