@@ -7,9 +7,7 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.events.PendingEvents;
-import io.rhizome.node.base.problem.GrowthLimit;
 import io.rhizome.node.base.problem.Problem;
-import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.PrivateDirectory;
 import io.rhizome.node.base.runtime.ShutdownSequence;
@@ -299,13 +297,7 @@ public final class Node implements AutoCloseable {
       problems.addAll(cluster.certificates.problems());
       problems.addAll(policy.first.problems());
       policy.httpCallers.problem().ifPresent(problems::add);
-      new GrowthLimit(
-              ProblemKind.RELAY_FULL,
-              "relayed connections",
-              relays.circuitLimit(),
-              "add a node that the sites behind NATs can reach")
-          .check("", relays.circuits())
-          .ifPresent(problems::add);
+      relays.limitProblem().ifPresent(problems::add);
       problems.addAll(requests.problems());
       features.forEach(feature -> problems.addAll(feature.problems()));
     }

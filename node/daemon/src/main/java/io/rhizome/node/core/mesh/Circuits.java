@@ -5,6 +5,9 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.netty.channel.Channel;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.problem.GrowthLimit;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.runtime.EventLoops;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,6 +15,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
@@ -127,8 +131,7 @@ public final class Circuits {
     if (open.size() >= most) {
       throw full("it relays %d connections already".formatted(most));
     }
-    // A node that sums a region calls every site.
-    int mostPerNode = Math.max(MAX_PER_NODE, links.memberCount());
+    int mostPerNode = limitPerNode();
     for (Party party : circuit.parties) {
       if (!party.node().equals(self) && counts.getOrDefault(party.node(), 0) >= mostPerNode) {
         throw full(
@@ -144,8 +147,35 @@ public final class Circuits {
   }
 
   /** The most circuits in all. A larger mesh has a higher limit. */
-  public int limit() {
+  private int limit() {
     return Math.max(MAX, PER_MEMBER * links.memberCount());
+  }
+
+  /** A node that sums a region calls every site, so that alone stays well below the limit. */
+  private int limitPerNode() {
+    return Math.max(MAX_PER_NODE, 2 * links.memberCount());
+  }
+
+  /** Returns a problem if the circuits, or those of the busiest other node, near their limit. */
+  public synchronized Optional<Problem> limitProblem() {
+    return check("relayed connections", limit(), open.size())
+        .or(
+            () ->
+                counts.entrySet().stream()
+                    .filter(count -> !count.getKey().equals(self))
+                    .max(Map.Entry.comparingByValue())
+                    .flatMap(
+                        busiest ->
+                            check(
+                                "relayed connections of node " + busiest.getKey().shortName(),
+                                limitPerNode(),
+                                busiest.getValue())));
+  }
+
+  private static Optional<Problem> check(String what, int most, int used) {
+    return new GrowthLimit(
+            ProblemKind.RELAY_FULL, what, most, "add a node that the sites behind NATs can reach")
+        .check("", used);
   }
 
   private static StatusException full(String why) {

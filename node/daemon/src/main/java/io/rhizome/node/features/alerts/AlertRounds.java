@@ -148,7 +148,7 @@ final class AlertRounds {
   }
 
   Optional<Problem> limitProblem() {
-    return OPEN_ALERTS.checkOwn("alerts", alerts.size());
+    return OPEN_ALERTS.checkOwn("alerts", alerts.size()).or(deliveryLog::limitProblem);
   }
 
   /** The outbox of each receiver, by name. */

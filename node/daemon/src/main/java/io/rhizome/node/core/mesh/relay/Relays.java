@@ -11,6 +11,7 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.mesh.v1.CollectTicketsRequest;
 import io.rhizome.mesh.v1.DialBackRequest;
 import io.rhizome.mesh.v1.RelayServiceGrpc;
+import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.base.runtime.ShutdownSequence;
@@ -26,6 +27,7 @@ import io.rhizome.node.core.mesh.RelayTicket;
 import io.rhizome.node.core.mesh.gossip.GossipStreams;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -310,9 +312,9 @@ public final class Relays implements AutoCloseable {
                 });
   }
 
-  /** The most circuits that this node relays. */
-  public int circuitLimit() {
-    return circuits.limit();
+  /** Returns a problem if this relay will soon refuse circuits. */
+  public Optional<Problem> limitProblem() {
+    return circuits.limitProblem();
   }
 
   /** The number of circuits that this node relays. */

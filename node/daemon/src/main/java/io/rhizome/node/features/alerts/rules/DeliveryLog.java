@@ -6,11 +6,15 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.AlertDelivery;
 import io.rhizome.mesh.v1.AlertNotice;
 import io.rhizome.mesh.v1.AlertState;
+import io.rhizome.node.base.problem.GrowthLimit;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.v1.AlertInfo;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
@@ -24,6 +28,13 @@ import java.util.function.Predicate;
  */
 public final class DeliveryLog {
   private static final int MAX_ENTRIES = 4_096;
+
+  private static final GrowthLimit OWED =
+      new GrowthLimit(
+          ProblemKind.NODE_LIMIT_NEAR,
+          "notices of open alerts",
+          MAX_ENTRIES,
+          "beyond that, a receiver may get a notice twice or miss a resolution; use fewer receivers, or divide the sites among more regions");
 
   private final ByteString self;
 
@@ -211,6 +222,11 @@ public final class DeliveryLog {
   public synchronized boolean hasDebts(AlertPolicy policy) {
     return owed.values().stream()
         .anyMatch(debt -> debt.hasAlert() && policy.receiver(debt.getReceiver()).isPresent());
+  }
+
+  /** Returns a problem if the log will soon forget debts. */
+  public synchronized Optional<Problem> limitProblem() {
+    return OWED.checkOwn("alerts", owed.size());
   }
 
   public synchronized List<AlertDelivery> entries() {
