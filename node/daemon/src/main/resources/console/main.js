@@ -98,8 +98,7 @@ async function readMesh(query, onEnded) {
     return parseMesh(await read("admin/v1/mesh", { query }));
   } catch (error) {
     if (error.status === 403 && operator && operator === currentKeys().operator) {
-      const expired = error.message.startsWith("the sign-in");
-      onEnded(expired ? error.message : "The sign-in has ended, because its operator is not one of this mesh now.");
+      onEnded(`The sign-in has ended. The node says: ${error.message}`);
       await signOut();
     }
     throw error;
