@@ -6,12 +6,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Runs each benchmark that has no whole result of one commit yet. A failure or a miss does not stop
  * the others.
  */
 final class AllBenchmarks {
+  /** A benchmark that takes longer hangs. */
+  private static final int LIMIT_HOURS = 2;
+
   private AllBenchmarks() {}
 
   /** Runs one benchmark, which writes its result file. */
@@ -54,7 +58,12 @@ final class AllBenchmarks {
       Process process = new ProcessBuilder(words).inheritIO().start();
       Thread atExit = new Thread(process::destroy, "benchmark-at-exit");
       Runtime.getRuntime().addShutdownHook(atExit);
-      process.waitFor();
+      if (!process.waitFor(LIMIT_HOURS, TimeUnit.HOURS)) {
+        System.out.printf("stopping %s, which has run for %d hours%n", name, LIMIT_HOURS);
+        process.destroy(); // Its shutdown hooks stop its nodes.
+        process.waitFor(1, TimeUnit.MINUTES);
+        process.destroyForcibly();
+      }
       Runtime.getRuntime().removeShutdownHook(atExit);
     };
   }

@@ -228,7 +228,16 @@ public final class Bench {
           "a hypervisor withheld %.0f%% of the CPU time, which lengthens measured times%n",
           100 * stolen);
     }
-    write(result, commit, checkout);
+    List<String> lost =
+        ResultFile.read(directory(result.quick(), checkout), result.name())
+            .figuresSkippedBy(result);
+    if (lost.isEmpty() || result.quick()) {
+      write(result, commit, checkout);
+    } else {
+      System.out.printf(
+          "not published, because that would erase %s; install what was missing, publish single rows with --row and --publish, or delete the result file%n",
+          String.join(", ", lost));
+    }
     return conclude(result);
   }
 

@@ -8,6 +8,7 @@ import io.rhizome.it.ReleasedDistribution;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -167,7 +168,7 @@ public record Result(
     Path file = directory.resolve(name + ".json");
     String json =
         new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT).writeValueAsString(written);
-    Files.writeString(file, json + "\n");
-    return file;
+    Path whole = Files.writeString(directory.resolve(name + ".tmp"), json + "\n");
+    return Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
   }
 }

@@ -127,6 +127,15 @@ final class ResultFile {
         .findFirst();
   }
 
+  /** Returns the names of the current figures of this file that another run has skipped. */
+  List<String> figuresSkippedBy(Result other) {
+    return other.allFigures().stream()
+        .filter(figure -> figure.form() == Figure.Form.SKIPPED)
+        .map(Figure::name)
+        .filter(name -> origin().isCurrent() && measured(name).isPresent())
+        .toList();
+  }
+
   List<Figure> figures() {
     return json.path("figures").properties().stream()
         .map(each -> figure(each.getKey(), each.getValue()))

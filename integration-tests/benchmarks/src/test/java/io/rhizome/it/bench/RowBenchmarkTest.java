@@ -72,7 +72,21 @@ final class RowBenchmarkTest {
     assertThat(result.closingLine()).isEqualTo("two ran=1 (skipped long: not chosen)");
   }
 
+  @Test
+  void aRunThatLacksAProgramErasesNoPublishedFigure(@TempDir Path root) throws Exception {
+    Checkout checkout = new Checkout(root);
+    TwoRows benchmark = new TwoRows(new Scale(false, 1));
+    assertThat(Bench.run(benchmark, checkout)).isZero();
+
+    benchmark.lacksProgram = true;
+    assertThat(Bench.run(benchmark, checkout)).isZero();
+
+    assertThat(ResultFile.read(checkout.results(), "two").measured("lost")).isPresent();
+  }
+
   private static final class TwoRows extends RowBenchmark {
+    boolean lacksProgram;
+
     TwoRows(Scale scale) {
       super(scale);
     }
@@ -95,7 +109,9 @@ final class RowBenchmarkTest {
     @Override
     public void run(Checkout checkout, List<String> rows, Findings findings) {
       findings.add("short", Map.of("ran", (double) rows.size()));
-      if (rows.contains("long")) {
+      if (lacksProgram) {
+        findings.skip("long", "a program is missing");
+      } else if (rows.contains("long")) {
         findings.add("long", Map.of("lost", 0.0));
       }
     }
