@@ -148,10 +148,11 @@ begin_preparing() {
 prepare_tests() {
   [ -z "$prepared" ] || return 0
   begin_preparing
-  install_mediamtx
-  wait "$preparing"
+  local status=0 # A stage of the night calls this where `set -e` is off.
+  install_mediamtx || status=$?
+  wait "$preparing" || status=$?
   preparing=
-  prepared=yes
+  [ "$status" = 0 ] && prepared=yes
 }
 
 # run_tests PROFILE [CLASS[#METHOD]...]: fails if a test fails, or if any test but the named ones did not run.
