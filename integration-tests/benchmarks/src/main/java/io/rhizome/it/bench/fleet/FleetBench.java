@@ -38,8 +38,9 @@ public final class FleetBench extends RowBenchmark {
     return scale.of(32, 8);
   }
 
+  /** About as many as one slow core plays in a quarter of an hour. */
   private int virtualShips() {
-    return scale.of(32, 4);
+    return scale.of(16, 4);
   }
 
   private int simulatedShips() {
