@@ -4,6 +4,7 @@ package io.rhizome.it.bench.fleet;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
+import io.rhizome.it.RealMesh;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.wan.WanBed;
 import io.rhizome.it.wan.WanHost;
@@ -77,16 +78,6 @@ final class RealFleet {
     mesh.awaitMembers();
     Path documents = Files.writeString(mesh.directory().resolve("fleet.yaml"), GUIDE);
     operate("apply", "-f", documents.toString());
-    for (int i = 1; i <= shipCount; i++) {
-      WanNode ship = mesh.add(mesh.bed().addNatSite("ship" + i, SATELLITE).addHost());
-      ship.process()
-          .join(
-              operate("token", "create", "--label", "site=ship" + i, "--label", "region=sea")
-                  .out()
-                  .strip());
-      ship.awaitReady();
-      ships.add(ship);
-    }
     for (int i = 1; i <= MODELS; i++) {
       operate(
           "model",
@@ -100,6 +91,17 @@ final class RealFleet {
           "--output",
           "y:FP32[-1]");
     }
+    // The ships come last, so that they load their models one after another.
+    for (int i = 1; i <= shipCount; i++) {
+      WanNode ship = mesh.add(mesh.bed().addNatSite("ship" + i, SATELLITE).addHost());
+      ship.process()
+          .join(
+              operate("token", "create", "--label", "site=ship" + i, "--label", "region=sea")
+                  .out()
+                  .strip());
+      ship.awaitReady();
+      ships.add(ship);
+    }
     Awaitility.await("all models on all ships")
         .pollInSameThread()
         .pollInterval(CONSOLE_PERIOD)
@@ -112,8 +114,8 @@ final class RealFleet {
                     == MODELS);
   }
 
-  private Command operate(String... arguments) throws IOException, InterruptedException {
-    return mesh.node(1).tryToOperateInProcess(arguments).orThrow();
+  private Command operate(String... arguments) {
+    return RealMesh.repeatUntilDone(() -> mesh.node(1).tryToOperateInProcess(arguments));
   }
 
   private String ask(String path) throws IOException, InterruptedException {
