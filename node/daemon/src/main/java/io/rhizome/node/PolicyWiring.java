@@ -250,7 +250,13 @@ final class PolicyWiring {
     cluster.enrolled.onChange(now -> mesh.closeRevoked());
     cluster.enrolled.onChange(now -> now.revocation(cluster.id).ifPresent(revocation::onRevoked));
     EnrollmentsWriter writer =
-        new EnrollmentsWriter(cluster.enrollmentFile, cluster.enrolled::current, blocking);
+        new EnrollmentsWriter(
+            cluster.enrollmentFile,
+            cluster.enrolled::current,
+            saved ->
+                store.snapshot().isExcerpt()
+                    && store.status().voters().stream().allMatch(saved::isNode),
+            blocking);
     cluster.enrolled.onChange(now -> writer.update());
     cluster.enrolled.watchPolicy(store);
     quorum.repeat(RECONCILE_MILLIS, writer::update);
@@ -295,6 +301,7 @@ final class PolicyWiring {
         follower ->
             FeedPace.on(cluster.channels.links().to(follower), access.strictestMaxAgeNanos()),
         node -> cluster.channels.links().to(node).isMetered(),
+        node -> cluster.channels.links().prices().isLeaf(cluster.traffic.siteOf(node)),
         founder,
         cluster.members);
   }

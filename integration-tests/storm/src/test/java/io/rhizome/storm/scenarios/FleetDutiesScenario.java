@@ -3,8 +3,16 @@ package io.rhizome.storm.scenarios;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.core.identity.enrollment.JoinText;
+import io.rhizome.node.features.quorum.PolicyCopyFile;
+import io.rhizome.node.policy.FollowerPolicyStore;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.store.state.Seal;
+import io.rhizome.store.state.StateDirectory;
 import io.rhizome.storm.world.Scenario;
 import io.rhizome.storm.world.World;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
@@ -49,9 +57,15 @@ final class FleetDutiesScenario implements Scenario {
           () -> assertThat(mesh.copies(1, "m", 1, "READY")).containsExactly(1, 4, 5, 6, 7, 8));
       theOfficeHearsOfAShipsProblemWithoutAskingIt(mesh);
       aRolloutByShareCatchesUpWithAShipThatWasAway(mesh);
+      aShipHoldsAnExcerptAndFetchesTheRest(mesh);
+      aNodeJoinsThroughAShip(mesh);
+      shipsServeEachOtherAndRecoverWithoutTheOffice(mesh);
+
       mesh.operate(1, "site", "rm", "d", "--force");
       assertThat(mesh.json(1, "site", "ls").findValuesAsText("site"))
           .containsExactly("a", "b", "c", "h");
+      // Three ships are no leaves.
+      mesh.eventually(() -> assertThat(savedPolicy(mesh, 4)).isEqualTo(savedPolicy(mesh, 1)));
     }
   }
 
@@ -115,5 +129,63 @@ final class FleetDutiesScenario implements Scenario {
     mesh.restart(SHIP_C);
     mesh.eventually(
         () -> assertThat(mesh.copies(1, "m", 2, "READY")).containsExactly(1, 4, 5, 6, 7, 8));
+  }
+
+  private static PolicySnapshot savedPolicy(ScriptedMesh mesh, int node) throws IOException {
+    StateDirectory files = StateDirectory.inspect(mesh.node(node).directory(), Seal.PLAIN);
+    return FollowerPolicyStore.savedImage(PolicyCopyFile.copyIn(files.in("policy"))).snapshot();
+  }
+
+  private static void aShipHoldsAnExcerptAndFetchesTheRest(ScriptedMesh mesh) throws Exception {
+    mesh.operate(4, "token", "create");
+    assertThat(mesh.json(4, "policy", "ls")).isEqualTo(mesh.json(1, "policy", "ls"));
+    assertThat(mesh.json(4, "policy", "ls").findValuesAsText("kind"))
+        .contains("Token", "Certificate");
+    assertThat(savedPolicy(mesh, 4).resources().keySet())
+        .extracting(ResourceKey::kind)
+        .contains("Excerpt", "Node")
+        .doesNotContain("Token", "Certificate");
+    assertThat(savedPolicy(mesh, 8).list("Certificate")).hasSize(1);
+  }
+
+  private static void aNodeJoinsThroughAShip(ScriptedMesh mesh) throws Exception {
+    var token =
+        JoinText.parse(mesh.operate(6, "token", "create", "--label", "site=b").out().strip());
+    assertThat(token.getSeeds(0).getAddress()).startsWith(mesh.node(6).address() + ":");
+    mesh.join("b", JoinText.of(token.toBuilder().clearSeeds().addSeeds(token.getSeeds(0)).build()));
+  }
+
+  private static void shipsServeEachOtherAndRecoverWithoutTheOffice(ScriptedMesh mesh)
+      throws Exception {
+    mesh.apply(
+        4,
+        """
+    kind: Placement
+    name: far
+    spec: {model: far, nodes: site = "d", replicas: {min: 1}}
+    """);
+    mesh.pushBuiltIn(8, "timer", "far", "--param", "service_millis=1");
+    World.Work inferFar =
+        () -> ScriptedMesh.succeeded(mesh.infer(5, "far", REQUEST, ScriptedMesh.LIMIT));
+    mesh.eventually(inferFar);
+    assertThat(mesh.copies(1, "far", 1, "READY")).containsExactly(8);
+
+    OFFICE.forEach(mesh::kill);
+    mesh.kill(5);
+    mesh.restart(5);
+    mesh.eventually(inferFar);
+    assertThat(mesh.json(5, "policy", "ls", "Node")).hasSize(9);
+    assertThat(mesh.tryToOperate(5, "token", "ls").err()).contains("at a leaf", "head office");
+    assertThat(mesh.tryToOperate(6, "policy", "recover", "--from", "node-6").err())
+        .contains("--from-excerpt");
+
+    mesh.eventually(
+        () -> mesh.operate(6, "policy", "recover", "--from", "node-6", "--from-excerpt"));
+    mesh.restart(OFFICE);
+    mesh.eventually(() -> assertThat(mesh.voters()).isEqualTo(OFFICE));
+    assertThat(mesh.json(1, "policy", "ls").findValuesAsText("kind"))
+        .contains("Node", "Placement")
+        .doesNotContain("Excerpt", "Token");
+    mesh.eventually(() -> assertThat(savedPolicy(mesh, 6).isExcerpt()).isTrue());
   }
 }

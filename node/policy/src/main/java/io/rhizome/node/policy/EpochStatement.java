@@ -54,7 +54,7 @@ public record EpochStatement(
    * Builds the epoch's initial image: the current resources and one record of the order. Earlier
    * history is dropped, because it may be incomplete.
    *
-   * @param last the node's newest image
+   * @param last the node's newest image; an excerpt becomes the whole policy
    * @param id a fresh id
    * @param stampMillis the wall clock in Unix milliseconds
    */
@@ -63,6 +63,7 @@ public record EpochStatement(
     PolicyRecord order =
         new PolicyRecord(version, id, "operator:" + operator, stampMillis, List.of());
     return new PolicyImage(
-        new PolicySnapshot(version, last.snapshot().resources()), List.of(order));
+        new PolicySnapshot(version, last.snapshot().with(PolicySnapshot.EXCERPT, null).resources()),
+        List.of(order));
   }
 }

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +25,9 @@ import org.slf4j.LoggerFactory;
  * <p>Voters send history record by record. The store neither shows nor saves the states that it
  * passes on the way to the version that its voter announced; see {@link CatchUp}. A store without a
  * copy believes only a voter that is in contact with a majority.
+ *
+ * <p>The voter may send an {@linkplain PolicySnapshot#isExcerpt excerpt}. The store then appends
+ * changes to its copy, and gets the rest from {@link WithheldPolicy} if a reader asks for it.
  */
 public final class FollowerPolicyStore implements PolicyStore {
   private static final Logger log = LoggerFactory.getLogger(FollowerPolicyStore.class);
@@ -37,7 +41,11 @@ public final class FollowerPolicyStore implements PolicyStore {
   private static final Duration STALLED = Duration.ofSeconds(2);
 
   private final PolicySource source;
-  private final ImageFile file;
+
+  /** Null for a store {@link #inMemory}. */
+  private final @Nullable ImageFile file;
+
+  private final WithheldPolicy withheld;
   private final ScheduledExecutorService thread;
   private final LongSupplier nanoTime;
   private final PolicyMachine machine;
@@ -78,11 +86,26 @@ public final class FollowerPolicyStore implements PolicyStore {
       LongSupplier nanoTime,
       RandomGenerator random)
       throws IOException {
+    this(source, file, load(file), thread, nanoTime, random);
+  }
+
+  private FollowerPolicyStore(
+      PolicySource source,
+      @Nullable ImageFile file,
+      FollowerCopy first,
+      ScheduledExecutorService thread,
+      LongSupplier nanoTime,
+      RandomGenerator random) {
     this.source = source;
+    this.withheld =
+        new WithheldPolicy(
+            source,
+            known -> inMemory(source, known, PolicyImage.EMPTY, thread, nanoTime, random),
+            thread);
     this.file = file;
     this.thread = thread;
     this.nanoTime = nanoTime;
-    this.saved = load(file);
+    this.saved = first;
     this.savedAtNanos = nanoTime.getAsLong() - SAVE_NANOS;
     this.machine = new PolicyMachine(saved.image());
     this.confirmed.onVersion(machine.version());
@@ -91,6 +114,18 @@ public final class FollowerPolicyStore implements PolicyStore {
     this.voters = saved.voters();
     following.onVoters(voters);
     thread.execute(this::tick);
+  }
+
+  /** Starts a store that follows the whole policy from an image on, and saves nothing. */
+  public static FollowerPolicyStore inMemory(
+      PolicySource source,
+      List<NodeId> voters,
+      PolicyImage image,
+      ScheduledExecutorService thread,
+      LongSupplier nanoTime,
+      RandomGenerator random) {
+    return new FollowerPolicyStore(
+        source, null, new FollowerCopy(voters, image), thread, nanoTime, random);
   }
 
   /** Writes the copy that the next store on this file loads. */
@@ -188,6 +223,7 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   private boolean isSaved(PolicyImage image) {
     return image.snapshot().version() == saved.image().snapshot().version()
+        && image.snapshot().isExcerpt() == saved.image().snapshot().isExcerpt()
         && voters.equals(saved.voters());
   }
 
@@ -215,7 +251,10 @@ public final class FollowerPolicyStore implements PolicyStore {
             voter -> {
               Stream next = new Stream(voter);
               stream = next;
-              cancelStream = source.follow(voter, machine.version(), next);
+              cancelStream =
+                  file == null
+                      ? source.follow(voter, machine.version(), next)
+                      : source.followExcerpt(voter, machine.version(), machine.isExcerpt(), next);
             });
     if (currentUntilNotified) {
       confirmed.onNewest(snapshot().version(), nanoTime.getAsLong());
@@ -225,7 +264,9 @@ public final class FollowerPolicyStore implements PolicyStore {
     }
   }
 
-  /** Rewrites the whole copy, so calls are throttled. After a failure the store keeps serving. */
+  /**
+   * May rewrite the whole copy, so calls are throttled. After a failure the store keeps serving.
+   */
   private void save(PolicyImage image) {
     if (isSaved(image)) {
       return;
@@ -233,7 +274,9 @@ public final class FollowerPolicyStore implements PolicyStore {
     savedAtNanos = nanoTime.getAsLong();
     FollowerCopy next = new FollowerCopy(voters, image);
     try {
-      file.save(PolicyCodec.encode(next));
+      if (file != null && !append(file, next)) {
+        file.save(PolicyCodec.encode(next));
+      }
       saved = next;
       saveFailed = false;
     } catch (IOException e) {
@@ -242,6 +285,17 @@ public final class FollowerPolicyStore implements PolicyStore {
       }
       saveFailed = true;
     }
+  }
+
+  /** Appends only to an excerpt, because earlier releases must be able to read a whole copy. */
+  private boolean append(ImageFile to, FollowerCopy next) throws IOException {
+    PolicySnapshot last = saved.image().snapshot();
+    return !saveFailed
+        && last.isExcerpt()
+        && next.image().snapshot().isExcerpt()
+        && next.voters().equals(saved.voters())
+        && next.image().recordAfter(last.version()).isPresent()
+        && to.append(PolicyCodec.encodeRecordsAfter(last.version(), next.image()));
   }
 
   /** Handles one voter's stream on the store's thread. Ignores events once it is replaced. */
@@ -286,7 +340,8 @@ public final class FollowerPolicyStore implements PolicyStore {
       if (reported
           && announced.isPresent()
           && catchUp.mayShow(machine.version(), announced.getAsLong())
-          && machine.version() > snapshot().version()) {
+          && (machine.version() > snapshot().version()
+              || machine.isExcerpt() != snapshot().isExcerpt())) {
         confirmed.onVersion(machine.version());
         PolicyImage image = machine.image();
         saveWritten(image);
@@ -314,7 +369,7 @@ public final class FollowerPolicyStore implements PolicyStore {
     public void onImage(PolicyImage image) {
       runIfCurrent(
           () -> {
-            if (image.snapshot().version() > machine.version()) {
+            if (image.snapshot().replaces(machine.snapshot())) {
               machine.restore(image);
               show();
             }
@@ -423,6 +478,24 @@ public final class FollowerPolicyStore implements PolicyStore {
   }
 
   @Override
+  public CompletionStage<PolicyImage> whole() {
+    PolicyImage own = image();
+    return own.snapshot().isExcerpt()
+        ? withheld.whole(voters, own.snapshot().version())
+        : CompletableFuture.completedFuture(own);
+  }
+
+  @Override
+  public CompletionStage<PolicySnapshot> snapshotWith(ResourceKey key) {
+    PolicySnapshot own = snapshot();
+    return own.isExcerpt()
+        ? CompletableFuture.completedFuture(key)
+            .thenComposeAsync(
+                wanted -> withheld.add(own, wanted, stream == null ? null : stream.voter), thread)
+        : CompletableFuture.completedFuture(own);
+  }
+
+  @Override
   public PolicyStatus status() {
     return new PolicyStatus(
         PolicyStatus.Role.FOLLOWER,
@@ -436,12 +509,15 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   @Override
   public void close() {
-    thread.execute(
-        () -> {
-          closed = true;
-          stream = null;
-          stopStream();
-          save(image());
-        });
+    thread.execute(this::stop);
+  }
+
+  /** Closes the store on its own thread, which may take no more tasks. */
+  void stop() {
+    closed = true;
+    withheld.close();
+    stream = null;
+    stopStream();
+    save(image());
   }
 }

@@ -11,4 +11,13 @@ public interface ImageFile {
 
   /** Replaces the content atomically, even across a power failure. */
   void save(byte[] encoded) throws IOException;
+
+  /**
+   * Adds to the content, as atomically as {@link #save}.
+   *
+   * @return false if nothing was added, and the caller must save the whole content
+   */
+  default boolean append(byte[] more) throws IOException {
+    return false;
+  }
 }

@@ -97,6 +97,18 @@ public final class NodePolicyStore implements PolicyStore {
   }
 
   @Override
+  public CompletionStage<PolicyImage> whole() {
+    PolicyImage own = image();
+    return own.snapshot().isExcerpt() ? replica.whole() : CompletableFuture.completedFuture(own);
+  }
+
+  @Override
+  public CompletionStage<PolicySnapshot> snapshotWith(ResourceKey key) {
+    PolicySnapshot own = snapshot();
+    return own.isExcerpt() ? replica.snapshotWith(key) : CompletableFuture.completedFuture(own);
+  }
+
+  @Override
   public PolicyStatus status() {
     return replica.status();
   }

@@ -25,6 +25,10 @@ public final class PolicyCodec {
   private static final String SIGNED = "rhizome-proposal-v1\0";
   private static final String EPOCH = "rhizome-epoch-v1\0";
   private static final byte FORMAT = 1;
+
+  /** Begins the copy of an excerpt. Earlier releases read a bad length, and fetch the whole. */
+  private static final int EXCERPT_COPY = -1;
+
   private static final int MAX_MESH_CHARS = 64;
   private static final int MAX_AUTHOR_CHARS = PolicyLimits.MAX_SUBJECT_CHARS + 16;
   private static final int MAX_VOTERS = 16;
@@ -123,7 +127,8 @@ public final class PolicyCodec {
           }
           long version = in.readLong();
           SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
-          for (int left = count(in, PolicyLimits.MAX_RESOURCES); left > 0; left--) {
+          // The mark of an excerpt counts against no limit.
+          for (int left = count(in, PolicyLimits.MAX_RESOURCES + 1); left > 0; left--) {
             Resource resource =
                 new Resource(
                     key(in),
@@ -144,6 +149,9 @@ public final class PolicyCodec {
   static byte[] encode(FollowerCopy copy) {
     return written(
         out -> {
+          if (copy.image().snapshot().isExcerpt()) {
+            out.writeInt(EXCERPT_COPY);
+          }
           out.writeInt(copy.voters().size());
           for (NodeId voter : copy.voters()) {
             out.write(voter.bytes());
@@ -152,15 +160,42 @@ public final class PolicyCodec {
         });
   }
 
+  /** Reads a copy. That of an excerpt may be followed by the records that were appended to it. */
   static FollowerCopy followerCopy(byte[] encoded) {
     return read(
         encoded,
         in -> {
+          in.mark(Integer.BYTES);
+          boolean excerpt = in.readInt() == EXCERPT_COPY;
+          if (!excerpt) {
+            in.reset();
+          }
           List<NodeId> voters = new ArrayList<>();
           for (int left = count(in, MAX_VOTERS); left > 0; left--) {
             voters.add(node(in));
           }
-          return new FollowerCopy(voters, image(bytes(in, encoded.length)));
+          PolicyImage image = image(bytes(in, encoded.length));
+          return new FollowerCopy(voters, excerpt ? replayRest(image, in) : image);
+        });
+  }
+
+  private static PolicyImage replayRest(PolicyImage image, DataInputStream in) throws IOException {
+    PolicyMachine machine = new PolicyMachine(image);
+    while (in.available() > 0) {
+      machine.replay(readRecord(in));
+    }
+    return machine.image();
+  }
+
+  /** Encodes the records after a version, to be appended to the copy of an excerpt. */
+  static byte[] encodeRecordsAfter(long version, PolicyImage image) {
+    return written(
+        out -> {
+          for (PolicyRecord record : image.records()) {
+            if (record.version() > version) {
+              write(out, record);
+            }
+          }
         });
   }
 

@@ -18,10 +18,10 @@ public final class PolicyFeed {
     return image;
   }
 
-  /** Publishes a state if it is newer than the current one. */
+  /** Publishes a state if it replaces the current one. Watchers hear only of new versions. */
   public void publish(PolicyImage next) {
     synchronized (this) {
-      if (next.snapshot().version() <= image.snapshot().version()) {
+      if (!next.snapshot().replaces(image.snapshot())) {
         return;
       }
       image = next;

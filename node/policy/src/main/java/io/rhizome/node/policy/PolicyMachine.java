@@ -50,6 +50,10 @@ public final class PolicyMachine {
     return new PolicySnapshot(version, resources);
   }
 
+  boolean isExcerpt() {
+    return resources.containsKey(PolicySnapshot.EXCERPT);
+  }
+
   /** Returns the version of the last record. */
   public long version() {
     return version;

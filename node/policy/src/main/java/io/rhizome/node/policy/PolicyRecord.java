@@ -11,7 +11,7 @@ import java.util.List;
  * @param author the signer, see {@link Proof#author}
  * @param stampMillis the leader's wall clock in Unix milliseconds; never used to decide a proposal
  * @param changes the changes as proposed, including expected versions; empty at the start of an
- *     epoch
+ *     epoch, and if an excerpt leaves them out
  */
 public record PolicyRecord(
     long version, ProposalId id, String author, long stampMillis, List<Change> changes) {

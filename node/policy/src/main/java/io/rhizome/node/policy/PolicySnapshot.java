@@ -5,15 +5,19 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * All resources at one policy version. Immutable.
+ * The resources at one policy version. Immutable.
  *
  * @param version 0 before the first write
  */
 public record PolicySnapshot(long version, SortedMap<ResourceKey, Resource> resources) {
   /** No policy at all. */
   public static final PolicySnapshot EMPTY = new PolicySnapshot(0, Collections.emptySortedMap());
+
+  /** The resource that marks an excerpt. No proposal can write it, and no voter has it. */
+  public static final ResourceKey EXCERPT = new ResourceKey("Excerpt", "mesh");
 
   public PolicySnapshot {
     resources = Collections.unmodifiableSortedMap(new TreeMap<>(resources));
@@ -29,5 +33,23 @@ public record PolicySnapshot(long version, SortedMap<ResourceKey, Resource> reso
     SortedMap<ResourceKey, Resource> all = new TreeMap<>(resources);
     all.keySet().removeIf(key -> !key.kind().equals(kind));
     return all;
+  }
+
+  /** Returns whether the voters have left out resources that this node does not enforce. */
+  public boolean isExcerpt() {
+    return resources.containsKey(EXCERPT);
+  }
+
+  /** Returns a copy in which a key has this resource, or none. */
+  public PolicySnapshot with(ResourceKey key, @Nullable Resource resource) {
+    SortedMap<ResourceKey, Resource> changed = new TreeMap<>(resources);
+    changed.compute(key, (same, old) -> resource);
+    return new PolicySnapshot(version, changed);
+  }
+
+  /** Returns whether this is a later version, or the other form of the same version. */
+  boolean replaces(PolicySnapshot other) {
+    return version > other.version
+        || (version == other.version && isExcerpt() != other.isExcerpt());
   }
 }

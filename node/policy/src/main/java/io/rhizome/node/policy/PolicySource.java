@@ -4,6 +4,8 @@ package io.rhizome.node.policy;
 import io.rhizome.gossip.NodeId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +69,21 @@ public interface PolicySource {
    * @return an action that cancels the stream; a few events may still follow
    */
   Runnable follow(NodeId voter, long after, Listener listener);
+
+  /**
+   * Like {@link #follow}, but the voter may send an excerpt. It changes between an excerpt and the
+   * whole policy with an image, which may have the version that the follower has already.
+   */
+  default Runnable followExcerpt(NodeId voter, long after, boolean hasExcerpt, Listener listener) {
+    return follow(voter, after, listener);
+  }
+
+  /**
+   * Reads one resource. Fails with {@link UnsupportedOperationException} if the voter only streams.
+   */
+  default CompletionStage<Optional<Resource>> get(NodeId voter, ResourceKey key) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException());
+  }
 
   /** Returns the time to allow for an exchange with a voter that may take {@code onLan} there. */
   default Duration allow(NodeId voter, Duration onLan) {

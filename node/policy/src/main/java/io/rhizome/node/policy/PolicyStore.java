@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -22,6 +23,22 @@ public interface PolicyStore extends AutoCloseable {
   /** The newest version that this node has. */
   default PolicySnapshot snapshot() {
     return image().snapshot();
+  }
+
+  /**
+   * Returns the whole policy, at least as new as {@link #image}. A node with an excerpt fetches it,
+   * and fails with a {@link PolicyException} if that takes long.
+   */
+  default CompletionStage<PolicyImage> whole() {
+    return CompletableFuture.completedFuture(image());
+  }
+
+  /**
+   * Returns {@link #snapshot}, with one resource that an excerpt may lack. Fails like {@link
+   * #whole}.
+   */
+  default CompletionStage<PolicySnapshot> snapshotWith(ResourceKey key) {
+    return CompletableFuture.completedFuture(snapshot());
   }
 
   /**

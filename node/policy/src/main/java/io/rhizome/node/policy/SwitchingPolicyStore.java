@@ -116,6 +116,16 @@ public final class SwitchingPolicyStore implements PolicyStore {
   }
 
   @Override
+  public CompletionStage<PolicyImage> whole() {
+    return current.store().whole();
+  }
+
+  @Override
+  public CompletionStage<PolicySnapshot> snapshotWith(ResourceKey key) {
+    return current.store().snapshotWith(key);
+  }
+
+  @Override
   public PolicyStatus status() {
     return current.store().status();
   }

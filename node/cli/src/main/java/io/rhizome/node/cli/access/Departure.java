@@ -88,7 +88,7 @@ public final class Departure {
   public Outcome run(Path directory, Duration limit, BooleanSupplier revoked)
       throws IOException, StatusException, InterruptedException {
     NodeInfo self = self();
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       if (view.snapshot().list(EnrollmentKind.NODE.text()).size() == 1) {
         finishWork(self, limit);
         return Outcome.LAST_NODE;
@@ -204,13 +204,13 @@ public final class Departure {
       return;
     }
     Identity operator = Identity.load(file);
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       if (view.find(EnrollmentKind.OPERATOR.key(operator.nodeId())).isEmpty()) {
         return;
       }
     }
     policy.node.operator.signWith(operator);
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       if (view.snapshot().list(EnrollmentKind.OPERATOR.text()).size() == 1
           && Files.exists(own)
           && Files.isSameFile(file, own)) {
@@ -241,7 +241,7 @@ public final class Departure {
 
   private Outcome revoke(BooleanSupplier revoked) throws IOException {
     print.accept("telling the mesh; that takes up to a minute");
-    try (PolicyView view = policy.open();
+    try (PolicyView view = policy.openExcerpt();
         NodeClient client = policy.node.connect()) {
       Proposal proposal =
           Proposals.sign(

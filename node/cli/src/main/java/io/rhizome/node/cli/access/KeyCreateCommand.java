@@ -95,7 +95,7 @@ final class KeyCreateCommand implements Callable<Integer> {
     }
     long end =
         expires == null ? ApiKey.NEVER : Instant.now().plus(Expiry.after(expires)).toEpochMilli();
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       if (qr && !view.httpUrl().startsWith("https:")) {
         throw new ConfigException(
             "a phone needs TLS, but the node's HTTP port is at '%s'; set its http.bind to auto, or ask another node with --node"

@@ -26,7 +26,7 @@ final class KeyListCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       List<ApiKey> keys =
           view.snapshot().list(ApiKey.KIND).values().stream().map(KeyListCommand::key).toList();
       PrintWriter out = spec.commandLine().getOut();

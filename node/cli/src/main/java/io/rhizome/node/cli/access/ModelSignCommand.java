@@ -74,7 +74,7 @@ public final class ModelSignCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     Identity operator = policy.node.operator.load();
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       PolicyNames names = new PolicyNames(view);
       Set<String> signers = signers(view, names);
       MeshSignatures found = MeshSignatures.ask(policy.node, operator, view.requireNodes());

@@ -65,7 +65,7 @@ final class OperatorAddCommand implements Callable<Integer> {
     if (keyFile != null && publicKeyFile != null) {
       throw new ConfigException("pass either --key or --public-key, not both");
     }
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       Identity own = policy.node.operator.load();
       // Checks the name before it becomes part of a path.
       body(own.publicKey());

@@ -35,7 +35,7 @@ final class OperatorListCommand implements Callable<Integer> {
     Table table = new Table("NAME", "ID", "ADDED", "BY");
     ObjectNode json = Json.MAPPER.createObjectNode();
     ArrayNode operators = json.putArray("operators");
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       PolicyNames names = new PolicyNames(view);
       List<Resource> entries =
           new ArrayList<>(view.snapshot().list(EnrollmentKind.OPERATOR.text()).values());

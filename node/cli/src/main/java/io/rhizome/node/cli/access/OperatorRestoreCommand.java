@@ -53,7 +53,7 @@ final class OperatorRestoreCommand implements Callable<Integer> {
       return;
     }
     Identity old = Identity.load(file);
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       if (view.find(EnrollmentKind.REVOKED.key(old.nodeId())).isEmpty()) {
         throw new ConfigException(
             "the code is right, but %s is %s; for a further key, name a new file with --operator-key"

@@ -48,7 +48,7 @@ final class QueueRetirement {
   /** Stops the node's sources, and waits while its queues shrink. Returns what would be lost. */
   List<String> moveResults() throws IOException, InterruptedException {
     if (!NodeChoice.isUp(node)) {
-      try (PolicyView view = policy.open()) {
+      try (PolicyView view = policy.openExcerpt()) {
         return unknownQueues(view, node);
       }
     }
@@ -108,7 +108,7 @@ final class QueueRetirement {
 
   /** A node of release 0.3 can only deliver its results, and keeps reading its sources. */
   private Backlogs askEarlierRelease() throws IOException {
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       for (String pipeline : pipelinesWithSinks(view, node)) {
         printOnce(
             "warning: %s runs an earlier release, and may read the source of pipeline %s until you stop it"
@@ -154,7 +154,7 @@ final class QueueRetirement {
 
   /** Names all pipelines with sinks, because the site of a node that was never seen is unknown. */
   static List<String> ofUnseenNode(PolicyOption policy) throws IOException {
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       return pipelinesWithSinks(view)
           .map(
               spec ->

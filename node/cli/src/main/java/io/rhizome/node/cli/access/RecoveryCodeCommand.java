@@ -40,7 +40,7 @@ final class RecoveryCodeCommand implements Callable<Integer> {
     RecoveryCode code = RecoveryCode.create();
     List<String> notes = new ArrayList<>();
     long version;
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       Optional<Resource> old = current(view);
       version = commit(view, code);
       if (old.isPresent()) {

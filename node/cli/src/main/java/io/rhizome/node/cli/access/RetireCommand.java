@@ -58,7 +58,7 @@ public final class RetireCommand implements Callable<Integer> {
     ResourceKey key;
     String shown;
     PrintWriter out = spec.commandLine().getOut();
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       if (Revocation.finish(policy, view, name, out)) {
         return 0;
       }

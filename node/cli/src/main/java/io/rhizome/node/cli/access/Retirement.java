@@ -247,7 +247,7 @@ final class Retirement {
           .filter(NodeInfo::getSelf)
           .forEach(own -> all.add(own.toBuilder().setSelf(answer.node().getSelf()).build()));
     }
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       all.removeIf(node -> view.find(EnrollmentKind.REVOKED.key(node.getNodeId())).isPresent());
     }
     NodeInfo self = find(all).orElse(heard.node());

@@ -60,7 +60,7 @@ final class Revocation {
     for (NodeInfo spare : spares) {
       try {
         useEntry(policy.node, spare);
-        try (PolicyView again = policy.open()) {
+        try (PolicyView again = policy.openExcerpt()) {
           return again.propose(List.of(RotateKeyCommand.rotation()));
         }
       } catch (StatusRuntimeException | ConfigException e) {

@@ -99,7 +99,7 @@ public final class RevokeCommand implements Callable<Integer> {
 
   /** Leaves out the nodes that other commands have revoked meanwhile, if policy can be read. */
   private List<NodeInfo> stillAdmitted(List<NodeInfo> nodes, String revoked) {
-    try (PolicyView now = policy.open()) {
+    try (PolicyView now = policy.openExcerpt()) {
       return nodes.stream()
           .filter(
               node ->
@@ -117,7 +117,7 @@ public final class RevokeCommand implements Callable<Integer> {
       return Revocation.ofOperator(view, changes);
     }
     Revocation.avoid(policy.node, nodes, id);
-    try (PolicyView elsewhere = policy.open()) {
+    try (PolicyView elsewhere = policy.openExcerpt()) {
       return Revocation.ofNode(policy, elsewhere, id, changes);
     }
   }

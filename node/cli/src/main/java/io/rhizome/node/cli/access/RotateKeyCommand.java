@@ -23,7 +23,7 @@ public final class RotateKeyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       long version = view.propose(List.of(rotation()));
       CommittedLine.print(
           EnrollmentKind.MESH_KEY.only(),

@@ -35,7 +35,7 @@ final class SiteRemoveCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     List<String> nodes;
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       nodes = SiteCommand.nodesAt(site, view);
     }
     if (nodes.isEmpty()) {

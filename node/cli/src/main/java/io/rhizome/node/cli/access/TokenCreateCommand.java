@@ -80,7 +80,7 @@ final class TokenCreateCommand implements Callable<Integer> {
     } catch (IllegalArgumentException e) {
       throw new ConfigException(String.valueOf(e.getMessage()), e);
     }
-    try (PolicyView view = policy.open();
+    try (PolicyView view = policy.openExcerpt();
         NodeClient client = policy.node.connect()) {
       TokenSeeds seeds =
           TokenSeeds.choose(

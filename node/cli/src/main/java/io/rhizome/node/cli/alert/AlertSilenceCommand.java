@@ -89,7 +89,7 @@ final class AlertSilenceCommand implements Callable<Integer> {
     }
     Instant now = Instant.now();
     Instant until = now.plus(duration).truncatedTo(ChronoUnit.SECONDS);
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       AlertPolicy alerts = AlertPolicy.of(view.snapshot());
       requireKnown(alerts);
       ResourceDocument document = document("silence-" + (view.snapshot().version() + 1), until);

@@ -27,7 +27,7 @@ final class PlacementDefaultCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       PlannedChange planned = PlannedChange.of(DefaultPlacement.document(), view.snapshot());
       if (planned.effect() != PlannedChange.Effect.UNCHANGED) {
         var unused = view.propose(List.of(planned.change()));

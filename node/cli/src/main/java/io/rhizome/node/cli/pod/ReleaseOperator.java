@@ -88,7 +88,7 @@ final class ReleaseOperator implements AutoCloseable {
   Optional<String> whyNoMesh() {
     PolicyReader reader = new PolicyReader();
     new CommandLine(reader).setErr(err).parseArgs(arguments().toArray(String[]::new));
-    try (PolicyView view = reader.policy.open()) {
+    try (PolicyView view = reader.policy.openExcerpt()) {
       return view.snapshot().version() > 0
           ? Optional.empty()
           : Optional.of("its policy is being founded");

@@ -39,7 +39,7 @@ public final class ApplyCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     plugins.load();
     List<ResourceDocument> documents = ResourceFiles.read(file);
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       new DocumentCommit(spec.commandLine(), policy.json, dryRun, backlogs.force)
           .run(documents, view);
       return 0;

@@ -47,7 +47,7 @@ public final class DeleteCommand implements Callable<Integer> {
   static void delete(
       PolicyOption policy, String resource, String absent, CommandSpec spec, BacklogOption backlogs)
       throws IOException {
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openFor(resource)) {
       ResourceKey key = new PolicyNames(view).find(resource);
       if (view.find(key).isEmpty()) {
         throw new ConfigException(absent);

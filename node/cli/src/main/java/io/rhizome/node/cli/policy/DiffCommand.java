@@ -44,7 +44,7 @@ public final class DiffCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     plugins.load();
     List<ResourceDocument> documents = ResourceFiles.read(file);
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       List<PlannedChange> differing =
           documents.stream()
               .map(document -> PlannedChange.of(document, view.snapshot()))

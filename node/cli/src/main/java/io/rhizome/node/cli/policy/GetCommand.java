@@ -48,7 +48,7 @@ public final class GetCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = wanted == null ? policy.open() : policy.openFor(wanted)) {
       PolicyNames names = new PolicyNames(view);
       print(resources(view, names), policy.json ? Output.JSON : output, names);
       return 0;

@@ -27,7 +27,7 @@ public final class HistoryCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openFor(resource)) {
       PolicyNames names = new PolicyNames(view);
       ResourceKey key = names.find(resource);
       List<PolicyRecord> records =

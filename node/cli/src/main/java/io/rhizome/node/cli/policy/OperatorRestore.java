@@ -166,6 +166,6 @@ public final class OperatorRestore {
   }
 
   private PolicyView open() {
-    return PolicyView.read(node, code, CallRetries.sleeping(err::println));
+    return PolicyView.read(node, code, CallRetries.sleeping(err::println), true);
   }
 }

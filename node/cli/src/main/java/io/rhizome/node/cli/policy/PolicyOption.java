@@ -3,6 +3,7 @@ package io.rhizome.node.cli.policy;
 
 import io.rhizome.client.calls.CallRetries;
 import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
 import java.io.IOException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -19,9 +20,28 @@ public final class PolicyOption {
   @Option(names = "--json", description = "Print JSON.")
   public boolean json;
 
-  /** Connects and reads policy; the caller closes. */
+  /** Connects and reads the whole policy; the caller closes. */
   public PolicyView open() throws IOException {
+    return read(false);
+  }
+
+  /**
+   * Like {@link #open}, for a command that reads no join token and no certificate of another node.
+   */
+  public PolicyView openExcerpt() throws IOException {
+    return read(true);
+  }
+
+  /** Like {@link #open}, for a command that reads only {@code KIND} or {@code KIND/NAME}. */
+  PolicyView openFor(String resource) throws IOException {
+    return read(!PolicyExcerpt.mayLack(resource.split("/", 2)[0]));
+  }
+
+  private PolicyView read(boolean takesExcerpt) throws IOException {
     return PolicyView.read(
-        node, node.operator.load(), CallRetries.sleeping(spec.commandLine().getErr()::println));
+        node,
+        node.operator.load(),
+        CallRetries.sleeping(spec.commandLine().getErr()::println),
+        takesExcerpt);
   }
 }

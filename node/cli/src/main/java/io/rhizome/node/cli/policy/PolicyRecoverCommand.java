@@ -53,6 +53,12 @@ final class PolicyRecoverCommand implements Callable<Integer> {
       description = "Recover even if another reachable node has a newer policy version.")
   boolean loseNewer;
 
+  @Option(
+      names = "--from-excerpt",
+      description =
+          "Recover even from a node at a leaf. Join tokens, and certificates that their nodes have not installed, are lost.")
+  boolean fromExcerpt;
+
   @Option(names = "--json", description = "Print JSON.")
   boolean json;
 
@@ -128,6 +134,7 @@ final class PolicyRecoverCommand implements Callable<Integer> {
           .withDeadlineAfter(LIMIT_SECONDS, TimeUnit.SECONDS)
           .recover(
               RecoverRequest.newBuilder()
+                  .setTakesExcerpt(fromExcerpt)
                   .setEpoch(ByteString.copyFrom(PolicyCodec.encode(order)))
                   .build())
           .getVersion();

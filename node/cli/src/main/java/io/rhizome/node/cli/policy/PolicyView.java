@@ -69,13 +69,18 @@ public final class PolicyView implements AutoCloseable {
    * Connects and reads policy.
    *
    * @param founding waits while a new mesh has no policy yet
+   * @param takesExcerpt true if a node at a leaf need not fetch what it lacks
    */
-  static PolicyView read(NodeOption node, Identity operator, CallRetries founding) {
+  static PolicyView read(
+      NodeOption node, Identity operator, CallRetries founding, boolean takesExcerpt) {
     NodeClient client = node.connect();
     try {
       PolicyStatusResponse status =
           client.policyWithProof(operator).policyStatus(PolicyStatusRequest.getDefaultInstance());
-      var parts = client.policyWithProof(operator).getPolicy(GetPolicyRequest.getDefaultInstance());
+      var parts =
+          client
+              .policyWithProof(operator)
+              .getPolicy(GetPolicyRequest.newBuilder().setTakesExcerpt(takesExcerpt).build());
       ByteArrayOutputStream image = new ByteArrayOutputStream();
       parts.forEachRemaining(part -> image.writeBytes(part.getPart().toByteArray()));
       return new PolicyView(

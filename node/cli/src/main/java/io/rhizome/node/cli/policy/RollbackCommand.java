@@ -33,7 +33,7 @@ public final class RollbackCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openFor(resource)) {
       ResourceKey key = new PolicyNames(view).find(resource);
       if (RestorePlan.isCredential(key)) {
         throw new ConfigException(

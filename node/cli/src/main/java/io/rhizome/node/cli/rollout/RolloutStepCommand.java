@@ -33,7 +33,7 @@ abstract class RolloutStepCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view = policy.openExcerpt()) {
       ResourceDocument document =
           edit(new RolloutEdits(model, view.snapshot(), view.rollouts()), view);
       if (!policy.json) {

@@ -185,7 +185,7 @@ class PolicyCommandsTest {
     asked.address = node.address;
     CallRetries never = new CallRetries(millis -> {}, line -> {});
     try (PolicyView view =
-        PolicyView.read(asked, Identity.load(dir.resolve("operator.key")), never)) {
+        PolicyView.read(asked, Identity.load(dir.resolve("operator.key")), never, false)) {
       view.propose(List.of(changes));
     }
   }

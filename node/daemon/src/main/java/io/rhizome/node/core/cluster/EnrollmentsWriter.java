@@ -6,7 +6,9 @@ import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import java.io.IOException;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,12 +18,26 @@ public final class EnrollmentsWriter {
 
   private final EnrollmentFile file;
   private final Supplier<Enrollments> newest;
+  private final Predicate<Enrollments> mayLag;
   private final BackgroundTask writing;
   private volatile Enrollments saved;
   private volatile boolean failed;
 
-  /** Creates a writer for a file that is currently up to date. */
-  public EnrollmentsWriter(EnrollmentFile file, Supplier<Enrollments> newest, Executor blocking) {
+  /** The newest enrollments that are known to add only nodes to the saved ones. */
+  private volatile @Nullable Enrollments deferred;
+
+  /**
+   * Creates a writer for a file that is currently up to date.
+   *
+   * @param mayLag tests whether the saved enrollments may lack new nodes, because the next start
+   *     finds those in an excerpt of policy. Any other change is always written.
+   */
+  public EnrollmentsWriter(
+      EnrollmentFile file,
+      Supplier<Enrollments> newest,
+      Predicate<Enrollments> mayLag,
+      Executor blocking) {
+    this.mayLag = mayLag;
     this.file = file;
     this.newest = newest;
     this.writing = new BackgroundTask(blocking, this::write);
@@ -33,13 +49,18 @@ public final class EnrollmentsWriter {
    * failed writes.
    */
   public void update() {
-    if (saved != newest.get()) {
+    Enrollments next = newest.get();
+    if (saved != next && !(deferred == next && mayLag.test(saved))) {
       writing.start();
     }
   }
 
   private void write() {
     Enrollments next = newest.get();
+    if (!failed && mayLag.test(saved) && next.onlyAddsNodesTo(saved)) {
+      deferred = next;
+      return;
+    }
     try {
       file.save(next);
       saved = next;

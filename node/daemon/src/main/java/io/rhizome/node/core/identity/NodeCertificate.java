@@ -2,7 +2,9 @@
 package io.rhizome.node.core.identity;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.keys.Pem;
@@ -22,6 +24,7 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 
 /**
@@ -71,12 +74,30 @@ public record NodeCertificate(NodeId node, String pem) {
    * in policy. The name derives from the CA's key.
    */
   public static Optional<X500Principal> authorityIn(PolicySnapshot policy) {
+    return Stream.concat(
+            policy.list(KIND).values().stream(),
+            Stream.ofNullable(policy.resources().get(PolicySnapshot.EXCERPT)))
+        .max(Comparator.comparingLong(Resource::version))
+        .flatMap(newest -> authorityOf(newest.body()));
+  }
+
+  /**
+   * Reduces the body of a certificate to the name of its CA, which is all that an excerpt keeps.
+   */
+  public static String authorityBody(String body) {
+    ObjectNode reduced = JSON.createObjectNode();
+    authorityOf(body).ifPresent(name -> reduced.put("authority", name.getName()));
+    return reduced.toString();
+  }
+
+  private static Optional<X500Principal> authorityOf(String body) {
     try {
-      return policy.list(KIND).values().stream()
-          .max(Comparator.comparingLong(Resource::version))
-          .map(newest -> parse(NodeId.parse(newest.key().name()), newest.body()))
-          .map(newest -> newest.decode().getIssuerX500Principal());
-    } catch (ConfigException | IllegalArgumentException damaged) {
+      JsonNode json = JSON.readTree(body);
+      return Optional.of(
+          json.has("authority")
+              ? new X500Principal(json.path("authority").asText())
+              : decode(KIND, json.path("pem").asText()).getIssuerX500Principal());
+    } catch (JsonProcessingException | ConfigException | IllegalArgumentException damaged) {
       return Optional.empty(); // The certificate's own node reports the damage.
     }
   }

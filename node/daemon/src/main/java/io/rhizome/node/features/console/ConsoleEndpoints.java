@@ -6,11 +6,13 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
-import com.linecorp.armeria.server.ServiceRequestContext;
 import io.grpc.Status;
 import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.core.resources.PolicyErrors;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.request.api.json.RequestFields;
@@ -47,8 +49,7 @@ public record ConsoleEndpoints(
         routes
             .admin()
             .guarded(
-                Permission.READ_POLICY,
-                (ctx, query) -> CompletableFuture.completedFuture(planRemoval(ctx))));
+                Permission.READ_POLICY, (ctx, query) -> planRemoval(RestRoutes.nodeInPath(ctx))));
   }
 
   /** Lists the kinds of which policy has a document, and adds the certificate for clients. */
@@ -79,8 +80,17 @@ public record ConsoleEndpoints(
         .put("sealed", HexFormat.of().formatHex(sealed.toByteArray()));
   }
 
-  private JsonNode planRemoval(ServiceRequestContext ctx) {
-    return new NodeRemoval(mesh.get(), policy.snapshot(), policy.status().voters(), members.get())
-        .plan(RestRoutes.nodeInPath(ctx));
+  private CompletableFuture<JsonNode> planRemoval(NodeId node) {
+    return policy
+        .snapshotWith(NodeCertificate.key(node))
+        .<JsonNode>handle(
+            (known, failure) -> {
+              if (failure != null) {
+                throw PolicyErrors.toStatus(failure);
+              }
+              return new NodeRemoval(mesh.get(), known, policy.status().voters(), members.get())
+                  .plan(node);
+            })
+        .toCompletableFuture();
   }
 }

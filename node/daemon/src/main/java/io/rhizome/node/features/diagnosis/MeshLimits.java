@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Checks the limits of size that follow from policy, which every node has. Thread-safe. */
+/**
+ * Checks the limits of size that follow from policy. A leaf counts only its excerpt. Thread-safe.
+ */
 final class MeshLimits {
   private static final String TIDY =
       "delete spent tokens, keys and documents; `rhizome node certify --due` deletes delivered certificates";

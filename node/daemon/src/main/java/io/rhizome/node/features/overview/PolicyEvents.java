@@ -35,7 +35,13 @@ record PolicyEvents(
     if (!isRecorder.getAsBoolean()) {
       return;
     }
-    List<Change> changes = record.changes();
+    List<Change> changes =
+        record.changes().stream()
+            .filter(change -> !change.key().equals(PolicySnapshot.EXCERPT))
+            .toList();
+    if (changes.isEmpty() && !record.beginsEpoch()) {
+      return; // This node's excerpt leaves the changes out.
+    }
     String listed =
         changes.stream()
             .limit(MAX_LISTED)

@@ -17,6 +17,9 @@ final class CopyWriters {
   private final ImageFile file;
   private long newest;
 
+  /** True if the file may have a voter's state, to which a follower cannot append. */
+  private boolean writtenByVoter;
+
   /** The version below which a voter's saves are dropped. */
   private long leastOfVoter = Long.MAX_VALUE;
 
@@ -38,6 +41,11 @@ final class CopyWriters {
       public void save(byte[] encoded) throws IOException {
         saveInTurn(turn, encoded);
       }
+
+      @Override
+      public boolean append(byte[] more) throws IOException {
+        return appendInTurn(turn, more);
+      }
     };
   }
 
@@ -56,6 +64,7 @@ final class CopyWriters {
     long version = image.snapshot().version();
     if (version >= leastOfVoter) {
       newest += active ? 1 : 0;
+      writtenByVoter = true;
       FollowerPolicyStore.saveCopy(file, voters, image);
       leastOfVoter = version;
     }
@@ -64,6 +73,11 @@ final class CopyWriters {
   private synchronized void saveInTurn(long turn, byte[] encoded) throws IOException {
     if (turn == newest) {
       file.save(encoded);
+      writtenByVoter = false;
     }
+  }
+
+  private synchronized boolean appendInTurn(long turn, byte[] more) throws IOException {
+    return turn == newest && !writtenByVoter && file.append(more);
   }
 }

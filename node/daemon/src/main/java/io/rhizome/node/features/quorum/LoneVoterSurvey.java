@@ -73,21 +73,23 @@ final class LoneVoterSurvey {
                 answers -> {
                   running = false;
                   if (stores.active().status().voters().equals(List.of(self))) {
-                    onAnswers(answers, others.size(), copy.version(), confirm);
+                    onAnswers(answers, others.size(), copy, confirm);
                   }
                 },
                 thread);
   }
 
-  private void onAnswers(List<PeerPolicy> answers, int others, long version, Runnable confirm) {
+  private void onAnswers(
+      List<PeerPolicy> answers, int others, PolicySnapshot copy, Runnable confirm) {
     Optional<PeerPolicy> differing =
         answers.stream()
             .filter(answer -> answer.voters().stream().anyMatch(voter -> !voter.equals(self)))
             .max(Comparator.comparingLong(PeerPolicy::version));
     if (differing.isPresent()) {
       stores.follower().onNewVoters(List.copyOf(differing.get().voters()));
-    } else if (answers.size() == others
-        && answers.stream().allMatch(answer -> answer.version() <= version)) {
+    } else if (!copy.isExcerpt()
+        && answers.size() == others
+        && answers.stream().allMatch(answer -> answer.version() <= copy.version())) {
       confirm.run();
     } else if (!warned) {
       warned = true;

@@ -15,9 +15,9 @@ import java.util.function.Consumer;
 public record PolicyCopyFile(StateFile<byte[]> file) implements ImageFile {
 
   /** The copy of policy, which its reader verifies and the voters send again. */
-  public static PolicyCopyFile copyIn(StateDirectory policy) {
-    return new PolicyCopyFile(
-        policy.file("copy", StateFormat.fetched(verifiedBy(content -> {})).secret()));
+  public static ImageFile copyIn(StateDirectory policy) {
+    return new AppendedFile(
+        policy, "copy", StateFormat.fetched(verifiedBy(content -> {})).secret());
   }
 
   /** The statement of the newest recovery, which every peer sends with its first call. */

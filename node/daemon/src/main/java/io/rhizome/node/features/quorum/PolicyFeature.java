@@ -45,6 +45,7 @@ public final class PolicyFeature implements Feature {
       GrpcVoterTransport voters,
       Function<NodeId, FeedPace> pace,
       Predicate<NodeId> metered,
+      Predicate<NodeId> atLeaf,
       @Nullable BootstrapProposer founder,
       KnownMembers members) {
     this.mesh = mesh;
@@ -58,6 +59,7 @@ public final class PolicyFeature implements Feature {
             quorum.store(),
             new VotingEpoch(epochs, quorum::voterEpoch),
             pace,
+            atLeaf,
             quorum.thread());
     this.service =
         new PolicyService(

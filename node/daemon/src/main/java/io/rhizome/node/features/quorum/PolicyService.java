@@ -154,15 +154,26 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
   @Override
   public void getPolicy(GetPolicyRequest request, StreamObserver<GetPolicyResponse> observer) {
-    byte[] image;
+    PolicyImage own;
     try {
-      image = PolicyCodec.encode(withoutSecrets(readable()));
+      own = readable();
     } catch (StatusRuntimeException e) {
       observer.onError(e);
       return;
     }
     var parts = (ServerCallStreamObserver<GetPolicyResponse>) observer;
-    parts.setOnReadyHandler(new ImageSender(image, parts));
+    ImageSender sender = new ImageSender(parts);
+    parts.setOnReadyHandler(sender);
+    var unused =
+        (request.getTakesExcerpt() ? CompletableFuture.completedFuture(own) : store.whole())
+            .whenComplete(
+                (image, failure) -> {
+                  if (failure == null) {
+                    sender.start(PolicyCodec.encode(withoutSecrets(image)));
+                  } else {
+                    observer.onError(PolicyErrors.toStatus(failure));
+                  }
+                });
   }
 
   /**
@@ -180,30 +191,34 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
   /** Sends a policy image in parts whenever the stream is ready. */
   private static final class ImageSender implements Runnable {
-    private final byte[] image;
+
     private final ServerCallStreamObserver<GetPolicyResponse> out;
+    private byte[] image = new byte[0];
     private int sent;
 
-    ImageSender(byte[] image, ServerCallStreamObserver<GetPolicyResponse> out) {
-      this.image = image;
+    ImageSender(ServerCallStreamObserver<GetPolicyResponse> out) {
       this.out = out;
     }
 
+    synchronized void start(byte[] encoded) {
+      image = encoded;
+      run();
+    }
+
     @Override
-    public void run() {
-      if (sent == image.length) {
-        return;
-      }
+    public synchronized void run() {
+
       while (out.isReady() && sent < image.length) {
         int size = Math.min(PART_BYTES, image.length - sent);
+        int from = sent;
+        sent += size; // The stream may call this handler again from within onNext.
         out.onNext(
             GetPolicyResponse.newBuilder()
-                .setPart(UnsafeByteOperations.unsafeWrap(image, sent, size))
+                .setPart(UnsafeByteOperations.unsafeWrap(image, from, size))
                 .build());
-        sent += size;
-      }
-      if (sent == image.length) {
-        out.onCompleted();
+        if (from + size == image.length) {
+          out.onCompleted();
+        }
       }
     }
   }
@@ -268,6 +283,14 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
     } catch (IllegalArgumentException e) {
       observer.onError(
           Status.INVALID_ARGUMENT.withDescription("epoch: " + e.getMessage()).asRuntimeException());
+      return;
+    }
+    if (store.snapshot().isExcerpt() && !request.getTakesExcerpt()) {
+      observer.onError(
+          Status.FAILED_PRECONDITION
+              .withDescription(
+                  "this node is at a leaf, so it holds policy without join tokens and other nodes' certificates; recover from a node of the head office, or lose those with --from-excerpt")
+              .asRuntimeException());
       return;
     }
     var unused =

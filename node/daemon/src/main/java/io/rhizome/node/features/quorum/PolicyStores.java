@@ -87,7 +87,8 @@ final class PolicyStores implements AutoCloseable {
   }
 
   static PolicyImage newer(PolicyImage one, PolicyImage other) {
-    return one.snapshot().version() >= other.snapshot().version() ? one : other;
+    long ahead = one.snapshot().version() - other.snapshot().version();
+    return ahead > 0 || (ahead == 0 && !one.snapshot().isExcerpt()) ? one : other;
   }
 
   /** Closes any voter and switches to a follower store with the given voters and image. */

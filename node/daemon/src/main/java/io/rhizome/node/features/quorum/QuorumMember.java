@@ -6,6 +6,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
 import io.rhizome.node.policy.ElapsedTime;
 import io.rhizome.node.policy.EpochStatement;
+import io.rhizome.node.policy.ImageFile;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySource.Voting;
@@ -77,7 +78,7 @@ public final class QuorumMember implements AutoCloseable {
     this.self = config.self();
     this.ports = ports;
     this.thread = thread;
-    PolicyCopyFile copy = PolicyCopyFile.copyIn(config.directory());
+    ImageFile copy = PolicyCopyFile.copyIn(config.directory());
     stores = new PolicyStores(ports.source(), copy, thread, elapsedNanos, ports.runtime());
     snapshots = new PolicySnapshotWriter(stores, blocking, nanoTime);
     standIn =

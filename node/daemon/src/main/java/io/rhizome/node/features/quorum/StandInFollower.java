@@ -3,14 +3,10 @@ package io.rhizome.node.features.quorum;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.FollowerPolicyStore;
-import io.rhizome.node.policy.ImageFile;
 import io.rhizome.node.policy.PolicySource;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.VotingPolicyStore;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -65,31 +61,12 @@ final class StandInFollower {
 
   private FollowerPolicyStore follow(VotingPolicyStore voter) {
     List<NodeId> others = voter.status().voters().stream().filter(id -> !id.equals(self)).toList();
-    try {
-      ImageFile memory = new MemoryFile();
-      FollowerPolicyStore.saveCopy(memory, others, voter.image());
-      FollowerPolicyStore follower =
-          new FollowerPolicyStore(source, memory, thread, elapsedNanos, randoms.get());
-      var unused =
-          PolicyWatcher.ofKinds(follower, kind -> true, policy -> voter.show(follower.image()));
-      voter.takeAgeFrom(follower);
-      return follower;
-    } catch (IOException e) {
-      throw new UncheckedIOException("a file in memory cannot fail", e);
-    }
-  }
-
-  private static final class MemoryFile implements ImageFile {
-    private Optional<byte[]> content = Optional.empty();
-
-    @Override
-    public Optional<byte[]> load() {
-      return content;
-    }
-
-    @Override
-    public void save(byte[] encoded) {
-      content = Optional.of(encoded);
-    }
+    FollowerPolicyStore follower =
+        FollowerPolicyStore.inMemory(
+            source, others, voter.image(), thread, elapsedNanos, randoms.get());
+    var unused =
+        PolicyWatcher.ofKinds(follower, kind -> true, policy -> voter.show(follower.image()));
+    voter.takeAgeFrom(follower);
+    return follower;
   }
 }

@@ -30,7 +30,8 @@ class EnrollmentsWriterTest {
   @Test
   void retriesAFailedWrite() throws IOException {
     EnrollmentFile file = new EnrollmentFile(StateDirectory.open(directory.resolve("policy")));
-    EnrollmentsWriter writer = new EnrollmentsWriter(file, newest::get, Runnable::run);
+    EnrollmentsWriter writer =
+        new EnrollmentsWriter(file, newest::get, saved -> false, Runnable::run);
     Path inTheWay = Files.createDirectories(directory.resolve("policy/.admissions.tmp/x"));
     newest.set(version(7));
 
@@ -51,6 +52,7 @@ class EnrollmentsWriterTest {
         new EnrollmentsWriter(
             file,
             newest::get,
+            saved -> false,
             task -> {
               if (full.get()) {
                 throw new RejectedExecutionException("4096 tasks wait");

@@ -11,10 +11,16 @@ import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.discovery.SystemInterfaces;
 import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyMachine;
+import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.store.state.StateDirectory;
@@ -110,5 +116,25 @@ class PortCertificatesTest {
 
   private String address(String yaml) throws IOException {
     return PortCertificates.address(config(yaml), new Endpoint("a.example", 8001), ID);
+  }
+
+  @Test
+  void anExcerptNamesThePresentAuthorityWithoutItsCertificates(@TempDir Path newer)
+      throws IOException {
+    Identity peer = Identity.loadOrCreate(dir.resolve("peer.key"));
+    PolicyExcerpt excerpt =
+        new PolicyExcerpt(Identity.loadOrCreate(dir.resolve("node.key")).nodeId());
+    NodeCertificate first = issue(dir, peer);
+    PolicyMachine leaf =
+        new PolicyMachine(excerpt.of(new PolicyImage(policyWith(first), List.of())));
+    assertThat(NodeCertificate.authorityIn(leaf.snapshot()))
+        .contains(first.decode().getIssuerX500Principal());
+
+    NodeCertificate second = issue(newer, peer);
+    Change renewal = Change.put(NodeCertificate.key(peer.nodeId()), second.body(), Change.ANY);
+    leaf.replay(excerpt.of(new PolicyRecord(2, new ProposalId(0, 2), "test", 0, List.of(renewal))));
+    assertThat(NodeCertificate.authorityIn(leaf.snapshot()))
+        .contains(second.decode().getIssuerX500Principal());
+    assertThat(leaf.snapshot().list(NodeCertificate.KIND)).isEmpty();
   }
 }

@@ -4,9 +4,11 @@ package io.rhizome.node.features.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.policy.ImageFile;
+import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,5 +26,17 @@ final class CopyWritersTest {
     follower.save(new byte[] {2});
 
     assertThat(file).hasBinaryContent(new byte[] {3});
+  }
+
+  @Test
+  void aFollowerDoesNotAppendToWhatAVoterSaved(@TempDir Path directory) throws IOException {
+    CopyWriters writers = new CopyWriters(PolicyCopyFile.copyIn(StateDirectory.open(directory)));
+    ImageFile follower = writers.next();
+    follower.save(new byte[] {1, 2, 3});
+    assertThat(follower.append(new byte[] {4})).isTrue();
+
+    writers.admitVoter();
+    writers.saveOfVoter(List.of(), PolicyImage.EMPTY, false);
+    assertThat(follower.append(new byte[] {5})).isFalse();
   }
 }

@@ -45,7 +45,9 @@ public final class Enrollments implements EnrolledMembers {
   /** Reads the members from a later policy; only changed resources are read. */
   Enrollments after(PolicySnapshot next) {
     SortedMap<ResourceKey, Resource> kept = new TreeMap<>(next.resources());
-    kept.keySet().removeIf(key -> EnrollmentKind.of(key.kind()).isEmpty());
+    kept.keySet()
+        .removeIf(
+            key -> EnrollmentKind.of(key.kind()).isEmpty() || PolicyExcerpt.mayLack(key.kind()));
     Enrollments made = new Enrollments(new PolicySnapshot(next.version(), kept));
     kept.forEach(
         (key, resource) -> {
@@ -101,7 +103,16 @@ public final class Enrollments implements EnrolledMembers {
     return of(new PolicySnapshot(policy.version(), resources));
   }
 
-  /** Returns a snapshot with only the enrollment resources. */
+  /** Returns whether these members differ from earlier ones in nothing but further nodes. */
+  public boolean onlyAddsNodesTo(Enrollments earlier) {
+    SortedMap<ResourceKey, Resource> before = earlier.policy.resources();
+    return policy.resources().entrySet().containsAll(before.entrySet())
+        && policy.resources().keySet().stream()
+            .allMatch(
+                key -> key.kind().equals(EnrollmentKind.NODE.text()) || before.containsKey(key));
+  }
+
+  /** Returns a snapshot with only the enrollment resources, without join tokens. */
   public PolicySnapshot policy() {
     return policy;
   }

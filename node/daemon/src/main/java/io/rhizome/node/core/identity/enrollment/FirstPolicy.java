@@ -4,6 +4,7 @@ package io.rhizome.node.core.identity.enrollment;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.PolicyVersionWaiter;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -7,6 +7,7 @@ import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.FollowerPolicyStore;
 import io.rhizome.node.policy.ImageFile;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.store.state.UnreadableStateException;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
@@ -34,7 +35,10 @@ public record InitialEnrollments(Enrollments known, @Nullable Founding founding)
       throws IOException {
     Optional<Enrollments> kept;
     try {
-      kept = file.load().or(() -> derive(file, copy));
+      kept =
+          file.load()
+              .map(saved -> addNodesOfExcerpt(saved, file, copy))
+              .or(() -> derive(file, copy));
     } catch (UnreadableStateException e) {
       if (e.isNewer()) {
         throw new ConfigException(String.valueOf(e.getMessage()), e);
@@ -65,13 +69,31 @@ public record InitialEnrollments(Enrollments known, @Nullable Founding founding)
     return new InitialEnrollments(Enrollments.of(founding.policy()), founding);
   }
 
+  /** A leaf does not rewrite its admissions for each node that joins the fleet. */
+  private static Enrollments addNodesOfExcerpt(
+      Enrollments saved, EnrollmentFile file, ImageFile copy) {
+    PolicySnapshot policy = read(copy);
+    if (!policy.isExcerpt() || policy.version() <= saved.policy().version()) {
+      return saved;
+    }
+    Enrollments next = saved.after(policy);
+    if (next.nodes().size() == saved.nodes().size() || !next.onlyAddsNodesTo(saved)) {
+      return saved; // The running node applies other changes, and tells its listeners.
+    }
+    file.saveEventually(next);
+    return next;
+  }
+
   private static Optional<Enrollments> derive(EnrollmentFile file, ImageFile copy) {
+    Optional<Enrollments> derived =
+        Optional.of(Enrollments.of(read(copy))).filter(known -> known.mesh().isPresent());
+    derived.ifPresent(file::saveEventually);
+    return derived;
+  }
+
+  private static PolicySnapshot read(ImageFile copy) {
     try {
-      Optional<Enrollments> derived =
-          Optional.of(Enrollments.of(FollowerPolicyStore.savedImage(copy).snapshot()))
-              .filter(known -> known.mesh().isPresent());
-      derived.ifPresent(file::saveEventually);
-      return derived;
+      return FollowerPolicyStore.savedImage(copy).snapshot();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

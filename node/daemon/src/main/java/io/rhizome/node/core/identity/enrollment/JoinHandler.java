@@ -28,7 +28,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Admits a joining node by proposing its statement under its token. The voters decide whether the
@@ -36,6 +39,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class JoinHandler {
   private static final int MAX_AT_ONCE = 32;
+
+  /** Bounds what strangers can make a leaf ask over its metered link. */
+  private static final int MAX_LOOKUPS_A_MINUTE = 64;
+
   private static final int ATTEMPTS = 40;
   private static final Duration PAUSE = Duration.ofMillis(50);
 
@@ -45,6 +52,8 @@ public final class JoinHandler {
   private final NodeRuntime runtime;
   private final Executor blocking;
   private final AtomicInteger joining = new AtomicInteger();
+  private long lookupMinute;
+  private int lookups;
 
   public JoinHandler(NodeId self, PolicyStore store, NodeRuntime runtime, Executor blocking) {
     this.blocking = blocking;
@@ -76,17 +85,66 @@ public final class JoinHandler {
     if (status.isOk() && !Arrays.equals(statement.getSeed().toByteArray(), self.bytes())) {
       status = Status.UNAUTHENTICATED.withDescription("the statement is for another node");
     }
-    if (status.isOk() && !isAdmitted(joiner)) {
-      // Verify the token first, so that outsiders cannot fill the bounded set of used nonces.
-      try {
-        TokenBody unused = signedToken(store.snapshot(), request);
-      } catch (PolicyException | IllegalArgumentException e) {
-        return refused(e);
-      }
+    if (!status.isOk()) {
+      return CompletableFuture.failedFuture(status.asRuntimeException());
     }
-    if (status.isOk()) {
-      status = nonces.consume(nonce);
+    if (isAdmitted(joiner)) {
+      return admit(joiner, statement, request);
     }
+    if (store.snapshot().isExcerpt() && !takeLookup()) {
+      return refused(
+          new PolicyException(
+              Code.NO_QUORUM,
+              "too many nodes are joining through this leaf; try again in a minute"));
+    }
+    return withToken(
+        request,
+        policy -> {
+          // Verify the token first, so that outsiders cannot fill the bounded set of used nonces.
+          TokenBody unused = signedToken(policy, request);
+          return admit(joiner, statement, request);
+        });
+  }
+
+  private synchronized boolean takeLookup() {
+    long minute = TimeUnit.NANOSECONDS.toMinutes(runtime.nanos());
+    if (minute != lookupMinute) {
+      lookupMinute = minute;
+      lookups = 0;
+    }
+    return ++lookups <= MAX_LOOKUPS_A_MINUTE;
+  }
+
+  @FunctionalInterface
+  private interface Step {
+    CompletionStage<Void> run(PolicySnapshot policy) throws PolicyException;
+  }
+
+  /**
+   * Runs a step on a policy that has the request's token if it exists. A leaf asks a voter for it.
+   */
+  private CompletionStage<Void> withToken(JoinRequest request, Step step) {
+    ResourceKey token;
+    try {
+      token = EnrollmentKind.TOKEN.key(request.getTokenId());
+    } catch (IllegalArgumentException e) {
+      return refused(e);
+    }
+    return store
+        .snapshotWith(token)
+        .thenCompose(
+            policy -> {
+              try {
+                return step.run(policy);
+              } catch (PolicyException | IllegalArgumentException e) {
+                return refused(e);
+              }
+            });
+  }
+
+  private CompletionStage<Void> admit(
+      PublicKey joiner, JoinStatement statement, JoinRequest request) {
+    Status status = nonces.consume(statement.getNonce().toByteArray());
     if (!status.isOk()) {
       return CompletableFuture.failedFuture(status.asRuntimeException());
     }
@@ -120,12 +178,16 @@ public final class JoinHandler {
       // The joiner is retrying after a lost response.
       return CompletableFuture.completedFuture(null);
     }
-    Proposal proposal;
-    try {
-      proposal = proposal(joiner, statement, request);
-    } catch (PolicyException | IllegalArgumentException e) {
-      return refused(e);
-    }
+    return withToken(
+        request,
+        policy ->
+            propose(
+                proposal(policy, joiner, statement, request),
+                left > 1 ? () -> attempt(joiner, statement, request, left - 1) : null));
+  }
+
+  private CompletionStage<Void> propose(
+      Proposal proposal, @Nullable Supplier<CompletionStage<Void>> retry) {
     return store
         .propose(proposal)
         .handle((joined, failure) -> failure)
@@ -137,10 +199,9 @@ public final class JoinHandler {
               Throwable cause = PolicyException.cause(failure);
               boolean conflict =
                   cause instanceof PolicyException refused && refused.code() == Code.CONFLICT;
-              return conflict && left > 1
+              return conflict && retry != null
                   ? CompletableFuture.runAsync(() -> {}, runtime.delayed(PAUSE))
-                      .thenComposeAsync(
-                          paused -> attempt(joiner, statement, request, left - 1), blocking)
+                      .thenComposeAsync(paused -> retry.get(), blocking)
                   : CompletableFuture.failedFuture(withReason(cause, proposal));
             });
   }
@@ -159,9 +220,10 @@ public final class JoinHandler {
     return failure;
   }
 
-  private Proposal proposal(PublicKey joiner, JoinStatement statement, JoinRequest request)
+  private Proposal proposal(
+      PolicySnapshot policy, PublicKey joiner, JoinStatement statement, JoinRequest request)
       throws PolicyException {
-    PolicySnapshot policy = store.snapshot();
+
     ResourceKey tokenKey = EnrollmentKind.TOKEN.key(request.getTokenId());
     // Reject early what the voters would reject anyway.
     TokenBody body = signedToken(policy, request);

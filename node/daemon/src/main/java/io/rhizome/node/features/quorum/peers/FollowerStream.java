@@ -6,9 +6,11 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.FollowPolicyRequest;
 import io.rhizome.mesh.v1.FollowPolicyResponse;
 import io.rhizome.mesh.v1.Newest;
 import io.rhizome.mesh.v1.Voters;
+import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyRecord;
@@ -18,6 +20,7 @@ import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +32,9 @@ final class FollowerStream {
   private final VotingEpoch epoch;
   private final ServerCallStreamObserver<FollowPolicyResponse> follower;
   private final Supplier<FeedPace> pace;
+  private final PolicyExcerpt excerpt;
+  private final BooleanSupplier wantsExcerpt;
+  private boolean hasExcerpt;
   private FeedPace announced = FeedPace.USUAL;
   private long announcedVersion;
   private int quietSeconds;
@@ -39,12 +45,17 @@ final class FollowerStream {
   FollowerStream(
       PolicyStore store,
       VotingEpoch epoch,
-      long after,
+      FollowPolicyRequest request,
+      PolicyExcerpt excerpt,
+      BooleanSupplier wantsExcerpt,
       Supplier<FeedPace> pace,
       ServerCallStreamObserver<FollowPolicyResponse> follower) {
     this.store = store;
     this.epoch = epoch;
-    this.sent = after;
+    this.sent = request.getAfter();
+    this.hasExcerpt = request.getHasExcerpt();
+    this.excerpt = excerpt;
+    this.wantsExcerpt = wantsExcerpt;
     this.pace = pace;
     this.follower = follower;
   }
@@ -131,17 +142,23 @@ final class FollowerStream {
 
   /** Sends the next record or a full image. Returns false if the follower is up to date. */
   private boolean sendNext(PolicyImage image) {
-    if (sent >= image.snapshot().version()) {
+    boolean wanted = wantsExcerpt.getAsBoolean();
+    boolean sameForm = wanted == hasExcerpt;
+    long version = image.snapshot().version();
+    if (sent > version || (sent == version && sameForm)) {
       return false;
     }
     FollowPolicyResponse.Builder next = FollowPolicyResponse.newBuilder();
     Optional<PolicyRecord> record = image.recordAfter(sent);
-    if (record.isPresent()) {
-      next.setRecord(bytes(PolicyCodec.encode(record.get())));
+    // Records go first, so that a revocation does not wait for a change of form.
+    if (record.isPresent() && (sameForm || sent > 0)) {
+      next.setRecord(
+          bytes(PolicyCodec.encode(hasExcerpt ? excerpt.of(record.get()) : record.get())));
       sent++;
     } else {
-      next.setImage(bytes(PolicyCodec.encode(image)));
-      sent = image.snapshot().version();
+      hasExcerpt = wanted;
+      next.setImage(bytes(PolicyCodec.encode(hasExcerpt ? excerpt.of(image) : image)));
+      sent = version;
     }
     follower.onNext(next.build());
     return true;

@@ -5,12 +5,14 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.FollowPolicyRequest;
 import io.rhizome.mesh.v1.FollowPolicyResponse;
+import io.rhizome.mesh.v1.GetResourceRequest;
 import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
 import io.rhizome.mesh.v1.Voters;
 import io.rhizome.node.core.mesh.MeshChannels;
@@ -22,10 +24,13 @@ import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySource;
 import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.v1.ProposeRequest;
 import io.rhizome.v1.ProposeResponse;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -36,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcPolicySource implements PolicySource {
   private static final int MAX_MESSAGE_BYTES =
       2 * (PolicyLimits.MAX_STATE_BYTES + PolicyLimits.MAX_RECORDS_BYTES);
-  private static final Duration PROPOSE_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
   private final Function<NodeId, @Nullable ManagedChannel> channels;
   private final Function<NodeId, LinkProfile> links;
@@ -69,6 +74,21 @@ public final class GrpcPolicySource implements PolicySource {
 
   @Override
   public Runnable follow(NodeId voter, long after, Listener listener) {
+    return stream(voter, FollowPolicyRequest.newBuilder().setAfter(after), listener);
+  }
+
+  @Override
+  public Runnable followExcerpt(NodeId voter, long after, boolean hasExcerpt, Listener listener) {
+    return stream(
+        voter,
+        FollowPolicyRequest.newBuilder()
+            .setAfter(after)
+            .setTakesExcerpt(true)
+            .setHasExcerpt(hasExcerpt),
+        listener);
+  }
+
+  private Runnable stream(NodeId voter, FollowPolicyRequest.Builder wanted, Listener listener) {
     ManagedChannel channel = channels.apply(voter);
     if (channel == null) {
       listener.onEnd("the node is not a usable member");
@@ -76,11 +96,7 @@ public final class GrpcPolicySource implements PolicySource {
     }
     Receiver receiver = new Receiver(listener);
     FollowPolicyRequest request =
-        FollowPolicyRequest.newBuilder()
-            .setAfter(after)
-            .setTakesRareHeartbeats(true)
-            .setEpoch(ByteString.copyFrom(epochs.encoded()))
-            .build();
+        wanted.setTakesRareHeartbeats(true).setEpoch(ByteString.copyFrom(epochs.encoded())).build();
     CallOptions options =
         PeerCalls.standing().withExecutor(threads).withMaxInboundMessageSize(MAX_MESSAGE_BYTES);
     Context.ROOT.run(
@@ -108,9 +124,27 @@ public final class GrpcPolicySource implements PolicySource {
             voter,
             PolicyFeedServiceGrpc.getProposeMethod(),
             request,
-            PeerCalls.within(PROPOSE_TIMEOUT).withExecutor(threads)),
+            PeerCalls.within(CALL_TIMEOUT).withExecutor(threads)),
         ProposeResponse::getVersion,
         PolicyErrors::fromStatus);
+  }
+
+  @Override
+  public CompletionStage<Optional<Resource>> get(NodeId voter, ResourceKey key) {
+    return PeerCalls.convert(
+        calls.call(
+            voter,
+            PolicyFeedServiceGrpc.getGetResourceMethod(),
+            GetResourceRequest.newBuilder().setKind(key.kind()).setName(key.name()).build(),
+            PeerCalls.within(CALL_TIMEOUT).withExecutor(threads)),
+        answer ->
+            PolicyCodec.image(answer.getImage().toByteArray())
+                .snapshot()
+                .get(key.kind(), key.name()),
+        failure ->
+            Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
+                ? new UnsupportedOperationException(failure)
+                : PolicyErrors.fromStatus(failure));
   }
 
   /** Receives one voter's policy feed. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.quorum.peers;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -8,17 +9,26 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.mesh.v1.FollowPolicyRequest;
 import io.rhizome.mesh.v1.FollowPolicyResponse;
+import io.rhizome.mesh.v1.GetResourceRequest;
+import io.rhizome.mesh.v1.GetResourceResponse;
 import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
+import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.resources.PolicyErrors;
 import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus.Role;
 import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.v1.ProposeRequest;
 import io.rhizome.v1.ProposeResponse;
+import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Streams policy to followers and accepts their proposals, while this node is a voter. */
 public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedServiceImplBase {
@@ -29,6 +39,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
   private final PolicyStore store;
   private final VotingEpoch epoch;
   private final Function<NodeId, FeedPace> pace;
+  private final Predicate<NodeId> atLeaf;
   private final FollowerStreams streams = new FollowerStreams(MAX_FOLLOWERS);
 
   /**
@@ -36,6 +47,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
    *
    * @param epoch the epoch in which this node votes
    * @param pace gives the pace of a follower that takes rare heartbeats
+   * @param atLeaf tests whether a follower needs only an excerpt
    * @param thread sends the heartbeats; the caller shuts it down
    */
   public PolicyFeedService(
@@ -43,11 +55,13 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
       PolicyStore store,
       VotingEpoch epoch,
       Function<NodeId, FeedPace> pace,
+      Predicate<NodeId> atLeaf,
       ScheduledExecutorService thread) {
     this.self = self;
     this.store = store;
     this.epoch = epoch;
     this.pace = pace;
+    this.atLeaf = atLeaf;
     var unused =
         thread.scheduleWithFixedDelay(
             streams::sendHeartbeats, REPEAT_MILLIS, REPEAT_MILLIS, TimeUnit.MILLISECONDS);
@@ -72,7 +86,9 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
         new FollowerStream(
             store,
             epoch,
-            request.getAfter(),
+            request,
+            new PolicyExcerpt(follower),
+            () -> request.getTakesExcerpt() && atLeaf.test(follower),
             () -> request.getTakesRareHeartbeats() ? pace.apply(follower) : FeedPace.USUAL,
             (ServerCallStreamObserver<FollowPolicyResponse>) observer);
     if (!streams.add(stream)) {
@@ -92,6 +108,31 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
       return;
     }
     ProposalResponder.answer(store, proposal -> {}, request, observer);
+  }
+
+  @Override
+  public void getResource(
+      GetResourceRequest request, StreamObserver<GetResourceResponse> observer) {
+    if (store.status().role() == Role.FOLLOWER || epoch.isSuperseded()) {
+      observer.onError(PolicyErrors.noVote(self));
+      return;
+    }
+    ResourceKey key;
+    try {
+      key = new ResourceKey(request.getKind(), request.getName());
+    } catch (IllegalArgumentException e) {
+      observer.onError(
+          Status.INVALID_ARGUMENT
+              .withDescription("kind, name: no resource can have these")
+              .asRuntimeException());
+      return;
+    }
+    PolicySnapshot found = PolicySnapshot.EMPTY.with(key, store.snapshot().resources().get(key));
+    observer.onNext(
+        GetResourceResponse.newBuilder()
+            .setImage(ByteString.copyFrom(PolicyCodec.encode(new PolicyImage(found, List.of()))))
+            .build());
+    observer.onCompleted();
   }
 
   /** Ends the followers' streams, for which a stopping node would otherwise wait. */

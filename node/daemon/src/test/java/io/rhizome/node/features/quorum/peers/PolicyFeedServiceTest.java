@@ -58,7 +58,7 @@ class PolicyFeedServiceTest {
       InProcessChannelBuilder.forName("policy-feed").directExecutor().build();
   private volatile FeedPace pace = FeedPace.USUAL;
   private final PolicyFeedService feed =
-      new PolicyFeedService(VOTER, voter, NO_EPOCH, any -> pace, thread);
+      new PolicyFeedService(VOTER, voter, NO_EPOCH, any -> pace, any -> false, thread);
   private Server server;
 
   private static void denyMallory(PolicySnapshot policy, Proposal proposal) throws PolicyException {
@@ -261,7 +261,8 @@ class PolicyFeedServiceTest {
     Server other =
         InProcessServerBuilder.forName("no-vote")
             .directExecutor()
-            .addService(new PolicyFeedService(VOTER, first, NO_EPOCH, any -> pace, thread))
+            .addService(
+                new PolicyFeedService(VOTER, first, NO_EPOCH, any -> pace, any -> false, thread))
             .build()
             .start();
     ManagedChannel toOther = InProcessChannelBuilder.forName("no-vote").directExecutor().build();
@@ -290,7 +291,12 @@ class PolicyFeedServiceTest {
             .directExecutor()
             .addService(
                 new PolicyFeedService(
-                    VOTER, voter, new VotingEpoch(older, () -> ""), any -> pace, thread))
+                    VOTER,
+                    voter,
+                    new VotingEpoch(older, () -> ""),
+                    any -> pace,
+                    any -> false,
+                    thread))
             .build()
             .start();
     ManagedChannel toOld = InProcessChannelBuilder.forName("old-epoch").directExecutor().build();
@@ -324,7 +330,12 @@ class PolicyFeedServiceTest {
             .directExecutor()
             .addService(
                 new PolicyFeedService(
-                    VOTER, voter, new VotingEpoch(known, begun::label), any -> pace, thread))
+                    VOTER,
+                    voter,
+                    new VotingEpoch(known, begun::label),
+                    any -> pace,
+                    any -> false,
+                    thread))
             .build()
             .start();
     ManagedChannel toIt = InProcessChannelBuilder.forName("new-epoch").directExecutor().build();

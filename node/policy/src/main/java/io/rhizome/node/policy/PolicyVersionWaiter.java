@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.core.identity.enrollment;
+package io.rhizome.node.policy;
 
-import io.rhizome.node.policy.PolicyRecord;
-import io.rhizome.node.policy.PolicySnapshot;
-import io.rhizome.node.policy.PolicyWatcher;
 import java.util.concurrent.CompletableFuture;
 
 /** Completes once policy is at that version. */
-record PolicyVersionWaiter(long version, CompletableFuture<Void> reached) implements PolicyWatcher {
+public record PolicyVersionWaiter(long version, CompletableFuture<Void> reached)
+    implements PolicyWatcher {
   @Override
   public void onRecord(PolicyRecord record) {
     if (record.version() >= version) {

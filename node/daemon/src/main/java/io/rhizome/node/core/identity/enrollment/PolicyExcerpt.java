@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity.enrollment;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyRecord;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Selects the policy that a node at a leaf gets: all but the join tokens and the certificates of
+ * other nodes. Every version keeps its record, which may be empty. The body of {@link
+ * PolicySnapshot#EXCERPT} names the CA of the newest certificate that was left out.
+ *
+ * <p>Admissions stay, because two leaves must authenticate each other while no voter is in reach.
+ */
+public record PolicyExcerpt(NodeId node) {
+  /** Returns whether an excerpt may lack resources of a kind. */
+  public static boolean mayLack(String kind) {
+    return kind.equals(NodeCertificate.KIND) || kind.equals(EnrollmentKind.TOKEN.text());
+  }
+
+  private boolean lacks(ResourceKey key) {
+    return mayLack(key.kind()) && !key.equals(NodeCertificate.key(node));
+  }
+
+  /** Returns the excerpt of the whole policy. */
+  public PolicyImage of(PolicyImage whole) {
+    SortedMap<ResourceKey, Resource> kept = new TreeMap<>(whole.snapshot().resources());
+    kept.keySet().removeIf(this::lacks);
+    kept.put(
+        PolicySnapshot.EXCERPT,
+        whole.snapshot().list(NodeCertificate.KIND).values().stream()
+            .filter(issued -> lacks(issued.key()))
+            .max(Comparator.comparingLong(Resource::version))
+            .map(newest -> mark(newest.version(), NodeCertificate.authorityBody(newest.body())))
+            .orElseGet(() -> mark(Change.ABSENT, "{}")));
+    return new PolicyImage(
+        new PolicySnapshot(whole.snapshot().version(), kept),
+        whole.records().stream().map(this::of).toList());
+  }
+
+  /** Returns the record that takes an excerpt to the version of this one. */
+  public PolicyRecord of(PolicyRecord record) {
+    List<Change> kept = new ArrayList<>();
+    String certificate = null;
+    for (Change change : record.changes()) {
+      if (!lacks(change.key())) {
+        kept.add(change);
+      } else if (certificate == null && change.key().kind().equals(NodeCertificate.KIND)) {
+        certificate = change.body();
+      }
+    }
+    if (certificate != null) {
+      kept.add(
+          Change.put(
+              PolicySnapshot.EXCERPT, NodeCertificate.authorityBody(certificate), Change.ANY));
+    }
+    return new PolicyRecord(
+        record.version(), record.id(), record.author(), record.stampMillis(), kept);
+  }
+
+  private static Resource mark(long version, String body) {
+    return new Resource(PolicySnapshot.EXCERPT, version, body, "", 0);
+  }
+}
