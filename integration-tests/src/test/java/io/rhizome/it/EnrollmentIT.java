@@ -206,7 +206,7 @@ final class EnrollmentIT {
           }
         }
       }
-      assertThat(refused).isEqualTo(17);
+      assertThat(refused).isEqualTo(18);
     } finally {
       channel.shutdownNow();
     }
