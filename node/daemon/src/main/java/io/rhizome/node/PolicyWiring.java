@@ -301,7 +301,7 @@ final class PolicyWiring {
         follower ->
             FeedPace.on(cluster.channels.links().to(follower), access.strictestMaxAgeNanos()),
         node -> cluster.channels.links().to(node).isMetered(),
-        node -> cluster.channels.links().prices().isLeaf(cluster.traffic.siteOf(node)),
+        node -> cluster.channels.links().prices().takesExcerpt(cluster.traffic.siteOf(node)),
         founder,
         cluster.members);
   }

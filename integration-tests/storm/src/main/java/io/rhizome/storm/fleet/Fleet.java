@@ -40,7 +40,7 @@ final class Fleet {
    */
   private static final String SITES =
       """
-      {kind: Site, name: ships, spec: {sites: "ship*", tier: edge, region: sea, uplink: {pricePerGb: 8, monthlyCapGb: 100}}}
+      {kind: Site, name: ships, spec: {sites: "ship*", tier: edge, region: sea, policyExcerpt: true, uplink: {pricePerGb: 8, monthlyCapGb: 100}}}
       ---
       {kind: Site, name: flat-rate, spec: {sites: ship2, tier: edge, region: sea}}
       ---

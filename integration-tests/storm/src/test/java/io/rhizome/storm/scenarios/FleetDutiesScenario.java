@@ -32,7 +32,7 @@ final class FleetDutiesScenario implements Scenario {
       ---
       kind: Site
       name: ships
-      spec: {sites: "*", tier: edge, region: sea, uplink: {pricePerGb: 8, monthlyCapGb: 100}}
+      spec: {sites: "*", tier: edge, region: sea, policyExcerpt: true, uplink: {pricePerGb: 8, monthlyCapGb: 100}}
       ---
       kind: Placement
       name: on-board

@@ -38,7 +38,7 @@ final class RealFleet {
   /** The documents of the fleet guide. */
   private static final String GUIDE =
       """
-      {kind: Site, name: ships, spec: {sites: "ship*", tier: edge, region: sea, uplink: {pricePerGb: 8, monthlyCapGb: 100}}}
+      {kind: Site, name: ships, spec: {sites: "ship*", tier: edge, region: sea, policyExcerpt: true, uplink: {pricePerGb: 8, monthlyCapGb: 100}}}
       ---
       {kind: Placement, name: on-board, spec: {model: "*", nodes: 'tier = "edge"', replicas: {min: 2, per: site}}}
       """;

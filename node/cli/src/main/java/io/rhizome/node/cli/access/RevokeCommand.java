@@ -62,7 +62,8 @@ public final class RevokeCommand implements Callable<Integer> {
     operator |= spec.parent().name().equals("operator");
     EnrollmentKind kind = operator ? EnrollmentKind.OPERATOR : EnrollmentKind.NODE;
     Identity own = policy.node.operator.load();
-    try (PolicyView view = policy.open()) {
+    // A stolen node must not wait for a download. Its certificate then stays in policy, unused.
+    try (PolicyView view = operator ? policy.open() : policy.openExcerpt()) {
       if (!operator
           && !dryRun
           && Revocation.finish(policy, view, name, spec.commandLine().getOut())) {

@@ -8,6 +8,7 @@ import io.rhizome.store.state.StateFile;
 import io.rhizome.store.state.StateFormat;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
@@ -93,7 +94,12 @@ record AppendedFile(StateDirectory directory, String name, StateFormat<byte[]> f
 
   @Override
   public boolean append(byte[] more) throws IOException {
-    Head head = file().read().map(Head::decode).orElse(null);
+    Head head;
+    try {
+      head = file().read().map(Head::decode).orElse(null);
+    } catch (UncheckedIOException e) {
+      return false; // A save replaces the file, or reports why it cannot.
+    }
     if (head == null || more.length > head.roomBytes()) {
       return false;
     }

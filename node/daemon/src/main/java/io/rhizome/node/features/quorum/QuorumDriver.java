@@ -2,6 +2,7 @@
 package io.rhizome.node.features.quorum;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
 import io.rhizome.node.core.identity.enrollment.UnfoundedMark;
 import io.rhizome.node.features.quorum.QuorumState.Action;
 import io.rhizome.node.features.quorum.QuorumState.State;
@@ -446,7 +447,7 @@ final class QuorumDriver {
               PolicyImage last = lastImage();
               run.image =
                   order.begin(
-                      last,
+                      new PolicyExcerpt(order.node()).withoutStrays(last),
                       ProposalId.random(ports.runtime().entropy()),
                       ports.runtime().wallMillis());
               recovery.prepare(order, run.image);

@@ -117,6 +117,11 @@ public final class SiteAccounts implements SitePrices {
   }
 
   @Override
+  public boolean takesExcerpt(String name) {
+    return isLeaf(name) && terms.takesExcerpt(name);
+  }
+
+  @Override
   public boolean isInFleet(String name) {
     return terms.isLeaf(name);
   }

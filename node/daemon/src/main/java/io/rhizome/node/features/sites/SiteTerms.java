@@ -30,6 +30,7 @@ import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,6 +57,7 @@ public final class SiteTerms implements SitePrices {
   private final Map<String, String> exits = new HashMap<>();
 
   private final Set<String> leaves;
+  private final Set<String> withExcerpt;
   private final boolean hasPrices;
 
   private record Price(TimeWindow window, double perHour) {}
@@ -70,6 +72,7 @@ public final class SiteTerms implements SitePrices {
   record Site(
       String tier,
       boolean byPattern,
+      boolean policyExcerpt,
       Compute compute,
       LinkTerms uplink,
       Map<String, LinkTerms> links) {}
@@ -80,6 +83,11 @@ public final class SiteTerms implements SitePrices {
         (site, named) -> named.replaceAll((to, link) -> link.orPrice(uplinkPrices(site, to))));
     sites.forEach((name, site) -> addExits(name, site, sites));
     leaves = findLeaves(sites, admitted);
+    withExcerpt =
+        sites.entrySet().stream()
+            .filter(site -> site.getValue().policyExcerpt())
+            .map(Map.Entry::getKey)
+            .collect(Collectors.toSet());
     hasPrices = findPrices();
   }
 
@@ -138,6 +146,7 @@ public final class SiteTerms implements SitePrices {
   static Site parse(Resource site) {
     String tier = "";
     boolean byPattern = false;
+    boolean policyExcerpt = false;
     Compute compute = UNLIMITED;
     LinkTerms uplink = LinkTerms.FREE;
     Map<String, LinkTerms> links = new HashMap<>();
@@ -146,6 +155,7 @@ public final class SiteTerms implements SitePrices {
       tier = spec.path("tier").asText();
       // A pattern that matches every name would take in the head office.
       byPattern = !spec.path("sites").asText().replace("*", "").isEmpty();
+      policyExcerpt = spec.path("policyExcerpt").asBoolean();
       compute = parseCompute(spec);
       uplink = LinkTerms.of(spec.path("uplink")).orPrice(0);
       for (JsonNode link : spec.path("links")) {
@@ -158,7 +168,7 @@ public final class SiteTerms implements SitePrices {
       log.warn(
           "this release cannot read all prices and limits of {}: {}", site.key(), e.toString());
     }
-    return new Site(tier, byPattern, compute, uplink, links);
+    return new Site(tier, byPattern, policyExcerpt, compute, uplink, links);
   }
 
   private static Compute parseCompute(JsonNode spec) {
@@ -277,6 +287,11 @@ public final class SiteTerms implements SitePrices {
   @Override
   public boolean isLeaf(String site) {
     return leaves.contains(site);
+  }
+
+  @Override
+  public boolean takesExcerpt(String site) {
+    return isLeaf(site) && withExcerpt.contains(site);
   }
 
   /** Returns the price of the link between two sites. */

@@ -49,6 +49,17 @@ final class SiteTermsTest {
   }
 
   @Test
+  void onlyALeafWhoseDocumentAsksForItTakesAnExcerpt() {
+    site("new", GUIDE + ", 'policyExcerpt': true");
+    assertThat(terms().takesExcerpt("new")).isFalse();
+
+    ships(3, GUIDE);
+    assertThat(terms().takesExcerpt("new")).isTrue();
+    assertThat(terms().isLeaf("ship1")).isTrue();
+    assertThat(terms().takesExcerpt("ship1")).isFalse();
+  }
+
+  @Test
   void anUplinkPricesEveryDestinationThatHasNoPriceOfItsOwn() {
     site(
         "ship",

@@ -28,7 +28,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +40,9 @@ public final class JoinHandler {
   private static final int MAX_AT_ONCE = 32;
 
   /** Bounds what strangers can make a leaf ask over its metered link. */
-  private static final int MAX_LOOKUPS_A_MINUTE = 64;
+  private static final int MAX_LOOKUPS = 64;
+
+  private static final Duration LOOKUP_PERIOD = Duration.ofMinutes(10);
 
   private static final int ATTEMPTS = 40;
   private static final Duration PAUSE = Duration.ofMillis(50);
@@ -52,7 +53,7 @@ public final class JoinHandler {
   private final NodeRuntime runtime;
   private final Executor blocking;
   private final AtomicInteger joining = new AtomicInteger();
-  private long lookupMinute;
+  private long lookupPeriod;
   private int lookups;
 
   public JoinHandler(NodeId self, PolicyStore store, NodeRuntime runtime, Executor blocking) {
@@ -95,7 +96,7 @@ public final class JoinHandler {
       return refused(
           new PolicyException(
               Code.NO_QUORUM,
-              "too many nodes are joining through this leaf; try again in a minute"));
+              "too many nodes are joining through this leaf; try again in ten minutes, or use a token from the head office"));
     }
     return withToken(
         request,
@@ -107,12 +108,12 @@ public final class JoinHandler {
   }
 
   private synchronized boolean takeLookup() {
-    long minute = TimeUnit.NANOSECONDS.toMinutes(runtime.nanos());
-    if (minute != lookupMinute) {
-      lookupMinute = minute;
+    long period = runtime.nanos() / LOOKUP_PERIOD.toNanos();
+    if (period != lookupPeriod) {
+      lookupPeriod = period;
       lookups = 0;
     }
-    return ++lookups <= MAX_LOOKUPS_A_MINUTE;
+    return ++lookups <= MAX_LOOKUPS;
   }
 
   @FunctionalInterface

@@ -68,6 +68,14 @@ public record PolicyExcerpt(NodeId node) {
         record.version(), record.id(), record.author(), record.stampMillis(), kept);
   }
 
+  /**
+   * Cuts an excerpt again before a recovery, and leaves a whole policy as it is. An older voter may
+   * have sent a token whose deletion a newer one has withheld.
+   */
+  public PolicyImage withoutStrays(PolicyImage held) {
+    return held.snapshot().isExcerpt() ? of(held) : held;
+  }
+
   private static Resource mark(long version, String body) {
     return new Resource(PolicySnapshot.EXCERPT, version, body, "", 0);
   }

@@ -20,6 +20,11 @@ public interface SitePrices {
     return false;
   }
 
+  /** True if a site is a leaf whose document asks for an excerpt of policy. */
+  default boolean takesExcerpt(String site) {
+    return false;
+  }
+
   /** True if a site is a leaf, or will be one once none of its nodes votes. */
   default boolean isInFleet(String site) {
     return isLeaf(site);

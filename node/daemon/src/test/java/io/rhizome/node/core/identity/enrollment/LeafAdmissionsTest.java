@@ -9,6 +9,7 @@ import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.FollowerPolicyStore;
 import io.rhizome.node.policy.ImageFile;
+import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Resource;
@@ -20,6 +21,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class LeafAdmissionsTest {
+  @Test
+  void aRecoveryRevivesNoTokenThatAnOlderVoterSentToALeaf(@TempDir Path dir) throws IOException {
+    FoundedMesh mesh = new FoundedMesh(dir);
+    mesh.found();
+    mesh.join(mesh.token(2), mesh.identity("third"), "node-3");
+    PolicyImage whole = mesh.store.image();
+    PolicyExcerpt excerpt = new PolicyExcerpt(mesh.first.nodeId());
+    Resource token = whole.snapshot().list("Token").values().iterator().next();
+    PolicyImage cut = excerpt.of(whole);
+    PolicyImage mixed = new PolicyImage(cut.snapshot().with(token.key(), token), cut.records());
+
+    assertThat(excerpt.withoutStrays(mixed).snapshot().list("Token")).isEmpty();
+    assertThat(excerpt.withoutStrays(whole)).isSameAs(whole);
+  }
+
   @Test
   void aNewNodeIsWrittenAtTheNextStartAndARevocationAtOnce(@TempDir Path dir) throws IOException {
     FoundedMesh mesh = new FoundedMesh(dir);
