@@ -106,7 +106,7 @@ install_clients_and_engines() {
   python3 -m venv "$work/venv"
   "$work/venv/bin/pip" install --quiet --no-compile --disable-pip-version-check \
     'tritonclient[grpc,http]==2.73.0' numpy openai==3.74.1 anthropic==2.25.0 ollama==0.6.5 huggingface_hub==2.8.0 \
-    pyzmq==27.3.0
+    pyzmq==27.3.0 gymnasium==1.4.0
   npm install --silent --no-audit --no-fund --prefix "$work/npm" openai@7.79.0 playwright-core@1.64.1
   if command -v micromamba >/dev/null; then
     .ci/install-engines "$RHIZOME_REAL_ENGINES" "$work/venv/bin/python"
@@ -134,6 +134,7 @@ begin_preparing() {
   export RHIZOME_MEDIAMTX="$work/mediamtx/bin"
   export RHIZOME_TRITON_PYTHON="$work/venv/bin/python"
   export RHIZOME_ZMQ_PYTHON="$work/venv/bin/python"
+  export RHIZOME_GYMNASIUM_PYTHON="$work/venv/bin/python"
   export RHIZOME_OPENAI_PYTHON="$work/venv/bin/python"
   export RHIZOME_REAL_ENGINES="$work/engines"
   export RHIZOME_OPENAI_NODE_PATH="$work/npm/node_modules"

@@ -13,6 +13,7 @@ import io.rhizome.simulator.cli.compare.RunFiles;
 import io.rhizome.simulator.cli.compare.Sweep;
 import io.rhizome.simulator.cli.compare.Variant;
 import io.rhizome.simulator.cli.compare.Variants;
+import io.rhizome.simulator.cli.python.PythonOptions;
 import io.rhizome.simulator.invariant.InvariantViolation.Origin;
 import io.rhizome.simulator.scenario.AnyScenario;
 import io.rhizome.simulator.scenario.Scenario;
@@ -38,6 +39,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -90,9 +92,9 @@ final class RunCommand implements Callable<Integer> {
 
   @Option(
       names = {"--router", "--policy"},
-      paramLabel = "NAME|CLASS",
+      paramLabel = "NAME|CLASS|FILE.py",
       description =
-          "A router's name or class, with parameters as in prequal:probes=5. Repeat the option to"
+          "A router's name, class or Python file, with parameters as in prequal:probes=5. Repeat the option to"
               + " compare routers. Mesh: default is the router that policy selects. Routing: the"
               + " default is hot_cold, and omniscient is a baseline.")
   List<String> policies = List.of();
@@ -136,6 +138,8 @@ final class RunCommand implements Callable<Integer> {
       description =
           "Print one JSON object per run. Mesh and routing scenarios add a summary per variant.")
   boolean json;
+
+  @Mixin PythonOptions python = new PythonOptions();
 
   private String file = "";
 
@@ -223,7 +227,8 @@ final class RunCommand implements Callable<Integer> {
               placements,
               settings.stream().map(Sweep::ofOne).toList(),
               sweeps.stream().map(Sweep::ofSeveral).toList(),
-              plugins),
+              plugins,
+              python),
           csv,
           this::tell);
     } catch (InputException | ConfigException e) {

@@ -3,6 +3,7 @@ package io.rhizome.simulator.cli;
 
 import io.rhizome.simulator.cli.engine.FitCommand;
 import io.rhizome.simulator.cli.engine.RecordCommand;
+import io.rhizome.simulator.cli.python.ModuleCommand;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.spi.ToolProvider;
@@ -19,7 +20,14 @@ import picocli.CommandLine.Spec;
     name = "rhizome sim",
     description = "Run a mesh under virtual time.",
     mixinStandardHelpOptions = true,
-    subcommands = {RunCommand.class, ListCommand.class, RecordCommand.class, FitCommand.class})
+    subcommands = {
+      RunCommand.class,
+      ListCommand.class,
+      RecordCommand.class,
+      FitCommand.class,
+      ModuleCommand.class,
+      EpisodesCommand.class
+    })
 public final class SimTool implements ToolProvider, Runnable {
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -34,7 +42,7 @@ public final class SimTool implements ToolProvider, Runnable {
   @Override
   public void run() {
     throw new ParameterException(
-        spec.commandLine(), "missing command; use run, list, record or fit");
+        spec.commandLine(), "missing command; use run, list, record, fit or python");
   }
 
   @Override

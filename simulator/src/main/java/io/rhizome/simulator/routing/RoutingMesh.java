@@ -107,7 +107,8 @@ public final class RoutingMesh {
     return ids;
   }
 
-  static int number(NodeId id) {
+  /** Returns the number of the node with an id. */
+  public static int number(NodeId id) {
     return (int) id.prefix() - 1;
   }
 

@@ -19,4 +19,5 @@ public record Comparison(
     List<String> placements,
     List<Sweep> settings,
     List<Sweep> sweeps,
-    List<Path> plugins) {}
+    List<Path> plugins,
+    AgentFinder agents) {}

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.cli.compare;
 
+import io.rhizome.simulator.agent.Agent;
+import io.rhizome.simulator.agent.AgentRun;
 import io.rhizome.simulator.cli.input.MeshFiles;
 import io.rhizome.simulator.mesh.MeshChoices;
 import io.rhizome.simulator.mesh.MeshInputs;
@@ -15,18 +17,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.DoubleConsumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Runs a scenario of kind mesh with one router and one placement rule. */
 final class MeshRunner implements Variant.Runner {
   private final MeshScenario scenario;
   private final MeshInputs inputs;
   private final Supplier<MeshChoices> choices;
+  private final Agent.@Nullable Source agent;
 
   /** A world is large, so each run builds its own from the parts of one that was checked. */
-  MeshRunner(MeshWorld checked, Supplier<MeshChoices> choices) {
+  MeshRunner(MeshWorld checked, Supplier<MeshChoices> choices, Agent.@Nullable Source agent) {
     this.scenario = checked.scenario();
     this.inputs = checked.inputs();
     this.choices = choices;
+    this.agent = agent;
     MeshChoices unused = choices.get();
   }
 
@@ -55,7 +60,13 @@ final class MeshRunner implements Variant.Runner {
   @Override
   public Variant.Result run(Variant variant, long seed, DoubleConsumer progress) {
     MeshWorld world = new MeshWorld(scenario, inputs);
-    MeshResult result = MeshRun.run(world, seed, choices.get(), progress);
+    MeshResult result =
+        agent == null
+            ? MeshRun.run(world, seed, choices.get(), progress)
+            : AgentRun.execute(
+                agent,
+                seed,
+                run -> MeshRun.run(world, seed, run.replaceRouter(choices.get()), progress));
     return new Variant.Result(MeshFigures.of(variant, seed, result, world.duration()), result);
   }
 

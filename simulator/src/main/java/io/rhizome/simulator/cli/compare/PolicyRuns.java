@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.cli.compare;
 
+import io.rhizome.simulator.agent.AgentException;
 import io.rhizome.text.ProgressLine;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -143,6 +144,9 @@ public final class PolicyRuns {
     }
     String replay =
         variants.get(number % variants.size()).replay(seeds.get(number / variants.size()));
+    if (cause instanceof AgentException) {
+      return new IOException(cause.getMessage() + "\nreplay it with: " + replay, cause);
+    }
     String why =
         cause instanceof OutOfMemoryError
             ? "the heap is full; lower --threads, or raise RHIZOME_HEAP"

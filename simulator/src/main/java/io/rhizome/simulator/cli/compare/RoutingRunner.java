@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.cli.compare;
 
+import io.rhizome.simulator.agent.Agent;
+import io.rhizome.simulator.agent.AgentRun;
 import io.rhizome.simulator.data.RunTimes;
 import io.rhizome.simulator.routing.PolicyRun;
 import io.rhizome.simulator.routing.RequestLines;
@@ -18,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.DoubleConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,16 +30,36 @@ final class RoutingRunner implements Variant.Runner {
 
   private final RoutingScenario scenario;
   private final Trial trial;
-  private final RouterSource source;
+  private final BiFunction<Long, RequestObserver, RequestStatistics> simulation;
   private final @Nullable Path csv;
 
-  /** Resolves the router. If {@code csv} is a directory, each run writes its requests there. */
-  RoutingRunner(RoutingScenario scenario, RunTimes runTimes, String router, @Nullable Path csv) {
+  /**
+   * Resolves the router, unless it is an agent. If {@code csv} is a directory, each run writes its
+   * requests there.
+   */
+  RoutingRunner(
+      RoutingScenario scenario,
+      RunTimes runTimes,
+      String router,
+      Agent.@Nullable Source agent,
+      @Nullable Path csv) {
     this.scenario = scenario;
     this.trial = scenario.trial(runTimes);
     this.csv = csv;
+    if (agent == null) {
+      RouterSource source = find(router);
+      simulation = (seed, observer) -> trial.run(seed, seed, source, observer);
+    } else {
+      simulation =
+          (seed, observer) ->
+              AgentRun.execute(
+                  agent, seed, run -> trial.run(seed, seed, run.routerSource(), observer));
+    }
+  }
+
+  private static RouterSource find(String router) {
     try {
-      source = new RoutingPolicies().find(router);
+      return new RoutingPolicies().find(router);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("--router: " + e.getMessage(), e);
     }
@@ -65,13 +88,13 @@ final class RoutingRunner implements Variant.Runner {
 
   private RequestStatistics runTrial(Variant variant, long seed) throws IOException {
     if (csv == null) {
-      return trial.run(seed, seed, source, new RequestObserver() {});
+      return simulation.apply(seed, new RequestObserver() {});
     }
     Path path = RunFiles.csvFile(csv, scenario.name() + "-" + variant.name() + "-" + seed);
     try (BufferedWriter out = Files.newBufferedWriter(path)) {
       write(out, RequestLines.HEADER);
       RequestObserver lines = new RequestLines(trial.warmUpNanos(), line -> write(out, line));
-      return trial.run(seed, seed, source, lines);
+      return simulation.apply(seed, lines);
     } catch (UncheckedIOException e) {
       throw e.getCause();
     }

@@ -3,6 +3,7 @@ package io.rhizome.simulator.cli.compare;
 
 import io.rhizome.simulator.mesh.MeshResult;
 import java.io.IOException;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.DoubleConsumer;
@@ -39,6 +40,22 @@ public record Variant(
 
   /** A finished run. Only a mesh scenario has details, which are dropped once they are written. */
   record Result(VariantRun run, @Nullable MeshResult details) {}
+
+  /** Runs one seed on this thread, and returns its finite figures under their names in JSON. */
+  public Map<String, Object> measure(long seed) throws IOException {
+    VariantRun run = runner.run(this, seed, share -> {}).run();
+    Map<String, Object> figures = new LinkedHashMap<>();
+    figures.put("requests", run.totals().requests());
+    run.measures()
+        .forEach(
+            (measure, value) -> {
+              if (Double.isFinite(value)) {
+                figures.put(measure.key, value);
+              }
+            });
+    figures.put("hash", run.hash());
+    return figures;
+  }
 
   /** Returns the name in tables. */
   String name() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.simulator.cli.compare;
 
+import io.rhizome.simulator.agent.Agent;
 import io.rhizome.simulator.cli.input.InputFiles;
 import io.rhizome.simulator.cli.input.MeshFiles;
 import io.rhizome.simulator.data.RunTimes;
@@ -132,6 +133,10 @@ public final class Variants {
     List<String> arguments = new ArrayList<>(List.of(file));
     asked.plugins().forEach(jar -> addOption(arguments, "--plugin", jar.toString()));
     addOption(arguments, "--router", fullRouter);
+    Agent.Source agent = asked.agents().find(fullRouter).orElse(null);
+    if (agent != null) {
+      arguments.addAll(asked.agents().replayArguments());
+    }
     addOption(arguments, "--placement", fullPlacement);
     fields.forEach((path, value) -> addOption(arguments, "--set", path + "=" + value));
     try {
@@ -144,7 +149,8 @@ public final class Variants {
         runner =
             new MeshRunner(
                 files.world(file, mesh, MeshRunner.documents(file, mesh, fullPlacement, fields)),
-                () -> choices.find(fullRouter, fullPlacement, warn));
+                () -> choices.find(agent == null ? fullRouter : "", fullPlacement, warn),
+                agent);
       } else if (scenario instanceof RoutingScenario routing
           && placement.isEmpty()
           && fields.keySet().stream().noneMatch(FieldEdits::isOfDocument)) {
@@ -152,7 +158,8 @@ public final class Variants {
         requireSpared(List.of(MeshFiles.path(file, routing.distribution().file())));
         RunTimes runTimes = files.runTimes(file, routing.distribution(), routing.service());
         runner =
-            new RoutingRunner(routing, runTimes, router.isEmpty() ? shownRouter : fullRouter, csv);
+            new RoutingRunner(
+                routing, runTimes, router.isEmpty() ? shownRouter : fullRouter, agent, csv);
       } else {
         throw new IllegalArgumentException(file + " must be of kind mesh for these options");
       }

@@ -1,0 +1,333 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Routers in Python for Rhizome's simulator. `rhizome sim python` prints this file.
+
+`rhizome sim run --router FILE.py` runs a class like `Router`. To train one, use `Simulator` or `RoutingEnv`.
+Only the latter needs more than Python 3.10. See docs/reference/python-routers.md.
+"""
+
+import contextlib
+import functools
+import json
+import os
+import random
+import shutil
+import subprocess
+import sys
+import threading
+import time
+import traceback
+import types
+import weakref
+from collections import defaultdict
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Protocol
+
+_Env: Any = object
+with contextlib.suppress(ImportError):
+    import numpy
+with contextlib.suppress(ImportError):
+    import gymnasium
+
+    _Env = gymnasium.Env
+
+_PROTOCOL = 1  # The simulator's class Messages describes it.
+_MAX_TRACEBACK_CHARS = 5_000
+_MAX_FEATURE = 1e6
+_FEATURES = 9
+
+
+@dataclass(frozen=True)
+class Request:
+    """A request that needs a node."""
+
+    decision: int  # counts the decisions of a run, from 0
+    router: int  # identifies the instance of the router that decides
+    time_ms: float  # the virtual clock of the deciding node; use only differences
+    entry: str  # the name of the deciding node
+    model: str
+    bytes: int
+    key: str  # the affinity key; empty if there is none
+    retry: bool  # true for a retry or a hedge that must avoid a node
+
+
+@dataclass(frozen=True)
+class Node:
+    """A node that may run the request, as the deciding node sees it."""
+
+    name: str
+    site: str
+    tier: str
+    local: bool  # true for the deciding node
+    rtt_ms: float  # 1 until it is measured
+    in_flight: int  # the running and queued requests at its last report, plus those sent since
+    limit: int  # the requests that it runs at once
+    outstanding: int  # the deciding node's unfinished requests there
+    queue_ms: float
+    service_ms: float  # 0 until it is reported
+    estimate_ms: float  # the sum of round trip, transfer, queue and service
+    load_age_ms: float | None  # the age of its last report, if there is one
+    cached_share: float  # the share of the prompt that it has cached
+    price_per_gb: float
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """The end of an attempt, with the request and the chosen node as they were at the decision."""
+
+    request: Request
+    node: Node
+    latency_ms: float
+    failure: str | None  # overloaded, refused, broken, silent, final, expired, or cancelled if another attempt won
+
+
+class Router(Protocol):
+    """The shape of a router. It may also have a method `on_outcome(self, outcome)`."""
+
+    def route(self, request: Request, nodes: list[Node]) -> Node | str:
+        """Returns one of the nodes, or its name."""
+
+
+class SimulatorError(RuntimeError):
+    """The simulator refused a scenario or a choice, or has ended."""
+
+
+class _Step:
+    """A message of the simulator. It has no request and no nodes at the end of a run."""
+
+    def __init__(self, message: dict[str, Any]) -> None:
+        self.request = Request(**message["request"]) if "request" in message else None
+        self.nodes = [Node(**node) for node in message.get("nodes", ())]
+        self.outcomes = [
+            Outcome(Request(**each["request"]), Node(**each["node"]), each["latency_ms"], each["failure"])
+            for each in message["outcomes"]
+        ]
+        self.results: dict[str, Any] = message.get("results", {})
+
+
+def _seed(seed: int) -> None:
+    random.seed(seed)
+    if "numpy" in globals():
+        numpy.random.seed(seed % 2**32)
+
+
+def _answer(routers: Mapping[int, Router], step: _Step) -> dict[str, Any]:
+    """Gives each outcome to the router that caused it, and then asks for the step's decision."""
+    for outcome in step.outcomes:
+        if on_outcome := getattr(routers[outcome.request.router], "on_outcome", None):
+            on_outcome(outcome)
+    if step.request is None:
+        return {"type": "done"}
+    chosen = routers[step.request.router].route(step.request, step.nodes)
+    if not isinstance(chosen, Node | str):
+        raise TypeError(f"route returned {chosen!r}; return one of the nodes that it was given, or its name")
+    return {"type": "choice", "node": chosen if isinstance(chosen, str) else chosen.name}
+
+
+def _stop(process: "subprocess.Popen[str]") -> None:
+    # Leaving the block closes the pipes, and waits for the process.
+    with contextlib.suppress(OSError), process:
+        process.kill()
+
+
+class Simulator:
+    """A simulator process that runs one scenario many times. Use it in a `with` block.
+
+    `settings` and `plugins` are the options `--set` and `--plugin` of `rhizome sim run`.
+    """
+
+    def __init__(
+        self,
+        scenario: str | Path,
+        settings: Mapping[str, object] | None = None,
+        *,
+        plugins: Sequence[str | Path] = (),
+        program: str = "rhizome",
+    ) -> None:
+        found = shutil.which(program)
+        if found is None:
+            raise SimulatorError(f"there is no program {program!r}; put it on the PATH, or pass its path as program")
+        command = [found, "sim", "episodes", str(scenario), *(f"--plugin={jar}" for jar in plugins)]
+        command += [f"--set={field}={value}" for field, value in (settings or {}).items()]
+        self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8")
+        self._finalizer = weakref.finalize(self, _stop, self._process)
+        if self._exchange(None).get("protocol") != _PROTOCOL:
+            self.close()
+            raise SimulatorError("this module is of another release; run: rhizome sim python > rhizome_sim.py")
+
+    def run(self, make_router: Callable[[], Router], seed: int) -> dict[str, Any]:
+        """Runs one seed with a new router at each node, and returns figures such as `mean_ms`."""
+        _seed(seed)
+        routers: dict[int, Router] = defaultdict(make_router)
+        message = {"type": "reset", "seed": int(seed)}
+        while True:
+            step = _Step(self._exchange(message))
+            message = _answer(routers, step)
+            if step.request is None:
+                return step.results
+
+    def _exchange(self, message: Mapping[str, Any] | None) -> dict[str, Any]:
+        if not self._finalizer.alive:
+            raise SimulatorError("the simulator is closed; create another")
+        assert self._process.stdin and self._process.stdout
+        try:
+            if message is not None:
+                with contextlib.suppress(BrokenPipeError):  # The read below reports it.
+                    print(json.dumps(message), file=self._process.stdin, flush=True)
+            line = self._process.stdout.readline()
+            if not line:
+                raise SimulatorError(f"the simulator exited with status {self._process.wait()}; see standard error")
+            if not line.startswith('{"type"'):
+                raise SimulatorError(f"the simulator printed {line[:200]!r}; check the plug-ins and Java's options")
+            answer = json.loads(line)
+            if answer["type"] == "error":
+                raise SimulatorError(answer["message"])
+            return answer
+        except BaseException:
+            self.close()  # After an interrupt, the next answer would belong to this message.
+            raise
+
+    def close(self) -> None:
+        """Ends the process."""
+        self._finalizer()
+
+    def __enter__(self) -> "Simulator":
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.close()
+
+
+def shortlist(nodes: Sequence[Node], choices: int = 4) -> list[Node]:
+    """Returns the node of each action, by rising estimate. If there are too few nodes, they repeat."""
+    ranked = sorted(nodes, key=lambda node: node.estimate_ms)
+    return [ranked[action % len(ranked)] for action in range(choices)] if ranked else []
+
+
+def observe(nodes: Sequence[Node]) -> "numpy.ndarray":
+    """Returns the observation of a shortlist, with a row for each node."""
+    rows = [
+        [millis / 1000 for millis in (node.estimate_ms, node.rtt_ms, node.queue_ms, node.service_ms)]
+        + [node.in_flight / node.limit, node.outstanding, node.local, node.cached_share]
+        + [0 if node.load_age_ms is None else 1000 / (1000 + node.load_age_ms)]
+        for node in nodes
+    ]
+    return numpy.array(rows, dtype=numpy.float32).clip(0, _MAX_FEATURE)
+
+
+def default_reward(outcome: Outcome) -> float:
+    """Charges an attempt its seconds, and one more if it failed."""
+    return -outcome.latency_ms / 1000 - (outcome.failure not in (None, "cancelled"))
+
+
+class RoutingEnv(_Env):
+    """A Gymnasium environment. An episode is a run, and a step is one decision of any node.
+
+    An action selects a node of the `shortlist`. A step's reward is the sum of `reward` over the attempts that ended
+    before the next decision. The other arguments are those of `Simulator`.
+    """
+
+    def __init__(
+        self,
+        scenario: str | Path,
+        settings: Mapping[str, object] | None = None,
+        *,
+        choices: int = 4,
+        reward: Callable[[Outcome], float] = default_reward,
+        plugins: Sequence[str | Path] = (),
+        program: str = "rhizome",
+    ) -> None:
+        if _Env is object:
+            raise ImportError("RoutingEnv needs Gymnasium; run: pip install gymnasium")
+        if choices < 1:
+            raise ValueError(f"choices must be at least 1, not {choices}")
+        self.action_space = gymnasium.spaces.Discrete(choices)
+        self.observation_space = gymnasium.spaces.Box(0, _MAX_FEATURE, (choices, _FEATURES), numpy.float32)
+        self._choices = choices
+        self._reward = reward
+        self._nodes: list[Node] = []
+        self._simulator = Simulator(scenario, settings, plugins=plugins, program=program)
+
+    def reset(
+        self, *, seed: int | None = None, options: dict[str, Any] | None = None
+    ) -> tuple["numpy.ndarray", dict[str, Any]]:
+        """Starts the run that `--seeds` gives for the seed. Without one, draws it from `np_random`."""
+        super().reset(seed=seed)
+        run_seed = int(self.np_random.integers(2**31)) if seed is None else seed
+        first = self._advance({"type": "reset", "seed": run_seed})
+        if not self._nodes:
+            raise SimulatorError(f"the run with seed {run_seed} had no decision; check its workload and its Routes")
+        return first
+
+    def step(self, action: int) -> tuple["numpy.ndarray", float, bool, bool, dict[str, Any]]:
+        """Sends the request to a node, and runs the simulation until the next decision."""
+        if not self._nodes:
+            raise gymnasium.error.ResetNeeded("no episode is running; call reset")
+        if not self.action_space.contains(action):
+            raise ValueError(f"the action is {action!r}; use an integer from 0 to {self._choices - 1}")
+        observation, info = self._advance({"type": "choice", "node": self._nodes[action].name})
+        return observation, float(sum(map(self._reward, info["outcomes"]))), not self._nodes, False, info
+
+    def _advance(self, message: dict[str, Any]) -> tuple["numpy.ndarray", dict[str, Any]]:
+        step = _Step(self._simulator._exchange(message))
+        self._nodes = shortlist(step.nodes, self._choices)
+        if step.request is None:
+            nothing = numpy.zeros((self._choices, _FEATURES), numpy.float32)
+            return nothing, {"outcomes": step.outcomes, "results": step.results}
+        return observe(self._nodes), {"outcomes": step.outcomes, "request": step.request, "nodes": list(self._nodes)}
+
+    def close(self) -> None:
+        """Ends the simulator's process."""
+        self._simulator.close()
+
+
+def _parse_parameter(text: str) -> object:
+    try:
+        return json.loads(text)
+    except ValueError:
+        return text
+
+
+def _load(file: str, parameters: dict[str, str]) -> Callable[[], Router]:
+    path = Path(file).resolve()
+    sys.path.insert(0, str(path.parent))
+    module = sys.modules["__router__"] = types.ModuleType("__router__")
+    module.__file__ = str(path)
+    exec(compile(path.read_bytes(), path, "exec"), vars(module))
+    router: Any = getattr(module, "Router", None)
+    if router is Router or not hasattr(router, "route"):
+        raise TypeError(f"{file} has no class Router with a method route(self, request, nodes); add one")
+    return functools.partial(router, **{name: _parse_parameter(text) for name, text in parameters.items()})
+
+
+def _exit_with_parent(parent: int) -> None:
+    """Ends a router that hangs if the simulator was killed, and so could not end it."""
+    while os.getppid() == parent:
+        time.sleep(1)
+    os._exit(1)
+
+
+def _serve() -> None:
+    """Answers the simulator that started this process, for one run."""
+    threading.Thread(target=_exit_with_parent, args=(os.getppid(),), daemon=True).start()
+    out = sys.stdout  # The router may redirect its own output.
+
+    def send(message: dict[str, Any]) -> None:
+        out.write(json.dumps(message) + "\n")
+
+    try:
+        start = json.loads(sys.stdin.readline())
+        _seed(start["seed"])
+        routers: dict[int, Router] = defaultdict(_load(start["file"], start["parameters"]))
+        send({"type": "done"})
+        for line in sys.stdin:
+            send(_answer(routers, _Step(json.loads(line))))
+    except BaseException as error:
+        frames = error.__traceback__
+        while frames and frames.tb_frame.f_globals is globals():
+            frames = frames.tb_next
+        text = "".join(traceback.format_exception(type(error), error, frames)).rstrip()
+        with contextlib.suppress(BrokenPipeError):
+            send({"type": "error", "message": text[-_MAX_TRACEBACK_CHARS:]})
+        sys.stdin.read()  # The simulator finds the router's child processes only while this one lives.
