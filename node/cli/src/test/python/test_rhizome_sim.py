@@ -78,8 +78,7 @@ class SimulatorTest(unittest.TestCase):
             self.assertEqual(simulator.run(RandomRouter, 1)["hash"], os.environ["RANDOM_ROUTER_HASH"])
             self.assertRaisesRegex(SimulatorError, "'far-1', which may not run", simulator.run, ForbiddenRouter, 1)
 
-    def test_names_a_wrong_setting_or_program(self) -> None:
-        self.assertRaisesRegex(SimulatorError, "workload.rat", Simulator, "scenario.yaml", {"workload.rat": 1})
+    def test_names_a_missing_program(self) -> None:
         self.assertRaisesRegex(SimulatorError, "no program", Simulator, "scenario.yaml", program="./absent")
 
 

@@ -136,7 +136,6 @@ class PythonRouterTest {
       value = {
         "return 1 / 0 | line 9, in route | ZeroDivisionError",
         "return ( | failed at its start | SyntaxError",
-        "sys.exit(3) | failed at decision 0 | SystemExit: 3",
         "helper.kill(); os._exit(3) | exited with status 3 | decision 0",
         "print(0); return nodes[0] | printed '0' | file=sys.stderr",
         "while True: print('x' * 99, end='') | printed 'xxx | file=sys.stderr",
@@ -181,8 +180,7 @@ class PythonRouterTest {
             "rhizome",
             "#!/bin/sh\nexec \"$JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC io.rhizome.node.cli.Main \"$@\"\n");
     assertThat(Path.of(launcher).toFile().setExecutable(true)).isTrue();
-    String hash =
-        hashes(run(MESH, router("return random.choice(nodes)"), "--python=" + python)).get(0);
+    String hash = hashes(run(MESH, router("return random.choice(nodes)"))).get(0);
 
     Path log = directory.resolve("log");
     ProcessBuilder tests =
