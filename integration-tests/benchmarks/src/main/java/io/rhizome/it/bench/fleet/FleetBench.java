@@ -38,7 +38,7 @@ public final class FleetBench extends RowBenchmark {
     return scale.of(32, 8);
   }
 
-  /** About as many as one slow core plays in a quarter of an hour. */
+  /** Sixteen ships take a slow core seven minutes. {@code deploy/storm --ships} plays more. */
   private int virtualShips() {
     return scale.of(16, 4);
   }
