@@ -108,14 +108,21 @@ public final class WanHost {
     return Command.run(Path.of("."), limit, wrap(command));
   }
 
-  /** Starts a program that appends its output to a file. It is killed when the bed closes. */
+  /**
+   * Starts a program that appends its output to a file. Closing the bed kills it and its children.
+   */
   public Process start(Path log, List<String> command) throws IOException {
     ProcessBuilder builder = new ProcessBuilder(wrap(command)).redirectErrorStream(true);
     Command.clearRhizomeEnvironment(builder);
     Process process =
         builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile())).start();
-    // The namespace finds only those processes that have entered it already.
-    bed.onClose(process::destroyForcibly);
+    // The namespace finds only those processes that have entered it already, and no orphans.
+    bed.onClose(
+        () -> {
+          List<ProcessHandle> children = process.descendants().toList();
+          process.destroyForcibly();
+          children.forEach(ProcessHandle::destroyForcibly);
+        });
     return process;
   }
 
