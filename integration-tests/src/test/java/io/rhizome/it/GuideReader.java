@@ -32,8 +32,6 @@ final class GuideReader {
 
   GuideReader(Terminal terminal) {
     this.terminal = terminal;
-    skip("^sudo apt|^deploy/(install|package)|^mvn ", "HomeIT and the stage `packages` install");
-    skip("pip install|^ollama (pull|run) |^docker run |hf://", "it downloads");
   }
 
   /** Puts the reader's own value in place of a text in all commands. */

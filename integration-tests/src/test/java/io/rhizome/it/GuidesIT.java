@@ -4,7 +4,6 @@ package io.rhizome.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.rhizome.it.engine.MockEngine;
 import io.rhizome.it.sources.ProgramHost;
 import io.rhizome.it.wan.WanBed;
 import io.rhizome.it.wan.WanHost;
@@ -27,19 +26,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the commands of the guides, which it reads from the pages. A test has the name of its guide.
- * The pages name fixed ports, so the commands run on hosts of the test bed.
+ * The pages name fixed ports, so the commands run on hosts of the test bed, which have no internet.
  */
 @EnabledIfSystemProperty(
     named = "rhizome.nightly",
     matches = "true",
     disabledReason = "takes minutes: .ci/nightly guides")
 final class GuidesIT {
-  /**
-   * {@link FirstStepsIT} follows the first, and the second needs a cluster. The nightly stage
-   * {@code import} runs the third's commands on models of its own.
-   */
-  private static final List<String> ELSEWHERE =
-      List.of("getting-started", "kubernetes", "own-model");
+  /** {@link FirstStepsIT} follows the first, and the second needs a cluster. */
+  private static final List<String> ELSEWHERE = List.of("getting-started", "kubernetes");
 
   private static final String CODE = "[0-9a-z]{4}-[0-9a-z]{4}-[0-9a-z]{4}";
 
@@ -86,18 +81,26 @@ final class GuidesIT {
     return printed.toString();
   }
 
-  private static String python() {
-    String python = System.getenv("RHIZOME_GUIDES_PYTHON");
-    assumeTrue(python != null, "RHIZOME_GUIDES_PYTHON names no Python; see .ci/nightly");
-    return python;
+  private static Path installed(String variable) {
+    String path = System.getenv(variable);
+    assumeTrue(path != null, variable + " is not set; see stage_guides in .ci/nightly");
+    return Path.of(path);
+  }
+
+  /**
+   * Activates the stage's environment. A {@code pip install} succeeds only if that has the
+   * packages.
+   */
+  private void activatePython() throws IOException {
+    type("export PIP_NO_INDEX=1 PATH=" + installed("RHIZOME_GUIDES_PYTHON").getParent() + ":$PATH");
   }
 
   private String follow(String guide) throws IOException {
     return reader.follow(root.resolve("docs/guides/" + guide + ".md"));
   }
 
-  private void awaitMembers(int count) {
-    terminal.repeatUntil("rhizome node ls", Pattern.compile("(?s)( alive .*){" + count + "}"));
+  private String awaitMembers(int count) {
+    return repeat("rhizome node ls", "(?s)( alive .*){" + count + "}");
   }
 
   @Test
@@ -117,20 +120,24 @@ final class GuidesIT {
   void install() throws IOException {
     reader
         .replace("~/.local/lib/rhizome/examples", "deploy/models")
-        .skip("VERSION|^sudo ", "HomeIT and the stage `packages` install");
+        .skip("^deploy/install", "the stage `machines` runs it, in HomeIT")
+        .skip(
+            "^deploy/package|VERSION|^sudo ",
+            "the stage `packages` builds the packages, and installs them in containers");
 
     assertThat(follow("install")).contains("7 (0.865)");
   }
 
   @Test
   void cameras() throws IOException {
-    String python = python();
+    activatePython();
     assertThat(ProgramHost.missing("ffmpeg", "mosquitto", "mosquitto_sub")).isEmpty();
     type("PATH=$PATH:/usr/sbin mosquitto 2>/dev/null &");
     reader
-        .replace("venv/bin/python", python)
+        .replace("venv/bin/", "")
         .replace("{rtsp: \"rtsp://127.0.0.1:8554/door\"}", "{file: door.mp4, loop: true}")
-        .skip("-m venv|yolo", "it is for a download");
+        .skip(
+            "ultralytics|yolo", "YOLO is a download; the guide's detector of squares replaces it");
 
     assertThat(follow("cameras")).containsSubsequence("\"crossed\"", "motors/2/vibration");
   }
@@ -161,39 +168,43 @@ final class GuidesIT {
   void tiers() throws IOException {
     type(
         "cp deploy/models/digits.onnx inspect.onnx; cp inspect.onnx records.onnx",
-        "mkdir scans; cp deploy/models/seven.json scans",
+        "mkdir scans; cp deploy/models/seven.png scans",
         "rhizome mesh init --nodes 4 --sites plant,metro,cloud-eu,cloud-us mesh",
         "export RHIZOME_OPERATOR_KEY=mesh/operator.key");
     for (int i = 1; i <= 4; i++) {
       type("rhizome up mesh/node-" + i + " &");
     }
     awaitMembers(4);
+    reader.replace(
+        "decode(rgb) resize(224,224) scale(1/255)", "decode(gray) resize(8,8) scale(1/240)");
 
-    assertThat(follow("tiers")).contains("cloud-us", "june");
+    assertThat(follow("tiers")).contains("cloud-us", "submitted job june");
+    type("rhizome job watch june");
+    assertThat(type("rhizome job results june")).contains("seven.png", "logits");
   }
 
   @Test
   void home() throws Exception {
-    Terminal second = open(site.addHost(), home.resolve("second"));
-    Terminal third = open(site.addHost(), home.resolve("third"));
-    try (MockEngine ollama = MockEngine.start("kind=ollama", "models=llama3.2:3b")) {
-      host.offer(11434, ollama.port());
-      reader
-          .insteadOf("^rhizome join " + CODE, command -> pair(second, command))
-          .insteadOf("^rhizome connect " + CODE, command -> pair(third, command))
-          .skip("^rhizome model load", "a mock engine has no files to copy")
-          .before("^rhizome up --", command -> type("kill %1", "wait"))
-          .before(
-              "^curl",
-              command -> {
-                second.awaitNodes();
-                third.repeatUntil(
-                    "curl -s http://127.0.0.1:8000/v1/models || true", Pattern.compile("llama3"));
-                return "";
-              });
-
-      assertThat(follow("home")).contains("\"assistant\"");
+    Path engines = installed("RHIZOME_REAL_ENGINES");
+    Terminal laptop = open(site.addHost(), home.resolve("laptop"));
+    Terminal client = open(site.addHost(), home.resolve("client"));
+    type("mkdir .ollama", "cp -r " + engines.resolve("models") + " .ollama");
+    for (Terminal computer : List.of(terminal, laptop)) {
+      computer.type("PATH=$PATH:" + engines.resolve("ollama/bin"));
+      computer.type("OLLAMA_NO_CLOUD=1 OLLAMA_CONTEXT_LENGTH=256 ollama serve &>ollama.log &");
+      computer.repeatUntil("ollama list || true", Pattern.compile("NAME"));
     }
+    type("ollama cp smol:135m llama3.2:3b");
+    reader
+        // All hosts of the bed have the same host name.
+        .insteadOf("^rhizome join " + CODE, command -> pair(laptop, command + " --name laptop"))
+        .insteadOf("^rhizome connect " + CODE, command -> pair(client, command))
+        .insteadOf("^curl", command -> type(command) + laptop.type(command) + client.type(command))
+        .before("^rhizome up --", command -> type("kill $!", "wait $!"))
+        .skip("^docker run", "Open WebUI is a download");
+
+    assertThat(follow("home")).containsPattern("(?s)(\"assistant\".*){3}");
+    assertThat(laptop.type("ollama list")).contains("llama3.2:3b");
   }
 
   /** Types a command at another computer, with a fresh code in place of the printed one. */
@@ -205,7 +216,10 @@ final class GuidesIT {
             .findFirst()
             .orElseThrow()
             .group(1);
-    String printed = other.type(command.replaceFirst(CODE, code) + " &");
+    // The guide says to add the address if the search finds nobody. HomeIT requires the search to
+    // work.
+    String printed =
+        other.type("%s || %<s %s &".formatted(command.replaceFirst(CODE, code), host.address()));
     other.awaitNodes();
     return printed;
   }
@@ -216,29 +230,33 @@ final class GuidesIT {
     for (int i = 1; i <= 3; i++) {
       WanHost machine = site.addHost();
       reader.replace("hq" + i + ".example", machine.address());
-      office.add(open(machine, home));
+      office.add(open(machine, home.resolve("hq" + i)));
     }
     WanSite ship = bed.addNatSite("ship", WanLink.ofMillis(50));
-    List<Terminal> aboard = List.of(open(ship.addHost(), home), open(ship.addHost(), home));
+    List<Terminal> aboard =
+        List.of(
+            open(ship.addHost(), home.resolve("bow")), open(ship.addHost(), home.resolve("stern")));
     reader
         .replace("/usr/lib/rhizome/examples", "deploy/models")
-        .replace("better.onnx", "deploy/models/digits.onnx")
-        .before("^export RHIZOME_NODE", command -> startAt(office, "rhizome up fleet/node-%d &"))
+        .replace("better.onnx", "deploy/models/digits-small.onnx")
+        .before(
+            "^export RHIZOME_NODE",
+            command -> startAt(office, "cp -r ../fleet/node-%d node; rhizome up node &"))
+        .before("^rhizome node ls", command -> awaitMembers(3))
         .insteadOf(
             "^sudo rhizome join",
             command ->
                 startAt(
                     aboard,
                     command
-                            .replace("sudo ", "")
-                            .replace("--service", "aboard-%1$d --name aboard-%1$d --up")
+                            .replace("sudo ", "cp ../token .; ")
+                            .replace("--service", "node --name aboard-%d --up")
                         + " &"))
         .insteadOf(
             "^rhizome site add",
             command -> {
               type(command + " &");
-              terminal.repeatUntil("cat token", Pattern.compile("\\S{80}"));
-              return "";
+              return repeat("wc -l token", "1 token");
             })
         .before("^rhizome model push", command -> type("wait $!"));
 
@@ -247,7 +265,7 @@ final class GuidesIT {
 
   @Test
   void ownModel() throws IOException {
-    String python = python();
+    activatePython();
     Files.writeString(
         home.resolve("train.py"),
         """
@@ -257,15 +275,13 @@ final class GuidesIT {
     joblib.dump(LogisticRegression().fit(rows, (rows.months < 20).astype(int)), "churn.joblib")
     rows.to_csv("customers.csv", index=False)
     """);
-    type("PATH=" + Path.of(python).getParent() + ":$PATH", "python train.py", "rhizome up &");
+    type("python train.py", "rhizome up &");
     reader
-        .skip("^rhizome infer sentiment", "its model is a download")
+        .skip(" sentiment", "the model is a download, which the stage `import` pulls")
         .before(
-            "^rhizome engine add", command -> repeat("curl -s 127.0.0.1:8080/v2/models", "digits"))
-        .before("^rhizome infer own-digits", command -> repeat("rhizome model ls", "own-digits"));
+            "^rhizome engine add", command -> repeat("curl -s 127.0.0.1:8080/v2/models", "digits"));
 
-    follow("own-model");
-
+    assertThat(follow("own-model")).containsPattern("(?m)digit.*: 7$");
     assertThat(Files.readAllLines(home.resolve("scored.csv"))).hasSize(41);
   }
 

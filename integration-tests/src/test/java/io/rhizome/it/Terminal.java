@@ -20,23 +20,30 @@ import org.awaitility.Awaitility;
  * Closing the bed kills the shell and its jobs.
  */
 final class Terminal {
-  static final Pattern STARTS_NODE = Pattern.compile("\\brhizome (up|join)\\b");
+  /** The commands that print "ready:" and keep running. {@code connect} counts as a node here. */
+  static final Pattern STARTS_NODE = Pattern.compile("\\brhizome (up|join|connect)\\b");
 
   private static final Duration LIMIT = Duration.ofMinutes(5);
   private static final Pattern EXIT_STATUS = Pattern.compile("\\[exit (\\d+)]");
-  private static final Pattern READY = Pattern.compile("ready: node ");
+  private static final Pattern READY = Pattern.compile("ready: (node |http)");
 
+  private final String prompt;
   private final Path screen;
   private final Process shell;
   private int startedNodes;
 
-  /** Starts the shell in its home directory, with no variables but those that find programs. */
+  /** The length of the screen that the test's output has. */
+  private int shownChars;
+
+  /** Starts the shell in its home directory, without the variables of this process but PATH. */
   Terminal(WanHost host, Path home) throws IOException {
     List<String> words = new ArrayList<>(List.of("env", "-i", "--chdir=" + home, "HOME=" + home));
     words.add("PATH=" + System.getenv("PATH"));
     words.add("JAVA_HOME=" + System.getProperty("java.home"));
+    words.add("ORT_DISABLE_TELEMETRY=1");
     NodeProcess.QUICK_JIT.forEach((name, value) -> words.add(name + "=" + value));
     words.addAll(List.of("bash", "--norc", "-o", "pipefail"));
+    prompt = host.name() + "$ ";
     screen = Files.createFile(home.resolve("screen-" + host.name() + ".log"));
     shell = host.start(screen, words);
   }
@@ -52,6 +59,7 @@ final class Terminal {
       startedNodes++;
     }
     int start = screen().length();
+    System.out.println(screen().substring(shownChars, start) + prompt + command);
     // Without the redirection, a program that reads its input would take the lines that follow.
     shell
         .getOutputStream()
@@ -59,9 +67,11 @@ final class Terminal {
     shell.getOutputStream().flush();
     awaitMatches(start, EXIT_STATUS, 1);
     String printed = screen().substring(start);
+    System.out.print(printed);
+    shownChars = start + printed.length();
     Matcher status = EXIT_STATUS.matcher(printed);
     assertThat(status.find() ? status.group(1) : "")
-        .as("the exit status of: %s%n%s", command, screen())
+        .as("the exit status of: %s%n%s", command, printed)
         .isEqualTo("0");
     return printed;
   }
@@ -74,6 +84,8 @@ final class Terminal {
   void repeatUntil(String command, Pattern pattern) {
     Awaitility.await(command)
         .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofSeconds(1))
         .atMost(LIMIT)
         .untilAsserted(() -> assertThat(type(command)).containsPattern(pattern));
   }
