@@ -279,7 +279,8 @@ final class GuidesIT {
     reader
         .skip(" sentiment", "the model is a download, which the stage `import` pulls")
         .before(
-            "^rhizome engine add", command -> repeat("curl -s 127.0.0.1:8080/v2/models", "digits"));
+            "^rhizome engine add",
+            command -> repeat("curl -s 127.0.0.1:8080 && echo answered", "answered"));
 
     assertThat(follow("own-model")).containsPattern("(?m)digit.*: 7$");
     assertThat(Files.readAllLines(home.resolve("scored.csv"))).hasSize(41);
