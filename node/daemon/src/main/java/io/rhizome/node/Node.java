@@ -7,7 +7,9 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.events.PendingEvents;
+import io.rhizome.node.base.problem.GrowthLimit;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.PrivateDirectory;
 import io.rhizome.node.base.runtime.ShutdownSequence;
@@ -16,6 +18,7 @@ import io.rhizome.node.core.cluster.PortCertificates;
 import io.rhizome.node.core.cluster.RevocationNotice;
 import io.rhizome.node.core.cluster.join.JoinService;
 import io.rhizome.node.core.identity.enrollment.JoinHandler;
+import io.rhizome.node.core.mesh.Circuits;
 import io.rhizome.node.core.mesh.MeshServer;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.gossip.GossipStreams;
@@ -297,7 +300,14 @@ public final class Node implements AutoCloseable {
       problems.addAll(cluster.certificates.problems());
       problems.addAll(policy.first.problems());
       policy.httpCallers.problem().ifPresent(problems::add);
-      relays.limitProblem().ifPresent(problems::add);
+      Circuits.Usage relayed = relays.fullest();
+      new GrowthLimit(
+              ProblemKind.RELAY_FULL,
+              relayed.what(),
+              relayed.most(),
+              "add a node that the sites behind NATs can reach")
+          .check("", relayed.used())
+          .ifPresent(problems::add);
       problems.addAll(requests.problems());
       features.forEach(feature -> problems.addAll(feature.problems()));
     }

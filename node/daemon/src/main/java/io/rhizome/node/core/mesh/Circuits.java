@@ -5,9 +5,6 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.netty.channel.Channel;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.base.problem.GrowthLimit;
-import io.rhizome.node.base.problem.Problem;
-import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.runtime.EventLoops;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,7 +12,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
@@ -156,26 +152,26 @@ public final class Circuits {
     return Math.max(MAX_PER_NODE, 2 * links.memberCount());
   }
 
-  /** Returns a problem if the circuits, or those of the busiest other node, near their limit. */
-  public synchronized Optional<Problem> limitProblem() {
-    return check("relayed connections", limit(), open.size())
-        .or(
-            () ->
-                counts.entrySet().stream()
-                    .filter(count -> !count.getKey().equals(self))
-                    .max(Map.Entry.comparingByValue())
-                    .flatMap(
-                        busiest ->
-                            check(
-                                "relayed connections of node " + busiest.getKey().shortName(),
-                                limitPerNode(),
-                                busiest.getValue())));
-  }
+  /** A count of circuits, with its limit. */
+  public record Usage(String what, int used, int most) {}
 
-  private static Optional<Problem> check(String what, int most, int used) {
-    return new GrowthLimit(
-            ProblemKind.RELAY_FULL, what, most, "add a node that the sites behind NATs can reach")
-        .check("", used);
+  /**
+   * Returns the count that is nearest to its limit: that of all circuits, or of one other node's.
+   */
+  public synchronized Usage fullest() {
+    Usage fullest = new Usage("relayed connections", open.size(), limit());
+    int most = limitPerNode();
+    for (Map.Entry<NodeId, Integer> count : counts.entrySet()) {
+      if (!count.getKey().equals(self)
+          && (long) count.getValue() * fullest.most() > (long) fullest.used() * most) {
+        fullest =
+            new Usage(
+                "relayed connections of node " + count.getKey().shortName(),
+                count.getValue(),
+                most);
+      }
+    }
+    return fullest;
   }
 
   private static StatusException full(String why) {

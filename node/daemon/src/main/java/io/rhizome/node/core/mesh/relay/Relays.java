@@ -11,7 +11,6 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.mesh.v1.CollectTicketsRequest;
 import io.rhizome.mesh.v1.DialBackRequest;
 import io.rhizome.mesh.v1.RelayServiceGrpc;
-import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.base.runtime.ShutdownSequence;
@@ -27,7 +26,6 @@ import io.rhizome.node.core.mesh.RelayTicket;
 import io.rhizome.node.core.mesh.gossip.GossipStreams;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -312,9 +310,9 @@ public final class Relays implements AutoCloseable {
                 });
   }
 
-  /** Returns a problem if this relay will soon refuse circuits. */
-  public Optional<Problem> limitProblem() {
-    return circuits.limitProblem();
+  /** Returns the count of circuits that is nearest to its limit. */
+  public Circuits.Usage fullest() {
+    return circuits.fullest();
   }
 
   /** The number of circuits that this node relays. */

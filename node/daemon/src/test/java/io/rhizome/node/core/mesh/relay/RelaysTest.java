@@ -429,11 +429,11 @@ class RelaysTest {
     loops.group().forEach(loop -> loop.execute(release::join));
     try {
       for (int i = 0; i < Circuits.MAX_PER_NODE; i++) {
-        assertThat(circuits.limitProblem().isPresent()).isEqualTo(i >= 410);
         circuits.open(caller.id, RelayViews.id(i));
       }
-      assertThat(circuits.limitProblem().orElseThrow().summary())
-          .contains("512 of at most 512", caller.id.shortName());
+      assertThat(circuits.fullest())
+          .isEqualTo(
+              new Circuits.Usage("relayed connections of node " + caller.id.shortName(), 512, 512));
       assertThatThrownBy(() -> circuits.open(caller.id, target.id))
           .hasMessageContaining("RESOURCE_EXHAUSTED")
           .hasMessageContaining(caller.id.shortName());
