@@ -2,6 +2,8 @@
 package io.rhizome.node.cli.access;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.Expiry;
@@ -76,6 +78,8 @@ final class SiteAddCommand implements Callable<Integer> {
   @Option(names = "--no-wait", description = "Certify the nodes that are up, and end.")
   boolean noWait;
 
+  private boolean nodeIsSilent;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (nodes < 1 || site.contains(",")) {
@@ -90,7 +94,7 @@ final class SiteAddCommand implements Callable<Integer> {
       return 0;
     }
     Set<String> certified = new HashSet<>();
-    while (certifyNewNodes(certified, err) < nodes) {
+    while (tryToCertify(certified, err) < nodes) {
       if (noWait) {
         err.println(
             "%d of %d nodes are certified; run this again when the others are up"
@@ -197,6 +201,26 @@ final class SiteAddCommand implements Callable<Integer> {
     }
     members.forEach(node -> certified.add(node.getNodeId()));
     return certified.size();
+  }
+
+  /** The wait may last days, so it outlives a node that restarts or is busy. */
+  private int tryToCertify(Set<String> certified, PrintWriter err) throws IOException {
+    try {
+      int count = certifyNewNodes(certified, err);
+      nodeIsSilent = false;
+      return count;
+    } catch (StatusRuntimeException e) {
+      Status.Code code = e.getStatus().getCode();
+      if (noWait || (code != Status.Code.UNAVAILABLE && code != Status.Code.DEADLINE_EXCEEDED)) {
+        throw e;
+      }
+      if (!nodeIsSilent) {
+        err.println(
+            "waiting: the node does not answer (%s); the token stays valid".formatted(code));
+      }
+      nodeIsSilent = true;
+      return certified.size();
+    }
   }
 
   private void deleteSpentTokens() throws IOException {
