@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.Checkout;
-import io.rhizome.it.Digits;
 import io.rhizome.it.RealMesh;
 import io.rhizome.it.wan.WanBed;
 import io.rhizome.it.wan.WanLink;
@@ -64,7 +63,7 @@ final class FleetUpgradeIT {
     }
   }
 
-  private static void found(WanMesh mesh, Path launcher) throws IOException, InterruptedException {
+  private void found(WanMesh mesh, Path launcher) throws IOException, InterruptedException {
     mesh.node(1).process().useLauncher(launcher);
     mesh.startAll();
     mesh.awaitMembers();
@@ -83,7 +82,7 @@ final class FleetUpgradeIT {
       ship.awaitReady();
     }
     mesh.node(SHIPS + 1).pushDigits();
-    mesh.awaitHolders(Digits.MODEL, 1);
+    awaitStatus(mesh, mesh.clientKey(), 200);
   }
 
   private void upgrade(List<WanNode> nodes) throws IOException, InterruptedException {
