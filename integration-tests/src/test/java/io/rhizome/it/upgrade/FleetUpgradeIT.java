@@ -52,7 +52,7 @@ final class FleetUpgradeIT {
       mesh.setUp(
           () -> {
             found(mesh, old);
-            // The holder of the model comes last. A new ship first meets an old head office.
+            // A new ship first meets an old head office.
             for (List<Integer> wave : List.of(List.of(2), List.of(1), List.of(3, 4, 5))) {
               upgrade(wave.stream().map(mesh::node).toList());
               assertWorks(mesh, "key-" + wave.get(0));
@@ -67,6 +67,8 @@ final class FleetUpgradeIT {
     mesh.node(1).process().useLauncher(launcher);
     mesh.startAll();
     mesh.awaitMembers();
+    // In release 0.4, a ship may not learn of another ship's model for minutes.
+    mesh.node(1).pushDigits();
     mesh.node(1)
         .tryToApply(
             IntStream.rangeClosed(1, SHIPS)
@@ -81,7 +83,6 @@ final class FleetUpgradeIT {
       ship.process().join(token);
       ship.awaitReady();
     }
-    mesh.node(SHIPS + 1).pushDigits();
     awaitStatus(mesh, mesh.clientKey(), 200);
   }
 
@@ -94,7 +95,7 @@ final class FleetUpgradeIT {
     }
   }
 
-  /** Every node uses the last ship's model, and follows the changes of a key. */
+  /** Every node uses the head office's model, and follows the changes of a key. */
   private void assertWorks(WanMesh mesh, String keyName) throws IOException {
     String key = operate(mesh, "key", "create", keyName);
     awaitStatus(mesh, key, 200);
@@ -132,7 +133,7 @@ final class FleetUpgradeIT {
                     .singleElement()
                     .asString()
                     .contains(mesh.node(1).process().key().id().toString()));
-    // A ship follows only itself, the head office and the holder that it has used.
+    // A ship follows only itself and the head office.
     await()
         .untilAsserted(
             () ->
@@ -144,7 +145,7 @@ final class FleetUpgradeIT {
                             .filter(line -> line.startsWith("rhizome_members{status=\"alive\"}")))
                     .singleElement()
                     .asString()
-                    .containsPattern(" [23]\\b"));
+                    .containsPattern(" 2\\b"));
   }
 
   private static String operate(WanMesh mesh, String... arguments) {
