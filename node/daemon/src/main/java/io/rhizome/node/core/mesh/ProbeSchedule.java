@@ -16,7 +16,7 @@ final class ProbeSchedule {
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   /** The least time between two probes of a path, however much news there is. */
-  private static final long MIN_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long MIN_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** The head start of each probe over the next, as in RFC 8305. */
   private static final long HEAD_START_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -24,7 +24,7 @@ final class ProbeSchedule {
   /** A probe costs kilobytes, so a metered link has longer pauses. */
   private static final int METERED_FACTOR = 4;
 
-  private static final int METERED_GAP_FACTOR = 10;
+  private static final int METERED_GAP_FACTOR = 20;
 
   private final Map<PeerPath, Turn> turns = new HashMap<>();
 
