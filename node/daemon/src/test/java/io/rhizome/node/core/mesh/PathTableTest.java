@@ -200,7 +200,10 @@ class PathTableTest {
 
     assertThat(started)
         .containsExactly(
-            DIRECT, REVERSE, PeerPath.through(id(2), PeerPaths.detours(view(), peer).get(0)));
+            DIRECT,
+            DIRECT,
+            REVERSE,
+            PeerPath.through(id(2), PeerPaths.detours(view(), peer).get(0)));
   }
 
   @Test
