@@ -41,6 +41,8 @@ final class ModelCopy {
   /** The time in which Ollama reports on a download that it has begun. */
   private static final long REPORT_SECONDS = 10;
 
+  private static final int MAX_PULLS = 3;
+
   private final OllamaApi api;
   private final OllamaManifest manifest;
   private final LayerReader reader;
@@ -76,14 +78,26 @@ final class ModelCopy {
       }
     }
     report();
-    try (LoopbackRegistry registry = new LoopbackRegistry(manifest, loops)) {
-      pull(registry);
-      try {
-        last.run(registry.modelName());
-      } finally {
-        deleteTemporaryNames();
+    for (int pulls = 1; ; pulls++) {
+      try (LoopbackRegistry registry = new LoopbackRegistry(manifest, loops)) {
+        AttachedOllama.Answer answer = pull(registry);
+        if (pulls < MAX_PULLS && joinedCancelledDownload(answer)) {
+          continue;
+        }
+        OllamaApi.await(OllamaApi.requireOk(answer));
+        try {
+          last.run(registry.modelName());
+        } finally {
+          deleteTemporaryNames();
+        }
+        return;
       }
     }
+  }
+
+  /** In Ollama 0.24, a pull just after a cancelled one can end with that one's error. */
+  private static boolean joinedCancelledDownload(AttachedOllama.Answer answer) {
+    return !answer.isOk() && String.valueOf(answer.error()).contains("context canceled");
   }
 
   /** Also deletes the name of an earlier copy whose node crashed in its last moment. */
@@ -105,7 +119,8 @@ final class ModelCopy {
     return true;
   }
 
-  private void pull(LoopbackRegistry registry) throws ModelException, InterruptedException {
+  private AttachedOllama.Answer pull(LoopbackRegistry registry)
+      throws ModelException, InterruptedException {
     long spareBytes = spareBytes();
     CompletableFuture<AttachedOllama.Answer> pull =
         api.pull(
@@ -132,7 +147,7 @@ final class ModelCopy {
             "Ollama does not reach its node at 127.0.0.1 (%s); if either runs in a container, give it the host's network"
                 .formatted(answer.error()));
       }
-      OllamaApi.await(OllamaApi.requireOk(answer));
+      return answer;
     } finally {
       // Ollama keeps the bytes that it has if the pull is cancelled.
       pull.cancel(false);
