@@ -4,6 +4,7 @@ package io.rhizome.it.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.it.Checkout;
+import io.rhizome.it.ReleasedDistribution;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class BenchTest {
+  private static final String EARLIER =
+      "{\"lastRelease\": \"%s\", \"figures\": {\"lost\": 0, \"late\": 0}}"
+          .formatted(ReleasedDistribution.LAST);
+
   @TempDir Path root;
 
   private Path published() {
@@ -22,14 +27,14 @@ class BenchTest {
   @BeforeEach
   void publishAResult() throws IOException {
     Files.createDirectories(new Checkout(root).results());
-    Files.writeString(published(), "published");
+    Files.writeString(published(), EARLIER);
   }
 
   @Test
   void aQuickRunLeavesThePublishedResultAlone() throws Exception {
-    assertThat(Bench.run(new Fixed(true, 0), new Checkout(root))).isZero();
+    assertThat(Bench.run(new Fixed(true, Figure.none("lost", 0)), new Checkout(root))).isZero();
 
-    assertThat(published()).hasContent("published");
+    assertThat(published()).hasContent(EARLIER);
     assertThat(root.resolve("integration-tests/benchmarks/target/results/fixed.json"))
         .content()
         .contains("\"quick\" : true");
@@ -37,13 +42,24 @@ class BenchTest {
 
   @Test
   void aFullRunReplacesThePublishedResultEvenIfItMissesAThreshold() throws Exception {
-    assertThat(Bench.run(new Fixed(false, 2), new Checkout(root))).isOne();
+    assertThat(Bench.run(new Fixed(false, Figure.none("lost", 2)), new Checkout(root))).isOne();
 
     assertThat(published()).content().contains("\"lost\" : 2");
     assertThat(root.resolve("integration-tests/benchmarks")).doesNotExist();
   }
 
-  private record Fixed(boolean quick, int lost) implements Benchmark {
+  @Test
+  void aFullRunThatSkipsAPublishedFigureLeavesThePublishedResultAlone() throws Exception {
+    Bench.run(new Fixed(false, Figure.none("lost", 0), Figure.skipped("late")), new Checkout(root));
+
+    assertThat(published()).hasContent(EARLIER);
+  }
+
+  private record Fixed(boolean quick, List<Figure> figures) implements Benchmark {
+    Fixed(boolean quick, Figure... figures) {
+      this(quick, List.of(figures));
+    }
+
     @Override
     public String name() {
       return "fixed";
@@ -56,7 +72,7 @@ class BenchTest {
 
     @Override
     public Result run(Checkout checkout) {
-      return new Result(name(), method(), quick, 0, List.of(Figure.none("lost", lost)), List.of());
+      return new Result(name(), method(), quick, 0, figures, List.of());
     }
   }
 }
