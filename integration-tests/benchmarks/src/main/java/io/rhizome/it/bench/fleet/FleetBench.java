@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Measures whether a ship's costs stay the same as its fleet grows. */
 public final class FleetBench extends RowBenchmark {
@@ -58,11 +59,13 @@ public final class FleetBench extends RowBenchmark {
         20 models. Every fourth ship is away for two of three minutes, and the others are measured.
         few, many: %d and %d ships of real processes in network namespaces, with a console open. For %d s,
           the IP bytes on each uplink and each node's disk writes are counted; then its live heap, and
-          its connections to the office's mesh ports. Each reading is that of the worst ship.
+          its connections to the office's mesh ports. Each reading is that of the worst ship, but the
+          bytes of each kind, which the nodes count, are means. Both fleets run at the same time.
         virtual: %d ships of whole nodes in virtual time, as `deploy/storm --ships` plays them.
         simulated: the gossip alone of %d and %d ships. sim_err compares the former with the gossip
           bytes that the ships of the row many count.
-        growth is the highest ratio of many to few among traffic, heap and disk writes.
+        growth is the highest ratio of many to few among traffic, heap and disk writes. return_growth is
+        that ratio for the bytes of a ship that comes and goes.
         """
         .formatted(
             FEW_SHIPS,
@@ -83,25 +86,40 @@ public final class FleetBench extends RowBenchmark {
   @Override
   public void run(Checkout checkout, List<String> rows, Findings findings)
       throws IOException, InterruptedException {
-    for (String row : rows) {
-      System.out.println(row + ":");
-      Optional<String> missing =
-          row.equals("few") || row.equals("many") ? WanBed.missing() : Optional.empty();
-      if (missing.isPresent()) {
-        System.out.println("  skipped: " + missing.get());
-        findings.skip(row, missing.get());
-        continue;
-      }
-      Map<String, Double> readings =
-          switch (row) {
-            case "few" -> RealFleet.measure(checkout, FEW_SHIPS, window()).values();
-            case "many" -> RealFleet.measure(checkout, manyShips(), window()).values();
-            case "virtual" -> playVirtually(checkout);
-            default -> simulate().values();
-          };
-      print(readings);
-      findings.add(row, readings);
+    runRealRows(checkout, Stream.of("many", "few").filter(rows::contains).toList(), findings);
+    if (rows.contains("virtual")) {
+      report("virtual", playVirtually(checkout), findings);
     }
+    if (rows.contains("simulated")) {
+      report("simulated", simulate().values(), findings);
+    }
+  }
+
+  /** These rows mostly wait, and count only bytes and connections, so they share their window. */
+  private void runRealRows(Checkout checkout, List<String> rows, Findings findings)
+      throws IOException, InterruptedException {
+    if (rows.isEmpty()) {
+      return;
+    }
+    Optional<String> missing = WanBed.missing();
+    if (missing.isPresent()) {
+      System.out.println("  skipped: " + missing.get());
+      rows.forEach(row -> findings.skip(row, missing.get()));
+      return;
+    }
+    List<Integer> sizes =
+        rows.stream().map(row -> row.equals("few") ? FEW_SHIPS : manyShips()).toList();
+    System.out.println("measuring fleets of " + sizes + " real ships");
+    List<Readings> readings = RealFleet.measure(checkout, sizes, window());
+    for (int i = 0; i < rows.size(); i++) {
+      report(rows.get(i), readings.get(i).values(), findings);
+    }
+  }
+
+  private static void report(String row, Map<String, Double> readings, Findings findings) {
+    System.out.println(row + ":");
+    print(readings);
+    findings.add(row, readings);
   }
 
   /** Returns no readings if the storm was aborted. */
@@ -187,6 +205,9 @@ public final class FleetBench extends RowBenchmark {
 
   @Override
   public List<Figure> furtherFigures(Findings findings) {
-    return List.of(findings.atMost("sim_growth", 1.25, "simulated.gossip_growth"));
+    double returnGrowth = findings.value("many.return_kb") / findings.value("few.return_kb");
+    return List.of(
+        findings.atMost("sim_growth", 1.25, "simulated.gossip_growth"),
+        ofRows(findings, Figure.required("return_growth", returnGrowth, 1.25), "few", "many"));
   }
 }

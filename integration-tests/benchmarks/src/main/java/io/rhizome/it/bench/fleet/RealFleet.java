@@ -22,7 +22,9 @@ import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
@@ -32,8 +34,10 @@ final class RealFleet {
   private static final int MODELS = 20;
   private static final WanLink SATELLITE = WanLink.ofMillis(300);
   private static final Duration SETTLING = Duration.ofMinutes(3);
+  private static final Duration ROAMING_CYCLE = Duration.ofMinutes(3);
   private static final Duration CONSOLE_PERIOD = Duration.ofSeconds(5);
   private static final Duration LIMIT = Duration.ofMinutes(10);
+  private static final String KIND_SUFFIX = "_bytes_per_s";
 
   /** The documents of the fleet guide. */
   private static final String GUIDE =
@@ -43,24 +47,52 @@ final class RealFleet {
       {kind: Placement, name: on-board, spec: {model: "*", nodes: 'tier = "edge"', replicas: {min: 2, per: site}}}
       """;
 
+  private static final Pattern BACKGROUND_BYTES =
+      Pattern.compile("(?m)^rhizome_link_background_bytes_total\\{.*kind=\"(\\w+)\".*} (\\S+)$");
+
   private final WanMesh mesh;
   private final List<WanNode> ships = new ArrayList<>();
 
-  /** What a ship has used since its start. */
-  private record Totals(double linkBytes, double gossipBytes, double diskBytes) {}
+  /** The totals of the ships at the start of the window. */
+  private final Map<WanNode, Totals> before = new LinkedHashMap<>();
+
+  /**
+   * What a ship has used since its start.
+   *
+   * @param bytesByKind the node's own count of its background traffic
+   */
+  private record Totals(
+      long atNanos, double linkBytes, Map<String, Double> bytesByKind, double diskBytes) {}
 
   private RealFleet(WanMesh mesh) {
     this.mesh = mesh;
   }
 
-  /** Founds a fleet, and measures its worst ship for a time. */
-  static Readings measure(Checkout checkout, int shipCount, Duration window)
+  /**
+   * Founds a fleet of each size on a bed of its own, and measures the worst ship of each in the
+   * same window.
+   */
+  static List<Readings> measure(Checkout checkout, List<Integer> shipCounts, Duration window)
       throws IOException, InterruptedException {
-    try (WanMesh mesh = WanMesh.create(checkout, RealFleet::addOffice)) {
-      RealFleet fleet = new RealFleet(mesh);
-      fleet.start(shipCount);
-      fleet.watch(window.compareTo(SETTLING) < 0 ? window : SETTLING);
-      return fleet.measure(window);
+    List<RealFleet> fleets = new ArrayList<>();
+    try {
+      for (int shipCount : shipCounts) {
+        RealFleet fleet = new RealFleet(WanMesh.create(checkout, RealFleet::addOffice));
+        fleets.add(fleet);
+        fleet.start(shipCount);
+      }
+      watch(fleets, window.compareTo(SETTLING) < 0 ? window : SETTLING);
+      for (RealFleet fleet : fleets) {
+        fleet.beginWindow();
+      }
+      watch(fleets, window);
+      List<Readings> readings = new ArrayList<>();
+      for (RealFleet fleet : fleets) {
+        readings.add(fleet.endWindow());
+      }
+      return readings;
+    } finally {
+      fleets.forEach(fleet -> fleet.mesh.close());
     }
   }
 
@@ -131,47 +163,53 @@ final class RealFleet {
   }
 
   /** Polls as an open console does. Every fourth ship is away for two of three minutes. */
-  private void watch(Duration time) throws IOException, InterruptedException {
+  private static void watch(List<RealFleet> fleets, Duration time)
+      throws IOException, InterruptedException {
     long began = System.nanoTime();
     for (Duration passed = Duration.ZERO;
         passed.compareTo(time) < 0;
         passed = Duration.ofNanos(System.nanoTime() - began)) {
-      boolean away = passed.toMinutes() % 3 < 2;
-      ships.stream()
-          .filter(this::roams)
-          .map(ship -> ship.host().site())
-          .forEach(away ? WanSite::cut : WanSite::restore);
-      ask("mesh?limit=300");
-      ask("problems");
+      boolean away = passed.toMinutes() % ROAMING_CYCLE.toMinutes() < 2;
+      for (RealFleet fleet : fleets) {
+        fleet.ships.stream()
+            .filter(fleet::roams)
+            .map(ship -> ship.host().site())
+            .forEach(away ? WanSite::cut : WanSite::restore);
+        fleet.ask("mesh?limit=300");
+        fleet.ask("problems");
+      }
       Thread.sleep(CONSOLE_PERIOD.toMillis());
     }
   }
 
-  private Readings measure(Duration window) throws IOException, InterruptedException {
-    Map<WanNode, Totals> before = new LinkedHashMap<>();
+  private void beginWindow() throws IOException, InterruptedException {
     for (WanNode ship : ships) {
-      if (!roams(ship)) {
-        before.put(ship, totals(ship));
-      }
+      before.put(ship, totals(ship));
     }
-    long began = System.nanoTime();
-    watch(window);
-    double seconds = (System.nanoTime() - began) / 1e9;
+  }
+
+  private Readings endWindow() throws IOException, InterruptedException {
     Map<String, DoubleSummaryStatistics> found = new LinkedHashMap<>();
     BiConsumer<String, Double> add =
         (name, value) ->
             found.computeIfAbsent(name, first -> new DoubleSummaryStatistics()).accept(value);
     for (Map.Entry<WanNode, Totals> ship : before.entrySet()) {
+      Totals then = ship.getValue();
       Totals now = totals(ship.getKey());
-      add.accept(
-          "gb_month",
-          (now.linkBytes() - ship.getValue().linkBytes())
-              / seconds
-              * Duration.ofDays(30).toSeconds()
-              / 1e9);
-      add.accept(
-          "gossip_bytes_per_s", (now.gossipBytes() - ship.getValue().gossipBytes()) / seconds);
-      add.accept("disk_kb_per_s", (now.diskBytes() - ship.getValue().diskBytes()) / seconds / 1e3);
+      double seconds = (now.atNanos() - then.atNanos()) / 1e9;
+      double bytesPerSecond = (now.linkBytes() - then.linkBytes()) / seconds;
+      if (roams(ship.getKey())) {
+        add.accept("return_kb", bytesPerSecond * ROAMING_CYCLE.toSeconds() / 1e3);
+        continue;
+      }
+      add.accept("gb_month", bytesPerSecond * Duration.ofDays(30).toSeconds() / 1e9);
+      add.accept("disk_kb_per_s", (now.diskBytes() - then.diskBytes()) / seconds / 1e3);
+      now.bytesByKind()
+          .forEach(
+              (kind, bytes) ->
+                  add.accept(
+                      kind + KIND_SUFFIX,
+                      (bytes - then.bytesByKind().getOrDefault(kind, 0.0)) / seconds));
     }
     List<String> connections = officeConnections();
     String voters = new ObjectMapper().readTree(ask("policy/status")).required("voters").toString();
@@ -179,7 +217,7 @@ final class RealFleet {
     for (WanNode ship : ships) {
       shipVoters += voters.contains(ship.process().key().id().toString()) ? 1 : 0;
     }
-    for (WanNode ship : before.keySet()) {
+    for (WanNode ship : ships.stream().filter(each -> !roams(each)).toList()) {
       add.accept("heap_mb", liveHeapBytes(ship) / (1 << 20));
       add.accept(
           "connections",
@@ -192,25 +230,26 @@ final class RealFleet {
                   .count());
     }
     Readings readings = new Readings();
-    // The simulator's figure, with which that of gossip is compared, is a mean too.
+    // The kinds are means, as is the simulator's figure with which that of gossip is compared.
     found.forEach(
         (name, values) ->
-            readings.with(name, name.startsWith("gossip") ? values.getAverage() : values.getMax()));
+            readings.with(
+                name, name.endsWith(KIND_SUFFIX) ? values.getAverage() : values.getMax()));
     return readings.with("ship_voters", shipVoters);
   }
 
   private static Totals totals(WanNode ship) throws IOException, InterruptedException {
     WanSite site = ship.host().site();
+    Map<String, Double> bytesByKind = new TreeMap<>();
+    BACKGROUND_BYTES
+        .matcher(ship.get("/metrics").body())
+        .results()
+        .forEach(
+            line -> bytesByKind.merge(line.group(1), Double.valueOf(line.group(2)), Double::sum));
     return new Totals(
+        System.nanoTime(),
         (double) (site.bytesIn() + site.bytesOut()),
-        sumOfLastWords(
-            ship.get("/metrics")
-                .body()
-                .lines()
-                .filter(
-                    line ->
-                        line.startsWith("rhizome_link_background_bytes_total")
-                            && line.contains("kind=\"gossip\""))),
+        bytesByKind,
         sumOfLastWords(
             Files.readAllLines(Path.of("/proc/" + ship.process().pid() + "/io")).stream()
                 .filter(line -> line.startsWith("write_bytes:"))));
