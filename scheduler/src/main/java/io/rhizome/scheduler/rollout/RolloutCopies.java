@@ -106,7 +106,10 @@ public final class RolloutCopies {
     }
     if (drain == null || drain.version() != loser) {
       // The node that a reverted version was pushed to need not have served the old one.
-      if (!self.serves(winner) && (completed || self.stored().contains(winner))) {
+      // A drained node loads nothing, so it would keep the loser for ever.
+      if (!self.serves(winner)
+          && !view.givesUpModel()
+          && (completed || self.stored().contains(winner))) {
         return load(winner, view);
       }
       drain = new Drain(loser, nowNanos);

@@ -17,14 +17,22 @@ import java.util.function.Predicate;
  * @param admitted the number of nodes in the mesh, living or not
  * @param retained the versions that other policy needs, which are never unloaded
  * @param remote the nodes behind a NAT or a metered link
+ * @param givesUpModel true if {@code self} is drained, and need not keep a copy of the model
  */
 public record RolloutView(
-    Host self, List<Host> nodes, int admitted, Set<Long> retained, Predicate<NodeId> remote) {
+    Host self,
+    List<Host> nodes,
+    int admitted,
+    Set<Long> retained,
+    Predicate<NodeId> remote,
+    boolean givesUpModel) {
   private static final int CONTACTS = 2;
 
-  /** Creates the view of a mesh whose nodes are all well connected. */
+  /**
+   * Creates the view of a mesh whose nodes are all well connected, for a node that is not drained.
+   */
   public RolloutView(Host self, List<Host> nodes, int admitted, Set<Long> retained) {
-    this(self, nodes, admitted, retained, node -> false);
+    this(self, nodes, admitted, retained, node -> false, false);
   }
 
   /**

@@ -35,4 +35,21 @@ final class RolloutCopiesTest {
   void leavesANodeAloneThatServesAnOlderVersionForAnAlias() {
     assertThat(next(Set.of(1L), Set.of(1L))).isEmpty();
   }
+
+  @Test
+  void aDrainedNodeUnloadsTheLoserOnceAnotherNodeServesTheWinner() {
+    Host self =
+        new Host(NodeId.ofPublicKey(new byte[] {1}), "self", "a", Set.of(3L), Set.of(2L, 3L));
+    Host other = new Host(NodeId.ofPublicKey(new byte[] {2}), "other", "a", Set.of(2L), Set.of(2L));
+    RolloutView alone = new RolloutView(self, List.of(self), 2, Set.of(), node -> false, true);
+    RolloutView both =
+        new RolloutView(self, List.of(self, other), 2, Set.of(), node -> false, true);
+    long minute = 60_000_000_000L;
+
+    assertThat(copies.next(0, REVERTED, alone)).contains(new Operation(Operation.Kind.LOAD, 2));
+    copies.onEnded(0, false);
+    assertThat(copies.next(minute, REVERTED, both)).isEmpty();
+    assertThat(copies.next(2 * minute, REVERTED, both))
+        .contains(new Operation(Operation.Kind.UNLOAD, 3));
+  }
 }

@@ -203,7 +203,8 @@ final class RolloutMesh {
                   living,
                   hosts.size(),
                   Set.of(),
-                  remote::contains),
+                  remote::contains,
+                  false),
               sample(random, picked.size() - canaries, baselineErrorRate, 20),
               sampleCanary(canaries),
               compare());

@@ -155,6 +155,11 @@ public final class NodeAdvertisement {
     return RETIRING.equals(member.state().labels().get(DRAINED));
   }
 
+  /** True if a member is drained, whether or not it retires. */
+  public static boolean isDrained(Member member) {
+    return member.state().labels().containsKey(DRAINED);
+  }
+
   /** Advertises a measurement as a label. Removes it if the value is empty or does not fit. */
   public synchronized void setMeasured(String label, String value) {
     if (!value.equals(measured.getOrDefault(label, ""))) {

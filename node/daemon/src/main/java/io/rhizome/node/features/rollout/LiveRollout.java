@@ -181,16 +181,18 @@ final class LiveRollout implements VersionSteering {
     if (operation.kind() == Operation.Kind.UNLOAD) {
       return models.unload(model, operation.version());
     }
-    boolean pinned =
-        models.resident().stream()
-            .anyMatch(
-                held ->
-                    held.model().equals(model)
-                        && held.state().isServed()
-                        && models.isPinned(Digest.parse(held.manifest())));
-    return pinned
+    return hasPinnedCopy(models)
         ? models.load(model, operation.version(), progress -> {})
         : models.place(model, operation.version(), true, progress -> {});
+  }
+
+  boolean hasPinnedCopy(Models models) {
+    return models.resident().stream()
+        .anyMatch(
+            held ->
+                held.model().equals(id.model())
+                    && held.state().isServed()
+                    && models.isPinned(Digest.parse(held.manifest())));
   }
 
   void onEnded(Operation operation, String node, @Nullable Throwable error) {

@@ -221,7 +221,7 @@ public final class RolloutDriver implements AutoCloseable {
                         "Model/%s does not follow Rollout/%s; to follow, it must list both versions and have no traffic split"
                             .formatted(name, model));
                   });
-          RolloutView view = views.of(model, retained);
+          RolloutView view = views.of(model, retained, rollout.hasPinnedCopy(ports.models()));
           decisions.add(new Decided(rollout, view, rollout.runRound(view)));
           RolloutInfo info = rollout.describe(view);
           save(rollout, info);

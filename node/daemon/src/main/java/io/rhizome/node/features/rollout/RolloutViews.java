@@ -5,6 +5,7 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
+import io.rhizome.node.core.cluster.NodeAdvertisement;
 import io.rhizome.node.core.models.loading.SlowedVersions;
 import io.rhizome.scheduler.rollout.RolloutView;
 import io.rhizome.scheduler.rollout.RolloutView.Host;
@@ -17,7 +18,7 @@ import java.util.stream.Collectors;
 
 /** Builds the views of rollouts from one snapshot of membership. */
 final class RolloutViews {
-  private final NodeId self;
+  private final Member self;
   private final int enrolled;
   private final Set<NodeId> remote;
   private final List<Indexed> living;
@@ -27,7 +28,7 @@ final class RolloutViews {
   RolloutViews(
       MembershipView members, int enrolled, Set<String> models, Predicate<NodeId> isRemote) {
     remote = members.members().keySet().stream().filter(isRemote).collect(Collectors.toSet());
-    this.self = members.self();
+    this.self = members.member(members.self()).orElseThrow();
     this.enrolled = enrolled;
     living =
         members.members().values().stream()
@@ -42,17 +43,19 @@ final class RolloutViews {
             .toList();
   }
 
-  RolloutView of(String model, Set<Long> retained) {
+  /** A drain leaves a pinned copy on its node, and a retirement does not. */
+  RolloutView of(String model, Set<Long> retained, boolean pinned) {
     List<Host> hosts =
         living.stream()
             .map(node -> host(node.member(), node.copies().getOrDefault(model, List.of())))
             .toList();
     return new RolloutView(
-        hosts.stream().filter(host -> host.id().equals(self)).findFirst().orElseThrow(),
+        hosts.stream().filter(host -> host.id().equals(self.id())).findFirst().orElseThrow(),
         hosts,
         enrolled,
         retained,
-        remote::contains);
+        remote::contains,
+        pinned ? NodeAdvertisement.isRetiring(self) : NodeAdvertisement.isDrained(self));
   }
 
   private static Host host(Member member, List<Residency> copies) {
