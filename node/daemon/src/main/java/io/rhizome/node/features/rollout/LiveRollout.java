@@ -5,6 +5,7 @@ import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.core.models.support.ModelException;
+import io.rhizome.node.core.resources.RolloutSpec;
 import io.rhizome.node.request.serving.names.AnswerComparer;
 import io.rhizome.node.request.serving.names.VersionSteering;
 import io.rhizome.scheduler.placement.Obstacle;
@@ -52,6 +53,7 @@ final class LiveRollout implements VersionSteering {
   final RolloutState predecessor;
 
   private final String spec;
+  private final boolean endedByOperator;
   private final @Nullable ComparisonMeter comparisons;
   private final Rollout rollout;
   private final VersionMeter baseline = new VersionMeter();
@@ -73,6 +75,7 @@ final class LiveRollout implements VersionSteering {
     plan = document.plan();
     this.predecessor = predecessor;
     spec = document.spec();
+    endedByOperator = !RolloutSpec.of(spec).verdict().isEmpty();
     AnswerComparison comparison = document.comparison();
     comparisons = comparison == null ? null : new ComparisonMeter(plan, comparison, runtime);
     rollout = new Rollout(plan, initial, runtime.nanos(), runtime.newRandom());
@@ -228,6 +231,7 @@ final class LiveRollout implements VersionSteering {
             .setToVersion(plan.to())
             .setPhase(progress.phase().name())
             .setReason(progress.reason())
+            .setEndedByOperator(endedByOperator)
             .setWaitingFor(rollout.waitingFor())
             .setUnapprovedWave(plan.awaitsApproval(progress) ? progress.wave() + 1 : 0);
     Map<Integer, List<Host>> byWave =

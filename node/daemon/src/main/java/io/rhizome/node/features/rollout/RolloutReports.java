@@ -91,7 +91,7 @@ final class RolloutReports {
                 "read `rhizome rollout status`, then run `rhizome rollout approve %s`"
                     .formatted(model)));
       } else if (phaseOf(rollout).equals(REVERTED)) {
-        boolean accepted = rollout.getReason().equals(RolloutRevisions.BY_OPERATOR);
+        boolean accepted = rollout.getEndedByOperator();
         Problem problem =
             ProblemKind.ROLLOUT_REVERTED.of(
                 model,

@@ -7,6 +7,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.Severity;
 import io.rhizome.v1.RolloutInfo;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +43,16 @@ final class RolloutReportsTest {
     reports.update(List.of());
     assertThat(reports.problems()).isEmpty();
     assertThat(registry.scrape()).doesNotContain("model=");
+  }
+
+  @Test
+  void aRevertThatAnOperatorAcceptedIsOnlyANote() {
+    RolloutInfo.Builder reverted = RUNNING.toBuilder().setPhase("REVERTED");
+    reports.update(List.of(reverted.build()));
+    assertThat(reports.problems()).extracting(Problem::severity).containsExactly(Severity.WARNING);
+
+    reports.update(List.of(reverted.setEndedByOperator(true).build()));
+    assertThat(reports.problems()).extracting(Problem::severity).containsExactly(Severity.INFO);
   }
 
   @Test
