@@ -2,15 +2,16 @@
 package io.rhizome.node.protocol;
 
 import io.grpc.Status;
+import io.rhizome.v1.StatusResponse;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Reads the errors of releases up to 0.4, which have words but no {@link Reason}s. No other class
- * may branch on the words of Rhizome's errors. The patterns describe released code, so they stay as
- * they are when a message is reworded.
+ * Reads the errors and warnings of releases up to 0.4, which have words but no {@link Reason}s. No
+ * other class may branch on the words of Rhizome's errors. The patterns describe released code, so
+ * they stay as they are when a message is reworded.
  */
 public final class OlderNodes {
   /**
@@ -52,6 +53,14 @@ public final class OlderNodes {
   /** Returns whether a node before 0.4 took a dry run for a job without an id. */
   public static boolean lacksDryRuns(Status status) {
     return String.valueOf(status.getDescription()).startsWith("job id ''");
+  }
+
+  /** Returns whether a status without {@code certificate_due} asks for a new certificate. */
+  public static boolean asksForCertificate(StatusResponse status) {
+    // No node names this remedy for an operator's own certificate.
+    return status.getUncertifiedHostsCount() > 0
+        || status.getWarningsList().stream()
+            .anyMatch(warning -> warning.contains("rhizome node certify"));
   }
 
   /** Returns whether a voter refused a node's departure because only operators could remove one. */

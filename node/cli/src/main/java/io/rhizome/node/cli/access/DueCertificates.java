@@ -9,6 +9,7 @@ import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.protocol.OlderNodes;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.StatusResponse;
 import java.security.cert.X509Certificate;
@@ -45,10 +46,9 @@ final class DueCertificates {
       PolicySnapshot policy, List<StatusResponse> statuses, Instant now) {
     SortedMap<NodeId, Set<String>> due = new TreeMap<>();
     for (StatusResponse status : statuses) {
-      // Nodes of all releases name this remedy, and none does for an operator's own certificate.
-      if (status.getUncertifiedHostsCount() > 0
-          || status.getWarningsList().stream()
-              .anyMatch(text -> text.contains(PortCertificate.RENEWAL_COMMAND))) {
+      if (status.hasCertificateDue()
+          ? status.getCertificateDue()
+          : OlderNodes.asksForCertificate(status)) {
         due.put(NodeId.parse(status.getNodeId()), Set.of());
       }
     }

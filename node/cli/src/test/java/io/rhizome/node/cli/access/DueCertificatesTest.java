@@ -91,7 +91,20 @@ class DueCertificatesTest {
   }
 
   @Test
-  void aCertificateOutsidePolicyIsDueIfItsNodeAsksForANewOne() {
+  void aCertificateOutsidePolicyIsDueIfItsNodeSaysSoWhateverItsWarningsAre() {
+    PolicySnapshot snapshot = new PolicySnapshot(1, policy);
+    StatusResponse.Builder status = StatusResponse.newBuilder().setNodeId(node.nodeId().toString());
+    StatusResponse due = status.setCertificateDue(true).build();
+    StatusResponse valid =
+        status.setCertificateDue(false).addWarnings("run `rhizome node certify --due`").build();
+
+    assertThat(DueCertificates.find(snapshot, List.of(due), ISSUED))
+        .containsOnlyKeys(node.nodeId());
+    assertThat(DueCertificates.find(snapshot, List.of(valid), ISSUED)).isEmpty();
+  }
+
+  @Test
+  void anOlderNodeAsksForACertificateInItsWarnings() {
     assertThat(dueAfter(0)).isEmpty();
     assertThat(dueAfter(0, "the certificate that clients see expired; renew own.pem")).isEmpty();
     assertThat(dueAfter(0, "an operator makes a new one with: rhizome node certify abcdefgh"))

@@ -21,6 +21,7 @@ import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.StatusResponse;
+import io.rhizome.v1.StatusResponseOrBuilder;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -47,6 +48,7 @@ public final class PortCertificates {
   private final Identity node;
   private final DiskSeal seal;
   private final NodeAdvertisement advertisement;
+  private final StateDirectory state;
   private final StateFile<NodeCertificate> file;
   private final OwnCertificate ownSource;
   private final Set<PortCertificate> used = new CopyOnWriteArraySet<>();
@@ -69,6 +71,7 @@ public final class PortCertificates {
       NodeAdvertisement advertisement,
       DiskSeal seal,
       NodeRuntime runtime) {
+    this.state = state;
     this.seal = seal;
     this.node = node;
     this.advertisement = advertisement;
@@ -93,19 +96,33 @@ public final class PortCertificates {
                                 || List.of(problem.subject().split("/", -1)).contains(name))));
   }
 
-  /** Adds the names of the node's own certificate to a status, if a port shows it. */
+  /**
+   * Adds the names of the node's own certificate to a status, if a port shows it, and whether the
+   * node needs a new one.
+   */
   public StatusResponse describe(StatusResponse status) {
     StatusResponse.Builder described = status.toBuilder();
     ownSource.issuedSerial().ifPresent(described::setCertificateSerial);
-    return own == null
-        ? described.build()
-        : described
-            .setStableName(ownSource.stableName().orElse(""))
-            .addAllUncertifiedHosts(
-                ownSource.uncertifiedHosts().stream()
-                    .filter(host -> !advertisement.otherHosts().contains(host))
-                    .toList())
-            .build();
+    if (own != null) {
+      described
+          .setStableName(ownSource.stableName().orElse(""))
+          .addAllUncertifiedHosts(
+              ownSource.uncertifiedHosts().stream()
+                  .filter(host -> !advertisement.otherHosts().contains(host))
+                  .toList());
+    }
+    return described.setCertificateDue(isDue(described)).build();
+  }
+
+  /** An operator's own certificate is never due, because the mesh's CA cannot renew it. */
+  private boolean isDue(StatusResponseOrBuilder status) {
+    PortCertificate shown = own;
+    return status.getUncertifiedHostsCount() > 0
+        || (shown != null && shown.expiryProblem(runtime.wall().instant()).isPresent())
+        || state.lostFiles().stream().anyMatch(lost -> lost.file().equals(file.path()))
+        || status.getProblemsList().stream()
+            .anyMatch(
+                problem -> problem.getKind().equals(ProblemKind.CERTIFICATE_AUTHORITY.label()));
   }
 
   /**

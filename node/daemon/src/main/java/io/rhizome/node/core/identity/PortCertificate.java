@@ -26,9 +26,6 @@ import org.slf4j.LoggerFactory;
  * A public port's certificate chain and key. {@link #refresh} reloads changed files. Thread-safe.
  */
 public final class PortCertificate implements Supplier<PrivateKeyEntry> {
-  /** The command in the remedy for a certificate that the mesh's CA can renew. */
-  public static final String RENEWAL_COMMAND = "rhizome node certify";
-
   private static final Logger log = LoggerFactory.getLogger(PortCertificate.class);
   private static final Duration WARNED_BEFORE = Duration.ofDays(60);
 

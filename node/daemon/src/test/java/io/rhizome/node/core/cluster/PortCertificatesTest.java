@@ -24,9 +24,11 @@ import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.store.state.StateDirectory;
+import io.rhizome.v1.StatusResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -59,9 +61,13 @@ class PortCertificatesTest {
     Files.createDirectories(file.resolveSibling(""));
     Files.writeString(file, "-----BEGIN CERT");
 
-    certificatesOf(node).refresh(policyWith(issued), Instant.now());
+    PortCertificates certificates = certificatesOf(node);
+    assertThat(isDue(certificates)).isTrue();
+
+    certificates.refresh(policyWith(issued), Instant.now());
 
     assertThat(file).hasContent(issued.pem());
+    assertThat(isDue(certificates)).isFalse();
   }
 
   @Test
@@ -81,10 +87,32 @@ class PortCertificatesTest {
         .singleElement()
         .matches(problem -> problem.is(ProblemKind.CERTIFICATE_AUTHORITY));
     assertThat(certificates.hostsToCertify(replaced)).isPresent();
+    assertThat(isDue(certificates)).isTrue();
 
     certificates.install(issue(newer, node));
     assertThat(certificates.problems()).isEmpty();
     assertThat(certificates.hostsToCertify(replaced)).isEmpty();
+    assertThat(isDue(certificates)).isFalse();
+  }
+
+  @Test
+  void aCertificateIsDueInItsLastDaysOnlyIfAPortShowsIt() throws IOException {
+    Identity node = Identity.loadOrCreate(dir.resolve("node.key"));
+    Instant issued = Instant.now().minus(Duration.ofDays(800));
+    String pem =
+        MeshAuthority.loadOrCreate(dir).certify(node.publicKey(), List.of("127.0.0.1"), issued);
+    PortCertificates certificates = certificatesOf(node);
+    certificates.install(new NodeCertificate(node.nodeId(), pem));
+    assertThat(isDue(certificates)).isFalse();
+
+    var unused = certificates.of(null);
+    assertThat(isDue(certificates)).isTrue();
+  }
+
+  private static boolean isDue(PortCertificates certificates) {
+    StatusResponse.Builder status = StatusResponse.newBuilder();
+    certificates.problems().forEach(problem -> status.addProblems(problem.toMessage()));
+    return certificates.describe(status.build()).getCertificateDue();
   }
 
   private static NodeCertificate issue(Path authority, Identity node) throws IOException {
