@@ -15,11 +15,14 @@ import java.util.List;
  * @param commit names the release, and its folder
  */
 public record ReleasedDistribution(Checkout checkout, String commit) {
+  /** The last release, 0.4. The benchmark {@code regression} and real storms run it. */
+  public static final String LAST = "1813775";
+
   /**
-   * The release beside which the published figures were measured, 0.3. Changing it outdates them
-   * all.
+   * Release 0.3, to which the aims of the benchmark {@code idle} refer. Each published result names
+   * it, so changing it outdates them all.
    */
-  public static final String LAST = "bc837b1";
+  public static final String BASELINE = "bc837b1";
 
   private static final Duration FETCH_LIMIT = Duration.ofMinutes(2);
 

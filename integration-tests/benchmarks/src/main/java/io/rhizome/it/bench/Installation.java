@@ -29,8 +29,10 @@ public final class Installation implements AutoCloseable {
   public enum Version {
     /** The present build. */
     BUILD,
-    /** The last release. */
-    RELEASE
+    /** {@link ReleasedDistribution#LAST}. */
+    LAST_RELEASE,
+    /** {@link ReleasedDistribution#BASELINE}. */
+    BASELINE
   }
 
   private static final String HOME = "home";
@@ -63,8 +65,10 @@ public final class Installation implements AutoCloseable {
       Path home = directory.resolve(HOME);
       switch (version) {
         case BUILD -> copyWithoutClassArchives(checkout.distribution(), home);
-        case RELEASE ->
+        case LAST_RELEASE ->
             new ReleasedDistribution(checkout, ReleasedDistribution.LAST).unpackInto(home);
+        case BASELINE ->
+            new ReleasedDistribution(checkout, ReleasedDistribution.BASELINE).unpackInto(home);
       }
       Path launcher = writeLauncher(directory, home);
       PortPlan ports = PortPlan.free(nodes, new Random());

@@ -8,14 +8,14 @@ import io.rhizome.it.ReleasedDistribution;
  * history.
  *
  * @param commit the id of the measured commit
- * @param lastRelease the release that this commit knew as the last one, and therefore follows
+ * @param lastRelease the {@link ReleasedDistribution#BASELINE} of this commit, which it follows
  */
 public record Origin(String commit, String lastRelease) {
   private static final int SHOWN_DIGITS = 10;
 
-  /** Returns true if the commit is newer than the last release. */
+  /** Returns true if the commit is newer than the present baseline. */
   boolean isCurrent() {
-    return lastRelease.equals(ReleasedDistribution.LAST);
+    return lastRelease.equals(ReleasedDistribution.BASELINE);
   }
 
   /** Returns the start of the commit's id. */

@@ -106,7 +106,7 @@ final class RegressionBench extends RowBenchmark {
   }
 
   private Ratios attempt(Checkout checkout, HotPath path) throws IOException, InterruptedException {
-    try (Installation release = install(checkout, Version.RELEASE, path);
+    try (Installation release = install(checkout, Version.LAST_RELEASE, path);
         Installation build = install(checkout, Version.BUILD, path);
         Workload ofRelease = path.prepare(checkout, start(release), window);
         Workload ofBuild = path.prepare(checkout, start(build), window)) {

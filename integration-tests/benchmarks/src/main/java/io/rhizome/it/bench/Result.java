@@ -153,7 +153,7 @@ public record Result(
             quick,
             seed,
             commit.id(),
-            ReleasedDistribution.LAST,
+            ReleasedDistribution.BASELINE,
             commit.dirty(),
             keptRows,
             skipped,

@@ -68,7 +68,7 @@ final class ResultFile {
     return kept;
   }
 
-  /** Returns a description of each part that is older than the last release. */
+  /** Returns a description of each part that is older than the baseline release. */
   List<String> outdatedParts() {
     List<String> parts = new ArrayList<>();
     if (!origin().isCurrent()) {

@@ -42,7 +42,7 @@ public abstract class RowBenchmark implements Benchmark {
 
   /**
    * Runs some rows. Each other row keeps its readings from an earlier result, unless they are older
-   * than the last release. A row without readings is skipped.
+   * than the baseline release. A row without readings is skipped.
    */
   final Result run(Checkout checkout, List<String> chosen, ResultFile earlier)
       throws IOException, InterruptedException {

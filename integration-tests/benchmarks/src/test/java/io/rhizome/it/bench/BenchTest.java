@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BenchTest {
   private static final String EARLIER =
       "{\"lastRelease\": \"%s\", \"figures\": {\"lost\": 0, \"late\": 0}}"
-          .formatted(ReleasedDistribution.LAST);
+          .formatted(ReleasedDistribution.BASELINE);
 
   @TempDir Path root;
 

@@ -55,7 +55,7 @@ final class PublishedFiguresTest {
             "old",
             new Origin("abc", "e69fea3"),
             "new",
-            new Origin("def", ReleasedDistribution.LAST));
+            new Origin("def", ReleasedDistribution.BASELINE));
 
     assertThat(publish("hop", kept).get("hop"))
         .extracting(ResultFile::outdatedParts)

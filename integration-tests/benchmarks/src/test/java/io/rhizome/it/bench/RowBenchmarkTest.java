@@ -41,14 +41,14 @@ final class RowBenchmarkTest {
 
   @Test
   void publishingOneRowKeepsTheOtherAndNamesItsCommit(@TempDir Path root) throws Exception {
-    Checkout checkout = withLongRow(root, ReleasedDistribution.LAST);
+    Checkout checkout = withLongRow(root, ReleasedDistribution.BASELINE);
 
     for (int run = 0; run < 2; run++) {
       assertThat(publishShortRow(checkout)).isOne();
       ResultFile result = ResultFile.read(checkout.results(), "two");
       assertThat(result.figures()).map(Figure::text).containsExactly("1", "3");
       assertThat(result.keptRows())
-          .isEqualTo(Map.of("long", new Origin("abc", ReleasedDistribution.LAST)));
+          .isEqualTo(Map.of("long", new Origin("abc", ReleasedDistribution.BASELINE)));
     }
   }
 

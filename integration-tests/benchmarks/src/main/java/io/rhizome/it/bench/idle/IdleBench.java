@@ -30,7 +30,7 @@ public final class IdleBench extends MeshBenchmark<IdleMeshes> {
   @Override
   protected List<String> introduction() {
     return """
-        Each row installs the build afresh, and some also the last release (%s). Nobody runs
+        Each row installs the build afresh, and some also release 0.3 (%s). Nobody runs
         `prepare`, and all flags and policies have their defaults. The model is digits.onnx.
         Except in `start`, nodes start once the class archive that `init` began is complete.
         A node's figures include its child processes. Memory is VmRSS at the end of a watch. CPU
@@ -39,7 +39,7 @@ public final class IdleBench extends MeshBenchmark<IdleMeshes> {
         The last three rows run at the same time, and their loads begin after all first watches.
         A quick run shortens the waits, so it gives no verdict. Rows:
         """
-        .formatted(ReleasedDistribution.LAST, Footprint.SAMPLE_PERIOD.toMillis())
+        .formatted(ReleasedDistribution.BASELINE, Footprint.SAMPLE_PERIOD.toMillis())
         .lines()
         .toList();
   }

@@ -11,7 +11,7 @@ enum FaultKind {
   PAUSE(Target.NODE, Layout.NEW_FOUNDERS),
   FULL_DISK(Target.NODE, Layout.NEW_FOUNDERS),
   READ_ONLY_DISK(Target.NODE, Layout.NEW_FOUNDERS),
-  /** Peers report a wrong clock, and those of b1 may all run the last release, which does not. */
+  /** Peers report a wrong clock. Those of b1 may all run the last release, which need not. */
   WRONG_CLOCK(Target.NODE, List.of("a1", "a2", "c1")),
   STOP_LEADER(Target.ANY_NODE, Layout.FOUNDERS),
   KILL_ALL(Target.ANY_NODE, Layout.FOUNDERS),

@@ -260,7 +260,7 @@ final class Faults {
   }
 
   /**
-   * Describes broken links between two groups. A node of the last release does not call around such
+   * Describes broken links between two groups. A node of the last release need not call around such
    * a link, and may be the leader that the other end needs.
    */
   private Active brokenLinks(String where, String host, List<String> ones, List<String> others) {

@@ -16,9 +16,9 @@ import java.util.function.LongPredicate;
 /**
  * The invariants that a finished history must meet. Does no IO.
  *
- * <p>Nodes of the last release must give right answers and lose nothing. They need not keep the
- * promises that this release added: to fail over from a silent holder, to continue a stream, to
- * show their own writes, and to keep their logs free of errors.
+ * <p>Nodes of the last release must give right answers and lose nothing. Their defects cannot be
+ * mended any more, so they need not fail over from a silent holder, continue a stream, show their
+ * own writes, or keep their logs free of errors.
  */
 final class HistoryChecks {
   /** The default deadline of a request, and as much again for a slow machine. */
