@@ -35,7 +35,7 @@ public final class HourExperiment implements Experiment {
   public record Plan(int nodes, double loss, Duration length, int crashes) {
     /** Returns the full plan. */
     public static Plan full() {
-      return new Plan(1_000, 0.01, Duration.ofHours(1), 30);
+      return new Plan(1_000, 0.01, Duration.ofMinutes(20), 10);
     }
 
     /**

@@ -4,8 +4,16 @@ package io.rhizome.it.bench;
 import io.rhizome.it.ReportTable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -16,6 +24,16 @@ final class AllBenchmarks {
   /** A benchmark that takes longer hangs. */
   private static final int LIMIT_HOURS = 2;
 
+  /**
+   * The benchmarks whose times come from timers and shaped links, in the order of their starts. The
+   * first is the longest, and its first row needs the machine for itself.
+   */
+  private static final List<String> MOSTLY_WAITING =
+      List.of("wan", "telemetry", "gossip-real", "tiers");
+
+  /** Starting nodes takes all the CPU, so the benchmarks that run side by side begin in turn. */
+  static final Duration STAGGER = Duration.ofSeconds(90);
+
   private AllBenchmarks() {}
 
   /** Runs one benchmark, which writes its result file. */
@@ -25,29 +43,71 @@ final class AllBenchmarks {
   }
 
   /**
-   * Runs the benchmarks in order, prints a verdict for each and returns the exit status.
+   * Runs the benchmarks, prints a verdict for each and returns the exit status. Those that mostly
+   * wait run last and side by side, and the others in order.
    *
    * @param results the directory to which the benchmarks write
+   * @param stagger the time between the starts of those that run side by side
    */
-  static int run(List<String> names, String commit, Path results, Runner runner)
+  static int run(List<String> names, String commit, Path results, Runner runner, Duration stagger)
       throws IOException, InterruptedException {
+    List<String> due = new ArrayList<>();
+    for (String name : names) {
+      if (!ResultFile.read(results, name).isWholeRunOf(commit)) {
+        due.add(name);
+      }
+    }
+    Map<String, String> minutes = new ConcurrentHashMap<>();
+    Runner timed =
+        name -> {
+          long startNanos = System.nanoTime();
+          runner.run(name);
+          minutes.put(name, Figure.text((System.nanoTime() - startNanos) / 60e9));
+        };
+    for (String name : due) {
+      if (!MOSTLY_WAITING.contains(name)) {
+        timed.run(name);
+      }
+    }
+    runSideBySide(MOSTLY_WAITING.stream().filter(due::contains).toList(), timed, stagger);
+
     ReportTable table = new ReportTable("benchmark", "minutes", "verdict");
     boolean passed = true;
     for (String name : names) {
-      String minutes = "done before";
-      if (!ResultFile.read(results, name).isWholeRunOf(commit)) {
-        long startNanos = System.nanoTime();
-        runner.run(name);
-        minutes = Figure.text((System.nanoTime() - startNanos) / 60e9);
-      }
       ResultFile result = ResultFile.read(results, name);
       boolean ran = result.isWholeRunOf(commit);
       boolean met = result.figures().stream().allMatch(Figure::meetsThresholds);
-      table.row(name, minutes, !ran ? "NO RESULT" : met ? "passed" : "MISSED");
+      table.row(
+          name,
+          minutes.getOrDefault(name, "done before"),
+          !ran ? "NO RESULT" : met ? "passed" : "MISSED");
       passed &= ran && met;
     }
     System.out.print(table);
     return passed ? 0 : 1;
+  }
+
+  private static void runSideBySide(List<String> names, Runner runner, Duration stagger)
+      throws IOException, InterruptedException {
+    ScheduledExecutorService threads = Executors.newScheduledThreadPool(MOSTLY_WAITING.size());
+    try {
+      List<Future<String>> runs = new ArrayList<>();
+      for (String name : names) {
+        Callable<String> run =
+            () -> {
+              runner.run(name);
+              return name;
+            };
+        runs.add(threads.schedule(run, runs.size() * stagger.toMillis(), TimeUnit.MILLISECONDS));
+      }
+      for (Future<String> run : runs) {
+        System.out.println(run.get() + " has ended");
+      }
+    } catch (ExecutionException e) {
+      throw new IOException("a benchmark did not start", e.getCause());
+    } finally {
+      threads.shutdownNow();
+    }
   }
 
   /** Returns a runner that gives each benchmark a new JVM, as a single run has. */

@@ -58,8 +58,8 @@ public final class Bench {
   private static final List<String> FILE_OPTIONS = List.of("--trace", "--matrix", "--cities");
   private static final double NOTABLE_STOLEN_SHARE = 0.01;
 
-  /** The benchmarks that `.ci/nightly` runs, and that `all` leaves out because they take hours. */
-  private static final List<String> OF_THE_NIGHT = List.of("regression", "soak", "storm");
+  /** The benchmarks that `.ci/nightly` runs, and that `all` leaves out because they take long. */
+  private static final List<String> OF_THE_NIGHT = List.of("import", "regression", "soak", "storm");
 
   private Bench() {}
 
@@ -195,7 +195,11 @@ public final class Bench {
     }
     int status =
         AllBenchmarks.run(
-            names, commit.id(), directory(quick, checkout), AllBenchmarks.inOwnProcess(options));
+            names,
+            commit.id(),
+            directory(quick, checkout),
+            AllBenchmarks.inOwnProcess(options),
+            AllBenchmarks.STAGGER);
     if (!quick) {
       GeneratedFiles.update(checkout);
     }

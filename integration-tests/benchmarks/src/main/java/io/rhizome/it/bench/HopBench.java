@@ -46,7 +46,7 @@ final class HopBench implements Benchmark {
   HopBench(boolean quick) {
     this.quick = quick;
     this.timing =
-        new Comparison.Timing(quick ? 10 : 20, 60, Duration.ofMillis(60), Duration.ofMillis(250));
+        new Comparison.Timing(quick ? 10 : 14, 60, Duration.ofMillis(60), Duration.ofMillis(250));
   }
 
   @Override

@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.it.ReleasedDistribution;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,7 +41,26 @@ final class AllBenchmarksTest {
           if (!name.equals("crashes")) {
             write(name, HEAD, Map.of(), Map.of());
           }
-        });
+        },
+        Duration.ZERO);
+  }
+
+  @Test
+  void benchmarksThatMostlyWaitRunLastAndSideBySide() throws Exception {
+    CountDownLatch begun = new CountDownLatch(2);
+    AllBenchmarks.Runner runner =
+        name -> {
+          if (name.equals("hop")) {
+            assertThat(begun.getCount()).isEqualTo(2);
+          } else {
+            begun.countDown();
+            assertThat(begun.await(1, TimeUnit.MINUTES)).isTrue();
+          }
+          write(name, HEAD, Map.of(), Map.of());
+        };
+
+    List<String> names = List.of("wan", "hop", "telemetry");
+    assertThat(AllBenchmarks.run(names, HEAD.id(), results, runner, Duration.ZERO)).isZero();
   }
 
   @Test
@@ -62,7 +84,8 @@ final class AllBenchmarksTest {
     write("earlier", new Commit("other", false), Map.of(), Map.of());
     write("dirty", new Commit(HEAD.id(), true), Map.of(), Map.of());
     write("partial", HEAD, Map.of("row", RowBenchmark.NOT_CHOSEN), Map.of());
-    write("mixed", HEAD, Map.of(), Map.of("row", new Origin("other", ReleasedDistribution.LAST)));
+    write(
+        "mixed", HEAD, Map.of(), Map.of("row", new Origin("other", ReleasedDistribution.BASELINE)));
 
     assertThat(runAll("done", "earlier", "dirty", "partial", "mixed", "new")).isZero();
 

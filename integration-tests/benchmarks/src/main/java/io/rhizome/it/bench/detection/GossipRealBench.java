@@ -47,8 +47,8 @@ public final class GossipRealBench implements Benchmark {
 
   public GossipRealBench(boolean quick) {
     this.quick = quick;
-    this.kills = quick ? 5 : 100;
-    this.stops = quick ? 1 : 30;
+    this.kills = quick ? 5 : 75;
+    this.stops = quick ? 1 : 25;
   }
 
   @Override

@@ -19,7 +19,7 @@ record PlannedOutage(long atNanos, int victim, Kind kind) {
   static final Duration LENGTH = Duration.ofSeconds(14);
 
   /** The interval between the starts of consecutive outages. */
-  static final Duration GAP = Duration.ofSeconds(12);
+  static final Duration GAP = Duration.ofSeconds(6);
 
   /** The time after an outage until the node counts as an observer again. */
   static final Duration RETURN = Duration.ofSeconds(15);

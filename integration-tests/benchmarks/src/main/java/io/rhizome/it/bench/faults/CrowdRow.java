@@ -24,7 +24,7 @@ final class CrowdRow implements FaultsRow {
   }
 
   private static Duration length(Scale scale) {
-    return scale.seconds(60, 10);
+    return scale.seconds(20, 10);
   }
 
   @Override

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /** Measures errors and delays at clients while holders fail or are overloaded. */
 public final class FaultsBench extends MeshBenchmark<FaultMesh> {
-  /** The rows in execution order, grouped by environment. */
+  /** The rows, grouped by environment. Those that mostly wait run last, at the same time. */
   private static final List<FaultsRow> ROWS =
       List.of(
           new OutageRow(Fault.KILL),
@@ -67,7 +67,8 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
         the fault until both holders respond again; maximum of all rounds.
         slowest: the highest latency of the requests in flight during that time.
         The rows that break links run in network namespaces,
-        connected by a router that drops packets. Each new mesh first serves these clients for 5 s. Rows:
+        connected by a router that drops packets. Each new mesh first serves these clients for 5 s.
+        The two quiet rows and lossy_tcp run at the same time, on meshes of their own. Rows:
         """
         .lines()
         .toList();

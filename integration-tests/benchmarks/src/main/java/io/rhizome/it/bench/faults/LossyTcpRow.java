@@ -64,6 +64,11 @@ final class LossyTcpRow implements FaultsRow {
   }
 
   @Override
+  public boolean mostlyWaits() {
+    return true;
+  }
+
+  @Override
   public MeshEnvironment environment() {
     return MeshEnvironment.PAIR;
   }

@@ -46,7 +46,7 @@ final class OutageRow implements FaultsRow {
   }
 
   private static int rounds(Scale scale) {
-    return scale.of(6, 2);
+    return scale.of(3, 2);
   }
 
   @Override

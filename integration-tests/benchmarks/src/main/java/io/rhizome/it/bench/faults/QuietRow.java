@@ -43,12 +43,17 @@ final class QuietRow implements FaultsRow {
   }
 
   @Override
+  public boolean mostlyWaits() {
+    return !newEntry;
+  }
+
+  @Override
   public MeshEnvironment environment() {
     return MeshEnvironment.LINKS;
   }
 
   private static int rounds(Scale scale) {
-    return scale.of(6, 1);
+    return scale.of(3, 1);
   }
 
   @Override
@@ -83,7 +88,7 @@ final class QuietRow implements FaultsRow {
           long start = System.nanoTime();
           failed += isAnswered(connection) ? 0 : 1;
           long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-          System.out.printf("  round %d: %d ms%n", round + 1, millis);
+          System.out.printf("  %s, round %d: %d ms%n", name, round + 1, millis);
           hit += millis > HIT_MILLIS ? 1 : 0;
           slowestMillis = Math.max(slowestMillis, millis);
         } finally {

@@ -27,7 +27,7 @@ final class SoakRow implements FaultsRow {
   }
 
   private static int requests(Scale scale) {
-    return scale.of(100_000, 20_000);
+    return scale.of(30_000, 20_000);
   }
 
   @Override

@@ -20,16 +20,22 @@ abstract class AfterWorkRow implements IdleRow {
   /** Does the work, and returns when it is complete. */
   abstract void doWork(IdleMeshes meshes) throws IOException, InterruptedException;
 
+  /** Outlasts the minute after which the job store closes, and the return of its memory. */
   private static Duration pause(Scale scale) {
-    return scale.seconds(300, 60);
+    return scale.seconds(180, 60);
+  }
+
+  /** Holds two of the 30 s after which placement repeats its report. */
+  private static Duration secondWatch(Scale scale) {
+    return scale.seconds(60, 20);
   }
 
   @Override
   public final List<String> method(Scale scale) {
     return List.of(
         "a mesh of the build is watched as in `footprint`. Then " + work() + ".",
-        "%d s later, its memory is read and a second watch begins. The ratios are after / before,"
-            .formatted(pause(scale).toSeconds()),
+        "%d s later, its memory is read and a watch of %d s begins. The ratios are after / before,"
+            .formatted(pause(scale).toSeconds(), secondWatch(scale).toSeconds()),
         "at the node where each is highest.");
   }
 
@@ -56,7 +62,7 @@ abstract class AfterWorkRow implements IdleRow {
     for (int i = 0; i < NODES; i++) {
       rssRatio = Math.max(rssRatio, Footprint.residentMb(nodes.get(i)) / before.get(i).rssMb());
     }
-    List<Footprint> after = Footprint.watch(nodes, IdleRow.watch(scale));
+    List<Footprint> after = Footprint.watch(nodes, secondWatch(scale));
     Readings readings = new Readings();
     double wakesRatio = 0;
     for (int i = 0; i < NODES; i++) {

@@ -25,7 +25,7 @@ final class IdleRow implements JobsRow {
   private static final int WARM_UPS = 1;
 
   /** The time from process start to the memory measurement. */
-  private static final Duration WAIT = Duration.ofSeconds(20);
+  private static final Duration WAIT = Duration.ofSeconds(8);
 
   @Override
   public String name() {

@@ -17,7 +17,7 @@ final class JobLatencyRow implements JobsRow {
   private static final double SHARE = 0.5;
   private static final int MAX_WARM_UPS = 72;
   private static final Duration WARM_UP = Duration.ofSeconds(5);
-  private static final Duration LENGTH = Duration.ofSeconds(20);
+  private static final Duration LENGTH = Duration.ofSeconds(8);
 
   @Override
   public String name() {
@@ -31,7 +31,7 @@ final class JobLatencyRow implements JobsRow {
   @Override
   public List<String> method(Scale scale) {
     return """
-        The throughput is first measured as in rate.
+        The mesh and its throughput are those of rate.
         Second warm-up: jobs of %d items are submitted round-robin at half that rate, in rounds of
         %d s until the compilers are equally idle, up to %d rounds.
         Then follow %d rounds of five phases, %d s each:
@@ -54,6 +54,11 @@ final class JobLatencyRow implements JobsRow {
             REQUIRED_PER_SECOND)
         .lines()
         .toList();
+  }
+
+  @Override
+  public Object kind() {
+    return JobRateRow.WARM_MESH;
   }
 
   @Override

@@ -14,6 +14,9 @@ final class JobRateRow implements JobsRow {
   /** The load that a site is designed to carry, in items per second. */
   static final double REQUIRED_PER_SECOND = 1_000;
 
+  /** The kind of the rows that share a mesh, because its warm-up takes minutes. */
+  static final String WARM_MESH = "warm";
+
   private static final int ENTRY = 1;
   private static final int MAX_WARM_UPS = 24;
   private static final Duration WARM_UP = Duration.ofSeconds(5);
@@ -37,6 +40,11 @@ final class JobRateRow implements JobsRow {
   }
 
   @Override
+  public Object kind() {
+    return WARM_MESH;
+  }
+
+  @Override
   public JobsMesh createMesh(Checkout checkout) throws IOException, InterruptedException {
     return JobsMesh.onLoopback(checkout, JobSizes.NODES);
   }
@@ -46,8 +54,15 @@ final class JobRateRow implements JobsRow {
     return new Readings().with("items_per_s", itemsPerSecond(mesh));
   }
 
-  /** Starts the mesh, warms it up and returns its throughput. */
+  /** Returns the mesh's throughput. The first call starts the mesh and warms it up. */
   static double itemsPerSecond(JobsMesh mesh) throws IOException, InterruptedException {
+    if (mesh.itemsPerSecond == 0) {
+      mesh.itemsPerSecond = measure(mesh);
+    }
+    return mesh.itemsPerSecond;
+  }
+
+  private static double measure(JobsMesh mesh) throws IOException, InterruptedException {
     mesh.start();
     warm(mesh);
     var unused = mesh.client(ENTRY).submit("long", JobSizes.LARGE);

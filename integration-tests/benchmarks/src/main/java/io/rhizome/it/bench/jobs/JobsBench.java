@@ -39,7 +39,7 @@ public final class JobsBench extends MeshBenchmark<JobsMesh> {
   @Override
   protected List<String> introduction() {
     return """
-        Each row has its own mesh.
+        Each row has its own mesh, but rate and latency share one.
         Unless stated otherwise, three node processes form one site. Each holds a timer model (1
         ms, %d workers). Jobs are submitted over gRPC. Item i has 1 + i mod 8 values, which
         exposes misassigned results. Results are read from the first item to the last.

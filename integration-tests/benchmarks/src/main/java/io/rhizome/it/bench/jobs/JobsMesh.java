@@ -51,6 +51,9 @@ final class JobsMesh implements MeshRow.Workload {
   private final List<JobClient> clients = new ArrayList<>();
   private boolean loaded;
 
+  /** The throughput that {@link JobRateRow} has measured; 0 until then. */
+  double itemsPerSecond;
+
   private JobsMesh(LocalMesh mesh, List<String> sites) {
     this.mesh = mesh;
     this.sites = sites;

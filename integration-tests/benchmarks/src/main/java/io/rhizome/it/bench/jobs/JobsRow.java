@@ -4,8 +4,8 @@ package io.rhizome.it.bench.jobs;
 import io.rhizome.it.bench.MeshRow;
 
 /**
- * A row of {@code deploy/bench jobs}. Each row gets its own mesh, so that leftover state cannot
- * affect the next.
+ * A row of {@code deploy/bench jobs}. By default a row gets its own mesh, so that leftover state
+ * cannot affect the next.
  */
 interface JobsRow extends MeshRow<JobsMesh> {
   @Override

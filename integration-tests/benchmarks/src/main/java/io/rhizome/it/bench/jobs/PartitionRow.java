@@ -16,7 +16,7 @@ final class PartitionRow implements JobsRow {
   private static final int MINORITY = 1;
   private static final int MAJORITY = 2;
   private static final long POLL_MILLIS = 50;
-  private static final Duration LENGTH = Duration.ofSeconds(60);
+  private static final Duration LENGTH = Duration.ofSeconds(40);
 
   @Override
   public String name() {

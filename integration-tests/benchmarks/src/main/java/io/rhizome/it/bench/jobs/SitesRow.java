@@ -20,7 +20,7 @@ final class SitesRow implements JobsRow {
 
   private static final List<Integer> WEST = List.of(2, 4);
 
-  private static final Duration LENGTH = Duration.ofMinutes(2);
+  private static final Duration LENGTH = Duration.ofSeconds(40);
   private static final Duration CALL_LIMIT = Duration.ofSeconds(10);
 
   @Override

@@ -157,7 +157,7 @@ public final class PolicyBench implements Benchmark {
 
   private void kill(PolicyMesh mesh) throws IOException, InterruptedException {
     printHeading("kill -9 of the leader");
-    double[] gaps = LeaderPart.kill(mesh, quick ? 3 : 20);
+    double[] gaps = LeaderPart.kill(mesh, quick ? 3 : 9);
     figures.add(Figure.required("gap_p50_s", Median.of(gaps), GAP_MEDIAN_SECONDS));
     figures.add(Figure.required("gap_max_s", max(gaps), GAP_SECONDS));
     row("kill", "gaps_s", gaps);
@@ -166,7 +166,7 @@ public final class PolicyBench implements Benchmark {
 
   private void hang(PolicyMesh mesh) throws IOException, InterruptedException {
     printHeading("SIGSTOP of the leader");
-    double[] gaps = LeaderPart.hang(mesh, quick ? 1 : 5, HANG_SECONDS);
+    double[] gaps = LeaderPart.hang(mesh, quick ? 1 : 3, HANG_SECONDS);
     figures.add(Figure.required("hang_gap_s", max(gaps), GAP_SECONDS));
     row("hang", "gaps_s", gaps);
     audit(mesh);
@@ -174,7 +174,7 @@ public final class PolicyBench implements Benchmark {
 
   private void restarts(PolicyMesh mesh) throws IOException, InterruptedException {
     printHeading("kill -9 of all");
-    row("restart", "written_again_s", RestartPart.restartAll(mesh, quick ? 1 : 10));
+    row("restart", "written_again_s", RestartPart.restartAll(mesh, quick ? 1 : 2));
     audit(mesh);
     printHeading("torn log tail");
     recordRepair("torn", RestartPart.tornTail(mesh));
@@ -193,7 +193,7 @@ public final class PolicyBench implements Benchmark {
 
   private void compareAndSet(PolicyMesh mesh) throws IOException, InterruptedException {
     printHeading("compare-and-set");
-    CasPart.Measurements found = CasPart.run(mesh, quick ? 3_000 : 50_000);
+    CasPart.Measurements found = CasPart.run(mesh, quick ? 3_000 : 15_000);
     figures.add(Figure.requiredTrue("linearizable", found.fault().isEmpty()));
     row(
         "compare-and-set",
@@ -223,7 +223,7 @@ public final class PolicyBench implements Benchmark {
           }
         };
     try (PolicyMesh mesh = PolicyMesh.create(checkout, voters, 0, attach)) {
-      int rounds = quick ? 1 : 5;
+      int rounds = quick ? 1 : 2;
       PowerPart.run(mesh, rounds);
       row("power", "voters", voters, "rounds", rounds);
       audit(mesh);

@@ -59,7 +59,7 @@ public final class ResearchBench extends RowBenchmark {
   private static final String MATRIX =
       """
       kind: mesh
-      duration: 10m
+      duration: 1m
       latencies: '%s'
       workload: {rate: 50}
       policy: |
@@ -103,7 +103,7 @@ public final class ResearchBench extends RowBenchmark {
         plan: the worst gap between site choice and exhaustive search on 200 generated cases.
         cities: plan sites for all places of --cities and its 200 largest as candidates, for 20 sites.
         trace: the file of --trace on 8 engines at four sites, in the default heap of the simulator.
-        matrix: ten minutes with a node at each place of --matrix, 10 placed copies and 50 requests a
+        matrix: one minute with a node at each place of --matrix, 10 placed copies and 50 requests a
           second, in that heap.
         """
         .lines()

@@ -27,7 +27,7 @@ record Study(List<JsonNode> variants) {
             .formatted(arguments, scale.seed(), scale.seed() + scale.of(9, 1));
     System.out.println("  rhizome " + line);
     List<String> words = new ArrayList<>(List.of(checkout.launcher().toString()));
-    words.addAll(List.of((line + " --threads 1 --json").split(" ", -1)));
+    words.addAll(List.of((line + " --threads 2 --json").split(" ", -1)));
     List<JsonNode> variants = new ArrayList<>();
     for (String text :
         Command.run(checkout.root(), LIMIT, words).orThrow().out().lines().toList()) {

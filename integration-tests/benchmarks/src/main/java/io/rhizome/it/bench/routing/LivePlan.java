@@ -41,7 +41,7 @@ record LivePlan(
 
   /** Returns the plan of a full or quick run. */
   static LivePlan of(Scale scale) {
-    return new LivePlan(24, 4, 400, 20, 10, scale.of(80, 30), 10);
+    return new LivePlan(24, 4, 400, 20, 10, scale.of(40, 30), 10);
   }
 
   /** Returns the request rate at a load level. */

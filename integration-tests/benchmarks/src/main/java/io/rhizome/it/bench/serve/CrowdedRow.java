@@ -47,7 +47,7 @@ final class CrowdedRow implements ServeRow {
   }
 
   private static Duration time(Scale scale) {
-    return scale.seconds(120, 30);
+    return scale.seconds(60, 30);
   }
 
   @Override

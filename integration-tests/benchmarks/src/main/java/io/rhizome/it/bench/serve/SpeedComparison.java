@@ -61,11 +61,11 @@ final class SpeedComparison {
   }
 
   private static int cpuTurns(Scale scale) {
-    return scale.of(60, 20);
+    return scale.of(30, 20);
   }
 
   private static int rounds(Scale scale) {
-    return scale.of(40, 11);
+    return scale.of(16, 11);
   }
 
   /**

@@ -34,7 +34,7 @@ final class UplinkCutRow implements SourcesRow {
   }
 
   private static Duration outage(Scale scale) {
-    return scale.seconds(300, 45);
+    return scale.seconds(120, 45);
   }
 
   @Override

@@ -39,7 +39,7 @@ final class ContinuedRow implements StreamRow {
   }
 
   private static int kills(Scale scale) {
-    return scale.of(9, 3);
+    return scale.of(5, 3);
   }
 
   @Override

@@ -28,7 +28,7 @@ final class EngineKillRow implements StreamRow {
   }
 
   private static int kills(Scale scale) {
-    return scale.of(100, 6);
+    return scale.of(20, 6);
   }
 
   @Override

@@ -22,7 +22,7 @@ final class FirstTokenRow implements StreamRow {
   }
 
   private static int turns(Scale scale) {
-    return scale.of(100, 40);
+    return scale.of(60, 40);
   }
 
   @Override

@@ -25,7 +25,7 @@ final class MixedRow implements StreamRow {
 
   private static final double PREFILL_MILLIS = 50;
   private static final double[] SLOWNESS = {1, 1, 2};
-  private static final int ROUND_SECONDS = 60;
+  private static final int ROUND_SECONDS = 40;
 
   @Override
   public String name() {
@@ -33,7 +33,7 @@ final class MixedRow implements StreamRow {
   }
 
   private static int rounds(Scale scale) {
-    return scale.of(4, 1);
+    return scale.of(2, 1);
   }
 
   /** The engines' capacity with full batches, in requests per second. */

@@ -50,7 +50,7 @@ abstract class RivalRow implements StreamRow {
 
   /** The most turns that the node gets to compile its code. */
   int maxWarmUps(Scale scale) {
-    return scale.of(12, 4);
+    return scale.of(6, 4);
   }
 
   static int turns(Scale scale) {

@@ -17,7 +17,7 @@ final class TokenRateRow implements StreamRow {
   private static final int ENGINE_NODE = 1;
   private static final int WARM_UPS = 20;
   private static final Duration LEAD_IN = Duration.ofSeconds(1);
-  private static final Duration WINDOW = Duration.ofSeconds(8);
+  private static final Duration WINDOW = Duration.ofSeconds(4);
 
   @Override
   public String name() {
@@ -25,7 +25,7 @@ final class TokenRateRow implements StreamRow {
   }
 
   private static int rounds(Scale scale) {
-    return scale.of(7, 3);
+    return scale.of(5, 3);
   }
 
   @Override

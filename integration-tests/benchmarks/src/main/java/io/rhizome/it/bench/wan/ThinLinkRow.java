@@ -45,7 +45,7 @@ final class ThinLinkRow implements WanRow {
   }
 
   private static Duration length(Scale scale) {
-    return scale.seconds(600, 60);
+    return scale.seconds(420, 60);
   }
 
   private static int modelBytes(Scale scale) {
