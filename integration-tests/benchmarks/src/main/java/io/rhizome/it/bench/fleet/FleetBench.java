@@ -39,9 +39,9 @@ public final class FleetBench extends RowBenchmark {
     return scale.of(32, 8);
   }
 
-  /** Sixteen ships take a slow core seven minutes. {@code deploy/storm --ships} plays more. */
+  /** These take a core about a quarter of an hour. {@code deploy/storm --ships} plays more. */
   private int virtualShips() {
-    return scale.of(16, 4);
+    return scale.of(32, 4);
   }
 
   private int simulatedShips() {
