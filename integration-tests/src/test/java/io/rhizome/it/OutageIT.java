@@ -8,12 +8,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.StatusRuntimeException;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests nodes that crash or leave under load. */
 @OnSharedMesh
@@ -47,6 +57,69 @@ final class OutageIT {
       assertThat(entry.failures()).isEmpty();
       assertThat(entry.failed()).isZero();
     }
+  }
+
+  @Test
+  void anOperatorReadsTheEndOfAKilledRunThroughAnotherNodeAndReportsItWithoutSecrets(
+      LocalMesh mesh, Digits digits, @TempDir Path dir) throws Exception {
+    NodeProcess victim = mesh.node(LOADED_ON);
+    String on = "--on=" + victim.name();
+    Path report = dir.resolve("report.json");
+    Process follower = mesh.startOperating(BYSTANDER, "node", "logs", on, "--follow", "-n", "1");
+    try {
+      BufferedReader followed = follower.inputReader(StandardCharsets.UTF_8);
+      awaitLine(followed, "Z ");
+      // The node logs the origin of a page that it refuses.
+      HttpRequest chat =
+          HttpRequest.newBuilder(
+                  URI.create(
+                      "http://127.0.0.1:%d/v1/chat/completions".formatted(victim.httpPort())))
+              .header("Origin", "http://hunter2.example")
+              .header("Authorization", "Bearer hunter2-key")
+              .POST(BodyPublishers.ofString("{\"messages\": [{\"content\": \"hunter2-prompt\"}]}"))
+              .build();
+      HttpClient.newHttpClient().send(chat, BodyHandlers.discarding());
+      awaitLine(followed, "hunter2.example");
+      Awaitility.await("the line is in the file")
+          .atMost(LIMIT)
+          .until(
+              () ->
+                  mesh.command("node", "logs", victim.directory().toString())
+                      .out()
+                      .contains("hunter2.example"));
+      victim.kill();
+      mesh.restart(LOADED_ON);
+      awaitServedAlone(mesh, digits);
+      awaitLine(followed, "the node starts");
+    } finally {
+      follower.destroyForcibly();
+    }
+
+    assertThat(mesh.operate(BYSTANDER, "node", "logs", on, "--previous").out())
+        .containsSubsequence("hunter2.example", "the run before ended abruptly");
+    assertThat(mesh.tryToOperate(BYSTANDER, "doctor", on, "--report=" + report).out())
+        .contains(victim.name() + " takes writes");
+    assertThat(report)
+        .content()
+        .contains("glibc", "mesh.port", "WARN OriginGuard: {}", "ended abruptly")
+        .doesNotContain("hunter2", "PRIVATE KEY")
+        .doesNotContain(Files.readString(mesh.directory().resolve("mesh.key")).strip());
+    String stranger = "--operator-key=" + victim.directory().resolve("identity/node.key");
+    assertThat(mesh.ask(LOADED_ON, "node", "logs", stranger).exit()).isNotZero();
+  }
+
+  private static void awaitLine(BufferedReader output, String text) {
+    Awaitility.await("a line with '" + text + "'")
+        .atMost(ANSWERS_LIMIT)
+        .until(
+            () -> {
+              while (output.ready()) {
+                if (output.readLine().contains(text)) {
+                  return true;
+                }
+              }
+              return false;
+            });
   }
 
   @Test

@@ -56,6 +56,7 @@ import io.rhizome.v1.ReportServiceGrpc;
 import io.rhizome.v1.RolloutServiceGrpc;
 import io.rhizome.v1.StoreServiceGrpc;
 import io.rhizome.v1.SubmitJobRequest;
+import io.rhizome.v1.SupportServiceGrpc;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -587,6 +588,13 @@ final class WorstBodyIT {
             rows(admin, Needs.VIEWER, SMALL, spare, "ShowModel"),
             rows(admin, Needs.OPERATOR, MANIFEST, "", "PushModel"),
             rows(admin, Needs.OPERATOR, SMALL, "", "PauseNode", "CollectGarbage"),
+            rows(
+                SupportServiceGrpc.getServiceDescriptor(),
+                Needs.OPERATOR,
+                SMALL,
+                "",
+                "ReadLog",
+                "RunChecks"),
             rows(placement, Needs.OPERATOR, SMALL, spare, "PinModel"),
             rows(
                 StoreServiceGrpc.getServiceDescriptor(),

@@ -156,6 +156,7 @@ final class NatIT {
     mesh.awaitHolders("fetched", 1);
 
     far.operate("model", "load", "fetched", "--on", holder.name());
+    far.operate("node", "logs", "--on", holder.name());
     far.tryToApply("{kind: Placement, name: given, spec: {model: given, replicas: {min: 4}}}")
         .orThrow();
 

@@ -7,6 +7,8 @@ import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.log.LogFiles;
+import io.rhizome.node.base.log.NodeLog;
 import io.rhizome.node.base.outbound.OutboundHttp;
 import io.rhizome.node.base.outbound.Tunnels;
 import io.rhizome.node.base.runtime.EventLoops;
@@ -53,6 +55,7 @@ import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -97,13 +100,19 @@ final class ClusterWiring {
   private final BootEpoch epoch;
   private final UnfoundedMark unfounded;
 
-  ClusterWiring(NodeConfig config, ShutdownSequence shutdown, NodeRuntime runtime)
+  ClusterWiring(
+      NodeConfig config, ShutdownSequence shutdown, NodeRuntime runtime, @Nullable NodeLog kept)
       throws IOException {
     this.config = config;
     this.shutdown = shutdown;
     this.runtime = runtime;
     seal = NodeSealing.key(config, System.getenv());
     NodeSealing.seal(config, seal);
+    if (kept != null) {
+      // The pool is the log's own, so that a stalled disk holds up nothing else.
+      Executor writing = runtime.blockingPool(shutdown, "rhizome-log");
+      shutdown.add(kept).keepIn(new LogFiles(config.data(), seal), writing);
+    }
     if (seal.hasKey()) {
       NodeSealing.keysOutside(config)
           .forEach(

@@ -7,6 +7,7 @@ import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.events.PendingEvents;
+import io.rhizome.node.base.log.NodeLog;
 import io.rhizome.node.base.problem.GrowthLimit;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
@@ -50,6 +51,8 @@ import io.rhizome.node.features.recall.MembersFeature;
 import io.rhizome.node.features.rollout.RolloutFeature;
 import io.rhizome.node.features.sites.SiteTerms;
 import io.rhizome.node.features.sites.SitesFeature;
+import io.rhizome.node.features.support.OwnProcess;
+import io.rhizome.node.features.support.SupportFeature;
 import io.rhizome.node.features.transfer.ModelsFeature;
 import io.rhizome.node.features.trust.TrustFeature;
 import io.rhizome.node.request.ports.grpc.ApiServer;
@@ -103,16 +106,26 @@ public final class Node implements AutoCloseable {
    * @throws IOException if a file, directory or port is unusable; the message names it
    */
   public static Node start(NodeConfig config) throws IOException, InterruptedException {
+    return start(config, OwnProcess.NONE);
+  }
+
+  /** Like {@link #start(NodeConfig)}, for a node that has the process to itself. */
+  public static Node start(NodeConfig config, OwnProcess process)
+      throws IOException, InterruptedException {
     ShutdownSequence shutdown = new ShutdownSequence();
     try {
-      return new Node(config, shutdown);
+      return new Node(config, process, shutdown);
     } catch (IOException | InterruptedException | RuntimeException e) {
+      NodeLog log = process.log();
+      if (log != null) {
+        log.addFailedStart(e);
+      }
       shutdown.close();
       throw e;
     }
   }
 
-  private Node(NodeConfig config, ShutdownSequence shutdown)
+  private Node(NodeConfig config, OwnProcess process, ShutdownSequence shutdown)
       throws IOException, InterruptedException {
     this.config = config;
     this.shutdown = shutdown;
@@ -126,7 +139,7 @@ public final class Node implements AutoCloseable {
     LocalExecutor executor =
         shutdown.add(LocalExecutor.start(config.executorConfig(), runtime::atNormalPriority));
     gpuLoss = executor.gpuLoss();
-    cluster = new ClusterWiring(config, shutdown, runtime);
+    cluster = new ClusterWiring(config, shutdown, runtime, process.log());
     revocation = new RevocationNotice(cluster.state, cluster.id, cluster.runtime::nanos);
     events = new PendingEvents(cluster.name(), cluster.traffic.site(), cluster.runtime::wallMillis);
     policy = new PolicyWiring(cluster, revocation);
@@ -145,7 +158,7 @@ public final class Node implements AutoCloseable {
     cluster.channels.links().setPriced(SiteTerms.of(policy.store().snapshot()));
     gossip = cluster.startGossip(streams);
     requests = new ServingWiring(cluster, policy, models, gossip, features);
-    addFeatures(sharedParts());
+    addFeatures(sharedParts(), process);
     ApiWiring ports = new ApiWiring(cluster, policy, requests, features, this::isReady);
     relays =
         shutdown.add(
@@ -180,7 +193,7 @@ public final class Node implements AutoCloseable {
   /**
    * Creates the features in the order of their start. Policy and models come before their users.
    */
-  private void addFeatures(SharedParts node) throws IOException {
+  private void addFeatures(SharedParts node, OwnProcess process) throws IOException {
     PolicyFeature quorum = add(policy.feature());
     add(new MembersFeature(node, cluster.sightingsFile));
     SitesFeature sites = add(new SitesFeature(node));
@@ -199,6 +212,7 @@ public final class Node implements AutoCloseable {
     add(new DriftFeature(node, overview.reports()));
     OllamaFeature ollama = add(new OllamaFeature(node, requests.engines, placement));
     add(new AdminFeature(node, placement, overview, ollama.models()));
+    add(new SupportFeature(node, process));
     add(new ConsoleFeature(node, () -> httpEndpoint().port()));
 
     add(new TrustFeature(node, requests.local.source(), cluster.certificates));

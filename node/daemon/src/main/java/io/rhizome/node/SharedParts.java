@@ -43,6 +43,7 @@ import io.rhizome.node.features.placement.PlacementContext;
 import io.rhizome.node.features.recall.MembersContext;
 import io.rhizome.node.features.rollout.RolloutContext;
 import io.rhizome.node.features.sites.SitesContext;
+import io.rhizome.node.features.support.SupportContext;
 import io.rhizome.node.features.transfer.ModelsContext;
 import io.rhizome.node.features.trust.TrustContext;
 import io.rhizome.node.policy.PolicyStore;
@@ -126,6 +127,7 @@ record SharedParts(
         PlacementContext,
         MembersContext,
         RolloutContext,
+        SupportContext,
         SitesContext,
         ModelsContext,
         TrustContext {

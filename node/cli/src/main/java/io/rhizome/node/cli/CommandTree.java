@@ -14,6 +14,7 @@ import io.rhizome.node.cli.access.TokenCommand;
 import io.rhizome.node.cli.alert.AlertCommand;
 import io.rhizome.node.cli.connect.ConnectCommand;
 import io.rhizome.node.cli.doctor.DoctorCommand;
+import io.rhizome.node.cli.doctor.LogsCommand;
 import io.rhizome.node.cli.drift.DriftCommand;
 import io.rhizome.node.cli.engine.EngineCommand;
 import io.rhizome.node.cli.gpu.GpuCommand;
@@ -116,6 +117,7 @@ final class CommandTree {
       List.of(
           new Verb("node", "ls", NodesCommand.class),
           new Verb("node", "health", HealthCommand.class),
+          new Verb("node", "logs", LogsCommand.class),
           new Verb("node", "drain", DrainCommand.class),
           new Verb("node", "pause", PauseCommand.class),
           new Verb("node", "resume", ResumeCommand.class),
@@ -174,7 +176,7 @@ final class CommandTree {
   private record Verb(String noun, String name, Class<?> type) {}
 
   /** {@code rhizome node ...}. */
-  @Command(name = "node", description = "List, drain, pause and remove nodes.")
+  @Command(name = "node", description = "List, drain, pause and remove nodes, and read their logs.")
   static final class NodeCommand extends CommandGroup {}
 
   /** {@code rhizome mesh ...}. */
@@ -201,7 +203,8 @@ final class CommandTree {
 
   private static Stream<Verb> withEarlierSpelling() {
     return VERBS.stream()
-        .filter(verb -> verb.type() != KindRemoveCommand.class && !TOP_LEVEL.contains(verb.type()));
+        .filter(verb -> verb.type() != KindRemoveCommand.class && verb.type() != LogsCommand.class)
+        .filter(verb -> !TOP_LEVEL.contains(verb.type()));
   }
 
   /** Maps each earlier spelling to its noun and verb. */

@@ -58,6 +58,7 @@ import io.rhizome.v1.RolloutServiceGrpc;
 import io.rhizome.v1.StatusRequest;
 import io.rhizome.v1.StatusResponse;
 import io.rhizome.v1.StoreServiceGrpc;
+import io.rhizome.v1.SupportServiceGrpc;
 import io.rhizome.v1.TailPipelineRequest;
 import io.rhizome.v1.TailPipelineResponse;
 import java.io.IOException;
@@ -340,6 +341,11 @@ public final class NodeClient implements AutoCloseable {
   /** A stub for one call to the model store by an operator, without a deadline. */
   public StoreServiceGrpc.StoreServiceBlockingV2Stub store(Identity by) {
     return StoreServiceGrpc.newBlockingV2Stub(channel).withInterceptors(proof(by));
+  }
+
+  /** A stub for one call about the node's log or machine by an operator, without a deadline. */
+  public SupportServiceGrpc.SupportServiceBlockingStub support(Identity by) {
+    return SupportServiceGrpc.newBlockingStub(channel).withInterceptors(proof(by));
   }
 
   /** A stub for one placement call by an operator. */

@@ -3,6 +3,7 @@ package io.rhizome.node.cli.doctor;
 
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.checks.CheckResult;
 import io.rhizome.node.cli.options.ConnectState;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ErrorText;

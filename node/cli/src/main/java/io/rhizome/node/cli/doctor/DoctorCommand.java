@@ -1,53 +1,58 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.doctor;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.sun.management.OperatingSystemMXBean;
+import io.grpc.StatusRuntimeException;
+import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.DirectoryLock;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.problem.Severity;
+import io.rhizome.node.cli.checks.CheckResult;
+import io.rhizome.node.cli.checks.Checkup;
+import io.rhizome.node.cli.checks.StorageCheck;
 import io.rhizome.node.cli.options.ConnectState;
+import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.UserMesh;
+import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.setup.FirstRun;
 import io.rhizome.node.cli.setup.MachineSettings;
 import io.rhizome.node.cli.setup.OtherNodes;
+import io.rhizome.node.keys.Identity;
 import io.rhizome.store.DurableFiles;
+import io.rhizome.text.ConfigException;
+import io.rhizome.v1.ProblemInfo;
+import io.rhizome.v1.ReadLogRequest;
+import io.rhizome.v1.RunChecksResponse;
+import io.rhizome.v1.RunChecksResponse.Check;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.lang.management.ManagementFactory;
-import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code rhizome doctor}: checks what goes wrong on a new machine. */
 @Command(
     name = "doctor",
-    description =
-        "Check this machine and a node's settings, with a remedy for each fault. Exits 1 if a check fails.")
+    description = {
+      "Check this machine and a node's settings, with a remedy for each fault. Exits 1 if a check fails.",
+      "With --on or --node, that running node checks its own machine, which needs an operator's key."
+    })
 public final class DoctorCommand implements Callable<Integer> {
-  /** Matches a URL, whose user, path or query may hold a secret. Groups its scheme and host. */
-  private static final Pattern URL = Pattern.compile("(\\w+://)(?:[^\\s/?#]*@)?([^\\s/?#,]*)\\S*");
-
-  private static final String NVIDIA_VENDOR = "0x10de";
-
   @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin NodeChoice target = new NodeChoice();
 
   @Parameters(
       arity = "0..1",
@@ -59,7 +64,8 @@ public final class DoctorCommand implements Callable<Integer> {
   @Option(
       names = "--report",
       paramLabel = "FILE",
-      description = "Also write the results and the settings as JSON, without secrets.")
+      description =
+          "Also write the results, the settings and the end of the log as JSON, without keys, prompts or inputs.")
   @Nullable Path reportFile;
 
   @Option(names = "--json", description = "Print that report.")
@@ -67,41 +73,82 @@ public final class DoctorCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    // The variable RHIZOME_NODE alone does not turn the check away from this machine.
+    boolean remote =
+        target.isNamed() || spec.commandLine().getParseResult().hasMatchedOption("--node");
+    if (remote && path != null) {
+      throw new ParameterException(
+          spec.commandLine(), "--on and --node ask a running node; leave them out, or " + path);
+    }
+    BugReport report = remote ? askNode() : checkThisMachine();
+    List<Check> results = new ArrayList<>(report.checkup().getChecksList());
+    report.problems().forEach(problem -> results.add(toResult(problem).toMessage()));
+    PrintWriter out = spec.commandLine().getOut();
+    if (json) {
+      out.println(Json.document(report.toJson()));
+    } else {
+      results.forEach(result -> print(result, out));
+    }
+    if (reportFile != null) {
+      DurableFiles.replacePrivate(reportFile, report.toJson().toPrettyString() + "\n");
+    }
+    String failed = CheckResult.Level.FAILED.toString();
+    return results.stream().anyMatch(result -> result.getLevel().equals(failed))
+        ? ExitStatus.FAILED
+        : 0;
+  }
+
+  private BugReport askNode() throws IOException {
+    Identity operator = target.node.operator.load();
+    try (NodeClient client = target.connect()) {
+      SupportCalls node = new SupportCalls(client, operator);
+      RunChecksResponse checkup = node.runChecks();
+      List<String> log = new ArrayList<>();
+      if (json || reportFile != null) {
+        try {
+          var unused =
+              node.readLog(
+                  ReadLogRequest.newBuilder().setLines(BugReport.LOG_LINES).build(),
+                  message -> {
+                    log.addAll(message.getLinesList());
+                    return true;
+                  });
+        } catch (StatusRuntimeException e) {
+          warnOfMissingLog(e);
+        }
+      }
+      return new BugReport(checkup, node.status().getProblemsList(), log);
+    }
+  }
+
+  private static CheckResult toResult(ProblemInfo problem) {
+    return Severity.parse(problem.getSeverity()) == Severity.CRITICAL
+        ? CheckResult.failed(problem.getKind(), problem.getSummary(), problem.getRemedy())
+        : CheckResult.warning(problem.getKind(), problem.getSummary(), problem.getRemedy());
+  }
+
+  private BugReport checkThisMachine() throws IOException, InterruptedException {
     List<CheckResult> results = new ArrayList<>();
     ConfigReport settings = readSettings(results);
+    NodeConfig config = settings.read();
     boolean onlyClient =
         path == null
             && ConnectState.isOnlyClient()
             && !Files.exists(Path.of(NodeConfig.FILE))
             && OtherNodes.ofThisUser().joined().isEmpty();
     results.addAll(onlyClient ? ClientChecks.run() : checkNode(settings));
-    List<CheckResult> engines = EngineChecks.run(settings.read(), System.getenv());
-    results.addAll(engines);
-    MachineChecks machine = new MachineChecks(ProgramAnswer::of);
-    results.add(machine.clock(Instant.now().truncatedTo(ChronoUnit.SECONDS)));
-    results.add(machine.glibc(System.getProperty("os.name")));
-    results.add(
-        MachineChecks.memory(
-            ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize()));
-    results.addAll(GpuChecks.run(settings.read(), machine.gpu(hasNvidiaCard())));
-    Path llamaServer = settings.read().executor().llamaServer();
-    boolean optional = llamaServer == null && EngineChecks.anyAnswers(engines);
-    Stream.of(machine.llamaServer(llamaServer), machine.ffmpeg())
-        .map(program -> optional ? MachineChecks.asOptional(program) : program)
-        .forEach(results::add);
-    ObjectNode report = report(settings, results);
-    PrintWriter out = spec.commandLine().getOut();
-    if (json) {
-      out.println(Json.document(report));
-    } else {
-      results.forEach(result -> print(result, out));
+    results.addAll(Checkup.ofMachine(config, GpuChecks.run(config, Checkup.gpuDriver())));
+    List<String> log = List.of();
+    try {
+      log = json || reportFile != null ? LogsCommand.readFiles(config) : log;
+    } catch (IOException | ConfigException e) {
+      warnOfMissingLog(e);
     }
-    if (reportFile != null) {
-      DurableFiles.replacePrivate(reportFile, report.toPrettyString() + "\n");
-    }
-    return results.stream().anyMatch(result -> result.level() == CheckResult.Level.FAILED)
-        ? ExitStatus.FAILED
-        : 0;
+    return new BugReport(Checkup.describe(settings, results), List.of(), log);
+  }
+
+  private void warnOfMissingLog(Exception cause) {
+    spec.commandLine().getErr().println("the report has no log: " + ErrorText.of(cause));
   }
 
   /** Reads the settings with which the node would start. Adds a warning if they are damaged. */
@@ -155,50 +202,11 @@ public final class DoctorCommand implements Callable<Integer> {
     return results;
   }
 
-  private static boolean hasNvidiaCard() {
-    try (Stream<Path> devices = Files.list(Path.of("/sys/bus/pci/devices"))) {
-      for (Path device : devices.toList()) {
-        // PCI class 03 is a display controller. Some boards also have bridges by NVIDIA.
-        if (Files.readString(device.resolve("vendor")).startsWith(NVIDIA_VENDOR)
-            && Files.readString(device.resolve("class")).startsWith("0x03")) {
-          return true;
-        }
-      }
-      return false;
-    } catch (IOException e) {
-      // Only Linux lists its devices there.
-      return false;
+  private static void print(Check result, PrintWriter out) {
+    out.println(
+        "%-8s %-13s %s".formatted(result.getLevel(), result.getName(), result.getSummary()));
+    if (!result.getRemedy().isEmpty()) {
+      out.println("%-22s remedy: %s".formatted("", result.getRemedy()));
     }
-  }
-
-  private static void print(CheckResult result, PrintWriter out) {
-    out.println("%-8s %-13s %s".formatted(result.level(), result.check(), result.summary()));
-    if (!result.remedy().isEmpty()) {
-      out.println("%-22s remedy: %s".formatted("", result.remedy()));
-    }
-  }
-
-  /** Leaves out labels, which are free text, and all settings if some were misunderstood. */
-  private ObjectNode report(ConfigReport settings, List<CheckResult> results) {
-    ObjectNode report = Json.MAPPER.createObjectNode();
-    report.put("version", String.join(" ", spec.root().version()));
-    Stream.of("os.name", "os.version", "os.arch", "java.version")
-        .forEach(property -> report.put(property, System.getProperty(property)));
-    ArrayNode checks = report.putArray("checks");
-    results.forEach(
-        result ->
-            checks
-                .addObject()
-                .put("check", result.check())
-                .put("level", result.level().toString())
-                .put("summary", result.summary())
-                .put("remedy", result.remedy()));
-    ObjectNode values = report.putObject("settings");
-    if (settings.problems().isEmpty()) {
-      settings.values().stream()
-          .filter(value -> !value.key().startsWith("labels"))
-          .forEach(value -> values.put(value.key(), URL.matcher(value.text()).replaceAll("$1$2")));
-    }
-    return report;
   }
 }

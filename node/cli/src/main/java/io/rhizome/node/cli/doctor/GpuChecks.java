@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.doctor;
 
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.cli.checks.CheckResult;
 import io.rhizome.node.cli.gpu.MachineTrial;
 import io.rhizome.node.executor.trial.GpuTrial;
 import io.rhizome.node.executor.trial.GpuTrial.Verdict;

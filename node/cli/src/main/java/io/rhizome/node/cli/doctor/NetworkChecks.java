@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.doctor;
 
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.cli.checks.CheckResult;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;

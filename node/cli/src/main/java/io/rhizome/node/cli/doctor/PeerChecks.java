@@ -16,6 +16,7 @@ import io.rhizome.node.base.outbound.Tunnels;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.storage.NodeSealing;
+import io.rhizome.node.cli.checks.CheckResult;
 import io.rhizome.node.core.cluster.join.AddressCalls;
 import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.discovery.SystemInterfaces;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The checks of a machine and of a node's settings. They need no running node, and contact only the
- * node's peers and engines. Start reading at {@link io.rhizome.node.cli.doctor.DoctorCommand}.
+ * The commands that look for a fault: the checks of a machine and of a node's settings, and a
+ * node's log. Those of this machine need no running node, and contact only the node's peers and
+ * engines. Start reading at {@link io.rhizome.node.cli.doctor.DoctorCommand}.
  */
 @NullMarked
 package io.rhizome.node.cli.doctor;

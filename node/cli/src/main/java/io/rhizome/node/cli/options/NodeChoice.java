@@ -23,6 +23,11 @@ public final class NodeChoice {
       description = "The target node: a name, id or id prefix (default: --node).")
   @Nullable String on;
 
+  /** True if {@code --on} was given. */
+  public boolean isNamed() {
+    return on != null;
+  }
+
   /** Connects to the target node. The caller closes the client. */
   public NodeClient connect() {
     if (on == null) {

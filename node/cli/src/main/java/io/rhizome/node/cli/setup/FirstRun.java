@@ -125,12 +125,10 @@ public record FirstRun(UserMesh mesh, PrintWriter out) {
   }
 
   /** Keeps log lines away from the codes that a person reads, unless that person wants them. */
-  void divertLog() {
-    Path file = mesh.directory().resolve("node.log");
-    if (Terminal.showsErrors()
-        && System.getenv("RHIZOME_LOG") == null
-        && LogFormat.divertTo(file)) {
-      out.println("its log is in " + file);
+  void quietLog() {
+    if (Terminal.showsErrors() && System.getenv("RHIZOME_LOG") == null) {
+      LogFormat.showOnlyErrors();
+      out.println("read its log with: rhizome node logs " + mesh.settings().resolveSibling(""));
     }
   }
 

@@ -4,8 +4,11 @@ package io.rhizome.node.cli.setup;
 import io.rhizome.node.Node;
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.log.NodeLog;
+import io.rhizome.node.cli.checks.Checkup;
 import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.cli.output.ExitStatus;
+import io.rhizome.node.features.support.OwnProcess;
 import io.rhizome.text.ConfigException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -132,7 +135,6 @@ public final class UpCommand implements Callable<Integer> {
     Path source = ConfigFile.existing(KeptFiles.restoreIfDamaged(file));
     spec.commandLine().getOut().println("starting the node of " + file);
     ConfigReport report = ConfigReport.readCopy(source, file, System.getenv(), flags());
-    report.warnings().forEach(log::warn);
     return run(file, report, spec.commandLine().getOut());
   }
 
@@ -180,9 +182,11 @@ public final class UpCommand implements Callable<Integer> {
   /** Runs the node of the user's mesh, until a signal ends the process. */
   static int run(FirstRun first, SortedMap<String, String> flags) throws Exception {
     ConfigReport report = first.prepare(System.getenv(), flags);
-    report.warnings().forEach(log::warn);
-    first.divertLog();
-    Node node = Node.start(report.config());
+    OwnProcess process = claimProcess(report);
+    if (process.log() != null) {
+      first.quietLog();
+    }
+    Node node = Node.start(report.config(), process);
     KeptFiles.keep(first.mesh().settings(), report.config());
     first.welcome(node, report.config());
     return serve(node, first.out());
@@ -190,9 +194,17 @@ public final class UpCommand implements Callable<Integer> {
 
   /** Runs the node whose settings were read from that file, until a signal ends the process. */
   static int run(Path file, ConfigReport report, PrintWriter out) throws Exception {
-    Node node = Node.start(report.config());
+    OwnProcess process = claimProcess(report);
+    Node node = Node.start(report.config(), process);
     KeptFiles.keep(file, report.config());
     return serve(node, out);
+  }
+
+  /** Gives the node this process's log, which begins with the warnings about its settings. */
+  private static OwnProcess claimProcess(ConfigReport report) {
+    NodeLog kept = ProcessLog.begin(report.read().data());
+    report.warnings().forEach(log::warn);
+    return new OwnProcess(kept, () -> Checkup.ofThisProcess(report));
   }
 
   private static int serve(Node node, PrintWriter out) throws Exception {

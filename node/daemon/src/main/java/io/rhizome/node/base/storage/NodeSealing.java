@@ -3,6 +3,7 @@ package io.rhizome.node.base.storage;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.log.LogFiles;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
@@ -131,6 +132,10 @@ public final class NodeSealing {
       }
     }
     FileTrees.delete(data.resolve("policy/raft.deleted"));
+    if (!Files.exists(data.resolve(NODE_ID)) || SealKeyChange.isUnfinished(data)) {
+      // Its lines are plain, or sealed with the old key.
+      FileTrees.delete(data.resolve(LogFiles.DIRECTORY));
+    }
     SealKeyChange.finish(data, seal);
     for (Path log : logs(data)) {
       SealedLog.seal(log, cipher(seal, log));

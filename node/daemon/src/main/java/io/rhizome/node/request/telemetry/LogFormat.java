@@ -1,24 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.telemetry;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.filter.ThresholdFilter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
-import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
-import ch.qos.logback.core.rolling.RollingFileAppender;
-import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
-import ch.qos.logback.core.util.FileSize;
-import java.nio.file.Path;
+import io.rhizome.node.base.log.NodeLog;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
-/** Switches between the text format of {@link LogSetup} and JSON. */
+/** Chooses where the log goes, and between the text format of {@link LogSetup} and JSON. */
 public final class LogFormat {
   /** The property that holds the node's name. */
   static final String NODE = "node";
@@ -26,7 +23,7 @@ public final class LogFormat {
   /** The appender of {@link LogSetup}. */
   static final String TEXT = "text";
 
-  private static final long MAX_FILE_BYTES = 4 << 20;
+  private static final String KEPT = "kept";
 
   private LogFormat() {}
 
@@ -69,50 +66,41 @@ public final class LogFormat {
     return appender;
   }
 
-  /**
-   * Writes text lines to a file from now on, and only errors to standard error as well. A full file
-   * replaces the one before it. Does nothing if the user has configured Logback.
-   *
-   * @return whether the file is written
-   */
-  public static boolean divertTo(Path file) {
-    LoggerContext context = context();
-    Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
-    Appender<ILoggingEvent> terminal = root.getAppender(TEXT);
-    if (terminal == null) {
-      return false;
-    }
-    PatternLayoutEncoder encoder = new PatternLayoutEncoder();
-    encoder.setContext(context);
-    encoder.setPattern("%d{yyyy-MM-dd} " + LogSetup.PATTERN);
-    encoder.start();
-    RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
-    appender.setContext(context);
-    appender.setFile(file.toString());
-    appender.setEncoder(encoder);
-    FixedWindowRollingPolicy rolling = new FixedWindowRollingPolicy();
-    rolling.setContext(context);
-    rolling.setParent(appender);
-    // Logback would read these characters of a directory as parts of its pattern.
-    rolling.setFileNamePattern(
-        file.toString().replace('\\', '/').replaceAll("[%()]", "\\\\$0") + ".%i");
-    rolling.setMaxIndex(1);
-    rolling.start();
-    SizeBasedTriggeringPolicy<ILoggingEvent> trigger = new SizeBasedTriggeringPolicy<>();
-    trigger.setContext(context);
-    trigger.setMaxFileSize(new FileSize(MAX_FILE_BYTES));
-    trigger.start();
-    appender.setRollingPolicy(rolling);
-    appender.setTriggeringPolicy(trigger);
+  /** False if the user, or a program that runs several nodes, has configured Logback. */
+  public static boolean isDefault() {
+    return context().getLogger(Logger.ROOT_LOGGER_NAME).getAppender(TEXT) != null;
+  }
+
+  /** Adds all events of this process to a node's log from now on, and its uncaught exceptions. */
+  public static void copyTo(NodeLog log) {
+    NodeLogAppender appender = new NodeLogAppender(log);
+    appender.setContext(context());
+    appender.setName(KEPT);
     appender.start();
-    if (appender.isStarted()) {
+    Logger root = context().getLogger(Logger.ROOT_LOGGER_NAME);
+    root.detachAppender(KEPT);
+    root.addAppender(appender);
+    Thread.setDefaultUncaughtExceptionHandler(
+        (thread, e) -> {
+          Object[] name = {thread.getName()};
+          appender.doAppend(
+              new LoggingEvent("", root, Level.ERROR, "uncaught exception in thread {}", e, name));
+          // Standard error gets what the JVM prints without a handler.
+          System.err.print("Exception in thread \"" + thread.getName() + "\" ");
+          e.printStackTrace(System.err);
+        });
+  }
+
+  /** Writes only errors to standard error from now on, if its format is the default text. */
+  public static void showOnlyErrors() {
+    Appender<ILoggingEvent> terminal =
+        context().getLogger(Logger.ROOT_LOGGER_NAME).getAppender(TEXT);
+    if (terminal != null) {
       ThresholdFilter errors = new ThresholdFilter();
       errors.setLevel("ERROR");
       errors.start();
       terminal.addFilter(errors);
-      root.addAppender(appender);
     }
-    return appender.isStarted();
   }
 
   /** Sets the node name for JSON log lines. */

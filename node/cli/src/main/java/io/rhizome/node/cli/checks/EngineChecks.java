@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.doctor;
+package io.rhizome.node.cli.checks;
 
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.storage.NodeFiles;

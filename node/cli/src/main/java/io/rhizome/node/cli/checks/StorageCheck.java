@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.doctor;
+package io.rhizome.node.cli.checks;
 
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.storage.EncryptedDevices;
@@ -21,7 +21,7 @@ import java.util.Map;
 /**
  * Checks that a node's directory takes writes and has its key, and what protects it against theft.
  */
-final class StorageCheck {
+public final class StorageCheck {
   private static final String CHECK = "storage";
 
   private static final int TEST_BYTES = 64 << 10;
@@ -29,7 +29,7 @@ final class StorageCheck {
   private StorageCheck() {}
 
   /** Writes, syncs and deletes a file in the directory, or in the one in which it would be made. */
-  static CheckResult write(Path data) {
+  public static CheckResult write(Path data) {
     Path directory = data;
     while (!Files.exists(directory) && directory.getParent() != null) {
       directory = directory.getParent();
@@ -65,7 +65,8 @@ final class StorageCheck {
     }
   }
 
-  static CheckResult run(NodeConfig config, Map<String, String> environment) throws IOException {
+  public static CheckResult run(NodeConfig config, Map<String, String> environment)
+      throws IOException {
     try {
       NodeSealing.requireNodeKey(config.data());
     } catch (ConfigException e) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.doctor;
+package io.rhizome.node.cli.checks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

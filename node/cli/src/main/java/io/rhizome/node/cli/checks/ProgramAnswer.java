@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.doctor;
+package io.rhizome.node.cli.checks;
 
 import java.io.IOException;
 import java.io.InputStream;

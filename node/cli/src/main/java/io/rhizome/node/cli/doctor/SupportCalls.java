@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.doctor;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.text.ConfigException;
+import io.rhizome.v1.ReadLogRequest;
+import io.rhizome.v1.ReadLogResponse;
+import io.rhizome.v1.RunChecksRequest;
+import io.rhizome.v1.RunChecksResponse;
+import io.rhizome.v1.StatusRequest;
+import io.rhizome.v1.StatusResponse;
+import io.rhizome.v1.SupportServiceGrpc.SupportServiceBlockingStub;
+import java.util.Iterator;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/** An operator's calls for the log and the checks of one node. They block. */
+record SupportCalls(NodeClient client, Identity operator) {
+  /** Longer than a node lets a call last, so it ends only a call whose connection is dead. */
+  private static final long LIMIT_MINUTES = 11;
+
+  /** Passes each message to a reader, and returns false as soon as that does. */
+  boolean readLog(ReadLogRequest request, Predicate<ReadLogResponse> reader) {
+    try {
+      for (Iterator<ReadLogResponse> all = stub().readLog(request); all.hasNext(); ) {
+        if (!reader.test(all.next())) {
+          return false;
+        }
+      }
+      return true;
+    } catch (StatusRuntimeException e) {
+      throw explain(e);
+    }
+  }
+
+  RunChecksResponse runChecks() {
+    try {
+      return stub().runChecks(RunChecksRequest.getDefaultInstance());
+    } catch (StatusRuntimeException e) {
+      throw explain(e);
+    }
+  }
+
+  StatusResponse status() {
+    return client.admin().status(StatusRequest.getDefaultInstance());
+  }
+
+  private SupportServiceBlockingStub stub() {
+    return client.support(operator).withDeadlineAfter(LIMIT_MINUTES, TimeUnit.MINUTES);
+  }
+
+  /** Says which of the two nodes on the way is too old. */
+  private RuntimeException explain(StatusRuntimeException e) {
+    if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+      return e;
+    }
+    StatusResponse target = status();
+    return new ConfigException(
+        target.getVersion().matches("0\\.[0-4]\\b.*")
+            ? "%s runs release %s, which shows neither its log nor its checks; upgrade it to 0.5, or log in to its machine"
+                .formatted(target.getName(), target.getVersion())
+            : "the entry node runs a release before 0.5, which does not relay this call to %s; upgrade it, or enter at another node with --node"
+                .formatted(target.getName()),
+        e);
+  }
+}

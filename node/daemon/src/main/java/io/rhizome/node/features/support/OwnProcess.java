@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.support;
+
+import io.rhizome.node.base.log.NodeLog;
+import io.rhizome.v1.RunChecksResponse;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a node gets if it has the process to itself. Nodes that share a process also share its
+ * loggers, so none of them has a log of its own.
+ *
+ * @param log null if the node keeps none
+ * @param checks checks the machine, which blocks; null if the node cannot
+ */
+public record OwnProcess(@Nullable NodeLog log, @Nullable Supplier<RunChecksResponse> checks) {
+  /** For a node that another program runs. */
+  public static final OwnProcess NONE = new OwnProcess(null, null);
+}
