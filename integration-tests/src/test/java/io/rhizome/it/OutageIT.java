@@ -90,6 +90,7 @@ final class OutageIT {
       victim.kill();
       mesh.restart(LOADED_ON);
       awaitServedAlone(mesh, digits);
+      awaitLine(followed, "the run before ended abruptly");
       awaitLine(followed, "the node starts");
     } finally {
       follower.destroyForcibly();

@@ -81,8 +81,12 @@ public final class LogsCommand implements Callable<Integer> {
     }
     if (dir == null) {
       askNode(target.node.operator.load());
-    } else if (follow || previous || target.isNamed()) {
-      throw usage("--on, --follow and --previous ask a running node; leave them out, or " + dir);
+    } else if (follow
+        || previous
+        || target.isNamed()
+        || spec.commandLine().getParseResult().hasMatchedOption("--node")) {
+      throw usage(
+          "--on, --node, --follow and --previous ask a running node; leave them out, or " + dir);
     } else {
       NodeConfig config = MachineSettings.find(dir, damaged -> {}).orElseThrow().read();
       List<String> all = readFiles(config);

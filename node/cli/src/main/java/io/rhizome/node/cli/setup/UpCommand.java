@@ -47,6 +47,9 @@ public final class UpCommand implements Callable<Integer> {
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(10);
   private static final Duration STOP_GRACE = Duration.ofSeconds(5);
 
+  /** The wait for another thread to write a line of the log. A stalled disk may never take it. */
+  private static final Duration LAST_LINE_TIME = Duration.ofMillis(200);
+
   private static final int MAX_PORT = 65535;
 
   @Spec CommandSpec spec = CommandSpec.create();
@@ -280,6 +283,7 @@ public final class UpCommand implements Callable<Integer> {
             () -> {
               LockSupport.parkNanos(DRAIN_LIMIT.plus(STOP_GRACE).toNanos());
               log.error("shutdown timed out; halting the process");
+              LockSupport.parkNanos(LAST_LINE_TIME.toNanos());
               Runtime.getRuntime().halt(ExitStatus.FAILED);
             },
             "rhizome-watchdog");

@@ -91,8 +91,8 @@ public final class LogFiles {
 
   /** Appends lines. They outlast the process at once, but are not forced to the disk. */
   void append(List<String> lines) throws IOException {
-    if (data.toFile().getUsableSpace() < MIN_FREE_BYTES) {
-      throw new IOException("the disk is nearly full");
+    if (data.toFile().getUsableSpace() < MIN_FREE_BYTES || !Files.isWritable(data)) {
+      throw new IOException("the disk is nearly full, or read-only");
     }
     StringBuilder text = new StringBuilder(atLineStart || size(newer) == 0 ? "" : "\n");
     lines.forEach(line -> text.append(stored(line)).append('\n'));
@@ -105,6 +105,15 @@ public final class LogFiles {
     }
     Files.write(newer, bytes, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     atLineStart = true;
+  }
+
+  /** Deletes both files. The directory may be a mount point, or hold an operator's files too. */
+  public void delete() throws IOException {
+    for (Path file : List.of(older, newer)) {
+      if (Files.isRegularFile(file)) {
+        Files.delete(file);
+      }
+    }
   }
 
   private String stored(String line) {

@@ -28,6 +28,7 @@ public final class NodeLog implements AutoCloseable {
   private final RecentLines recent = new RecentLines();
   private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
   private volatile List<String> earlier = List.of();
+  private volatile List<String> abruptEnd = List.of();
   private volatile @Nullable Writer writer;
 
   /**
@@ -68,6 +69,11 @@ public final class NodeLog implements AutoCloseable {
     return earlier;
   }
 
+  /** The last of the {@link #earlier} lines, which say why that run ended; none after a stop. */
+  public List<String> abruptEnd() {
+    return abruptEnd;
+  }
+
   /** Returns the lines after the first {@code count}. A note stands for those that are gone. */
   public Page after(long count) {
     synchronized (recent) {
@@ -101,6 +107,7 @@ public final class NodeLog implements AutoCloseable {
     }
     lines.addAll(ending);
     earlier = List.copyOf(lines);
+    abruptEnd = ending;
     Writer opened = new Writer(files, ending);
     writer = opened;
     var unused = subscribe(threads, opened::write);
@@ -151,7 +158,7 @@ public final class NodeLog implements AutoCloseable {
                 queued.set(false);
                 task.run();
               });
-        } catch (RejectedExecutionException e) {
+        } catch (RejectedExecutionException | OutOfMemoryError noThread) {
           queued.set(false); // The next line tries again.
         }
       }

@@ -134,7 +134,7 @@ public final class NodeSealing {
     FileTrees.delete(data.resolve("policy/raft.deleted"));
     if (!Files.exists(data.resolve(NODE_ID)) || SealKeyChange.isUnfinished(data)) {
       // Its lines are plain, or sealed with the old key.
-      FileTrees.delete(data.resolve(LogFiles.DIRECTORY));
+      new LogFiles(data, seal).delete();
     }
     SealKeyChange.finish(data, seal);
     for (Path log : logs(data)) {

@@ -42,6 +42,8 @@ final class LogStream {
     taken = page.end();
     if (!request.hasAfter()) {
       unsent.addAll(log.earlier());
+    } else if (!sameRun) {
+      unsent.addAll(log.abruptEnd());
     }
     unsent.addAll(request.getPrevious() ? List.of() : page.lines());
     while (!request.hasAfter() && unsent.size() > Integer.toUnsignedLong(request.getLines())) {

@@ -26,6 +26,10 @@ final class SupportService extends SupportServiceGrpc.SupportServiceImplBase {
   /** A follower then needs a new proof, so neither a revoked operator nor a lost one stays. */
   private static final Duration CALL_LIMIT = Duration.ofMinutes(10);
 
+  private static final Status CUT_SHORT =
+      Status.DEADLINE_EXCEEDED.withDescription(
+          "the log did not arrive in ten minutes; ask for fewer lines with --lines");
+
   private final OwnProcess process;
   private final NodeRuntime runtime;
   private final Executor blocking;
@@ -59,13 +63,15 @@ final class SupportService extends SupportServiceGrpc.SupportServiceImplBase {
           Status.RESOURCE_EXHAUSTED,
           MAX_READERS + " commands read this node's log already; end a `node logs --follow`");
     } else {
-      start(new LogStream(log, request, (ServerCallStreamObserver<ReadLogResponse>) observer));
+      start(
+          new LogStream(log, request, (ServerCallStreamObserver<ReadLogResponse>) observer),
+          request.getFollow() ? Status.OK : CUT_SHORT);
     }
   }
 
-  private void start(LogStream stream) {
+  private void start(LogStream stream, Status atLimit) {
     streams.add(stream);
-    CompletableFuture<Status> end = runtime.completeOnTimeout(stream.end(), Status.OK, CALL_LIMIT);
+    CompletableFuture<Status> end = runtime.completeOnTimeout(stream.end(), atLimit, CALL_LIMIT);
     var unused =
         end.thenRun(
             () -> {

@@ -14,6 +14,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -114,6 +115,36 @@ class NodeLogTest {
     assertThat(tasks).hasSize(1);
     tasks.get(0).run();
     assertThat(file()).content().contains("one", "two");
+  }
+
+  @Test
+  void writesAgainAfterTheSystemRefusedAThread() {
+    AtomicBoolean refuse = new AtomicBoolean(true);
+    NodeLog log =
+        start(
+            DiskSeal.NONE,
+            task -> {
+              if (refuse.getAndSet(false)) {
+                throw new OutOfMemoryError("unable to create native thread");
+              }
+              task.run();
+            });
+
+    say(log, "one");
+    say(log, "two");
+
+    assertThat(file()).content().containsSubsequence("one", "two");
+  }
+
+  @Test
+  void deletesOnlyItsOwnFiles() throws IOException {
+    say(start(), "plain");
+    Path foreign = Files.writeString(file().resolveSibling("notes.txt"), "mine");
+
+    new LogFiles(data, DiskSeal.NONE).delete();
+
+    assertThat(file()).doesNotExist();
+    assertThat(foreign).hasContent("mine");
   }
 
   @Test
