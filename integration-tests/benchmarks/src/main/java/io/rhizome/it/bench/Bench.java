@@ -36,7 +36,7 @@ import java.util.TreeMap;
  * <p>{@code NAME [--quick]} runs a benchmark. The command prints the method, a table and {@code
  * NAME key=value ...}, and writes {@code NAME.json}. A full run replaces the published file in
  * {@code integration-tests/results}; a quick run writes below {@code target}. The exit status is 1
- * if a figure misses its threshold and 2 for a usage error.
+ * if a figure misses its threshold and 2 for a usage error. With {@code --check} it writes no file.
  *
  * <p>{@code NAME --row ROW[,ROW...] [--quick] [--seed N]} runs selected rows of a {@link
  * RowBenchmark}, prints their readings and writes no file. With {@code --check} it also prints the
@@ -153,9 +153,10 @@ public final class Bench {
           "unknown benchmark '" + name + "'; NAME must be one of " + String.join(", ", names));
     }
     if (rows.isEmpty()) {
-      return check || publish
-          ? usageError("--check and --publish need --row")
-          : run(chosen.get(), Checkout.find());
+      if (publish) {
+        return usageError("--publish needs --row; a whole run publishes without it");
+      }
+      return check ? check(chosen.get(), Checkout.find()) : run(chosen.get(), Checkout.find());
     }
     if (!(chosen.get() instanceof RowBenchmark withRows)) {
       return usageError(name + " has no rows; omit --row");
@@ -176,7 +177,7 @@ public final class Bench {
   private static int usageError(String why) {
     System.err.println(why);
     System.err.println(
-        "usage: deploy/bench NAME [--quick] [--row ROW[,ROW...] [--check|--publish]] [--seed N] [--seeds N] [--trace|--matrix|--cities FILE]...");
+        "usage: deploy/bench NAME [--quick] [--check] [--row ROW[,ROW...] [--publish]] [--seed N] [--seeds N] [--trace|--matrix|--cities FILE]...");
     System.err.println(
         "   or: deploy/bench all [OPTION...], which runs each benchmark that has no result of this commit");
     System.err.println("   or: deploy/bench tables, which puts all results into the documentation");
@@ -217,12 +218,18 @@ public final class Bench {
     return conclude(result);
   }
 
-  /** Runs a whole benchmark, writes its result file and returns the exit status. */
-  static int run(Benchmark benchmark, Checkout checkout) throws IOException, InterruptedException {
+  /** Runs a whole benchmark, writes no file and returns the exit status. */
+  static int check(Benchmark benchmark, Checkout checkout)
+      throws IOException, InterruptedException {
+    return conclude(measure(benchmark, checkout));
+  }
+
+  /** Prints the method of a benchmark and runs all of it. */
+  private static Result measure(Benchmark benchmark, Checkout checkout)
+      throws IOException, InterruptedException {
     System.out.println("Method of " + benchmark.name() + ":");
     benchmark.method().forEach(line -> System.out.println("  " + line));
     System.out.println();
-    Commit commit = Commit.read(checkout.root());
     CpuTicks began = CpuTicks.read();
     Result result = benchmark.run(checkout);
     double stolen = CpuTicks.read().stolenShareSince(began);
@@ -232,6 +239,13 @@ public final class Bench {
           "a hypervisor withheld %.0f%% of the CPU time, which lengthens measured times%n",
           100 * stolen);
     }
+    return result;
+  }
+
+  /** Runs a whole benchmark, writes its result file and returns the exit status. */
+  static int run(Benchmark benchmark, Checkout checkout) throws IOException, InterruptedException {
+    Commit commit = Commit.read(checkout.root());
+    Result result = measure(benchmark, checkout);
     List<String> lost =
         ResultFile.read(directory(result.quick(), checkout), result.name())
             .figuresSkippedBy(result);

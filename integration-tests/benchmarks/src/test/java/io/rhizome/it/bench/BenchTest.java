@@ -55,6 +55,18 @@ class BenchTest {
     assertThat(published()).hasContent(EARLIER);
   }
 
+  @Test
+  void aCheckGivesTheVerdictAndWritesNothing() throws Exception {
+    Checkout checkout = new Checkout(root);
+
+    assertThat(Bench.check(new Fixed(false, Figure.none("lost", 2)), checkout)).isOne();
+    assertThat(Bench.check(new Fixed(false, Figure.none("lost", 0)), checkout)).isZero();
+    assertThat(Bench.check(new Fixed(true, Figure.none("lost", 0)), checkout)).isZero();
+
+    assertThat(published()).hasContent(EARLIER);
+    assertThat(root.resolve("integration-tests/benchmarks")).doesNotExist();
+  }
+
   private record Fixed(boolean quick, List<Figure> figures) implements Benchmark {
     Fixed(boolean quick, Figure... figures) {
       this(quick, List.of(figures));
