@@ -8,6 +8,15 @@ touch "$work/started"
 dockerd=
 preparing=
 prepared=
+# While this file exists, apt starts no service. The mark tells ours from one that belongs to the machine.
+service_guard=/usr/sbin/policy-rc.d
+service_guard_mark='# Written by .ci/setup.sh of Rhizome, which also removes it.'
+
+remove_service_guard() {
+  if grep -qsxF "$service_guard_mark" "$service_guard"; then
+    rm -f "$service_guard" || true
+  fi
+}
 
 apt_install() {
   { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq "$@"; } >"$work/apt.log" 2>&1 ||
@@ -41,20 +50,19 @@ install_packages() {
 # Installs Debian's Prometheus, Alertmanager, Mosquitto, nginx and Tinyproxy for the tests that start their own on
 # loopback. The packages' services may listen on all addresses, so they are kept from starting, now and at the next boot.
 install_servers() {
-  local packages=() guard=/usr/sbin/policy-rc.d guarded=
+  local packages=()
   command -v promtool >/dev/null || packages+=(prometheus)
   command -v prometheus-alertmanager >/dev/null || packages+=(prometheus-alertmanager)
   [ -x /usr/sbin/mosquitto ] || packages+=(mosquitto)
   command -v tinyproxy >/dev/null || packages+=(tinyproxy)
   [ -x /usr/sbin/nginx ] || packages+=(nginx)
   [ ${#packages[@]} -gt 0 ] || return 0
-  if [ ! -e "$guard" ]; then
-    printf '#!/bin/sh\nexit 101\n' >"$guard"
-    chmod +x "$guard"
-    guarded=yes
+  if [ ! -e "$service_guard" ]; then
+    printf '#!/bin/sh\n%s\nexit 101\n' "$service_guard_mark" >"$service_guard"
+    chmod +x "$service_guard"
   fi
   apt_install --no-install-recommends "${packages[@]}"
-  [ -z "$guarded" ] || rm "$guard"
+  remove_service_guard
   if [ -d /run/systemd/system ]; then
     systemctl disable --now "${packages[@]}" || true
   fi
@@ -66,6 +74,7 @@ running_nodes() {
 
 leave_nothing() {
   local left
+  remove_service_guard
   if [ -n "$preparing" ]; then
     kill -- "-$preparing" 2>/dev/null || true
     wait "$preparing" || true
@@ -173,5 +182,6 @@ test_totals() {
 
 nodes_before=$(running_nodes 2>/dev/null)
 trap leave_nothing EXIT
+remove_service_guard # An earlier run may have been killed.
 install_packages
 install_servers
