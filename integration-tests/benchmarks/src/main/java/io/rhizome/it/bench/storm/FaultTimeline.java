@@ -61,18 +61,6 @@ record FaultTimeline(List<Event.Fault> faults) {
     return struck.size() <= 1 && !struck.contains(host);
   }
 
-  /** Returns true if a node, an engine or a link may have left a request without any answer. */
-  boolean hadSilentHolder(long fromMillis, long toMillis) {
-    return during(fromMillis, toMillis).stream()
-        .map(Event.Fault::impact)
-        .anyMatch(
-            impact ->
-                impact.effect() == Impact.Effect.DOWN
-                    || impact.effect() == Impact.Effect.NOT_SERVING
-                    || !impact.severedLinks().isEmpty()
-                    || !impact.brokenLinks().isEmpty());
-  }
-
   /** Returns true if the holder could have answered the request. */
   boolean couldServe(String holder, Event.Request request) {
     long from = request.beginMillis();

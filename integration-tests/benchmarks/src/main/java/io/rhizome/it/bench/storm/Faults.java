@@ -259,25 +259,15 @@ final class Faults {
     return brokenLinks(host + " from " + others, host, List.of(host), others);
   }
 
-  /**
-   * Describes broken links between two groups. A node of the last release need not call around such
-   * a link, and may be the leader that the other end needs.
-   */
+  /** Describes broken links between two groups. */
   private Active brokenLinks(String where, String host, List<String> ones, List<String> others) {
-    Set<String> severed = new TreeSet<>();
     Set<String> broken = new TreeSet<>();
-    Set<String> withoutLeader = new TreeSet<>();
     for (String one : ones) {
       for (String other : others) {
-        if (mesh.lastRelease().contains(one) || mesh.lastRelease().contains(other)) {
-          severed.add(Impact.link(one, other));
-          withoutLeader.addAll(List.of(one, other));
-        } else {
-          broken.add(Impact.link(one, other));
-        }
+        broken.add(Impact.link(one, other));
       }
     }
-    Impact impact = new Impact(Impact.Effect.NO_LEADER, withoutLeader, severed, broken);
+    Impact impact = new Impact(Impact.Effect.NONE, Set.of(), Set.of(), broken);
     return new Active(where, impact, naming(host, "link-broken"), mesh.bed()::heal);
   }
 

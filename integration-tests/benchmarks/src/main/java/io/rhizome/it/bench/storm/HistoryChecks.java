@@ -10,16 +10,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.LongPredicate;
 
-/**
- * The invariants that a finished history must meet. Does no IO.
- *
- * <p>Nodes of the last release must give right answers and lose nothing. Their defects cannot be
- * mended any more, so they need not fail over from a silent holder, continue a stream, show their
- * own writes, or keep their logs free of errors.
- */
+/** The invariants that a finished history must meet, at the nodes of both releases. Does no IO. */
 final class HistoryChecks {
   /** The default deadline of a request, and as much again for a slow machine. */
   private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -33,7 +26,6 @@ final class HistoryChecks {
   /** The error of a node that halts after its time for a stop, which a slow machine can cause. */
   private static final String SLOW_STOP = "shutdown timed out";
 
-  private final Set<String> lastRelease;
   private final FaultTimeline timeline;
   private final List<Event.Request> requests;
   private final List<Event.Write> writes;
@@ -41,8 +33,7 @@ final class HistoryChecks {
   private final List<Event.LoggedError> errors;
   private final List<Event.Violation> found = new ArrayList<>();
 
-  private HistoryChecks(List<Event> events, Set<String> lastRelease) {
-    this.lastRelease = lastRelease;
+  private HistoryChecks(List<Event> events) {
     timeline = new FaultTimeline(History.select(events, Event.Fault.class));
     requests = History.select(events, Event.Request.class);
     writes = History.select(events, Event.Write.class);
@@ -50,12 +41,11 @@ final class HistoryChecks {
     errors = History.select(events, Event.LoggedError.class);
   }
 
-  /** Returns the violations in a history, where the given hosts ran the last release. */
-  static List<Event.Violation> check(List<Event> events, Set<String> lastRelease) {
-    HistoryChecks checks = new HistoryChecks(events, lastRelease);
+  /** Returns the violations in a history. */
+  static List<Event.Violation> check(List<Event> events) {
+    HistoryChecks checks = new HistoryChecks(events);
     checks.requests.forEach(checks::checkRequest);
     for (Event.Read read : checks.reads) {
-
       checks.checkPolicyDoesNotGoBack(read);
       checks.checkPolicyArrives(read);
     }
@@ -95,8 +85,7 @@ final class HistoryChecks {
     @Override
     public Optional<Duration> took() {
       boolean excused =
-          isExcusedByItsRelease(request)
-              || request.outcome() == Event.Outcome.BROKE_OFF
+          request.outcome() == Event.Outcome.BROKE_OFF
               || timeline.had(
                   request.entry(), Impact.Effect.DOWN, request.beginMillis(), request.endMillis());
       return excused
@@ -117,7 +106,7 @@ final class HistoryChecks {
 
     @Override
     public Optional<String> missedHolder() {
-      return request.outcome() != Event.Outcome.FAILED || isExcusedByItsRelease(request)
+      return request.outcome() != Event.Outcome.FAILED
           ? Optional.empty()
           : holders(request).stream()
               .filter(holder -> timeline.couldServe(holder, request))
@@ -130,11 +119,6 @@ final class HistoryChecks {
     }
   }
 
-  private boolean isExcusedByItsRelease(Event.Request request) {
-    return lastRelease.contains(request.entry())
-        && timeline.hadSilentHolder(request.beginMillis(), request.endMillis());
-  }
-
   private void checkRequest(Event.Request request) {
     new Ended(request).judge(DEADLINE, this::violate);
     long begin = request.beginMillis();
@@ -142,7 +126,6 @@ final class HistoryChecks {
     if (request.outcome() == Event.Outcome.BROKE_OFF && timeline.during(begin, end).isEmpty()) {
       violate("no stream breaks without a fault", request);
     } else if (request.outcome() == Event.Outcome.BROKE_OFF
-        && !lastRelease.contains(request.entry())
         && holders(request).stream().anyMatch(holder -> timeline.couldServe(holder, request))) {
       violate("a stream continues while an engine is in reach", request);
     }
@@ -185,7 +168,7 @@ final class HistoryChecks {
                     Invariant.MONOTONIC_POLICY.text(),
                     describe(read) + " after " + describe(earlier)));
     writes.stream()
-        .filter(write -> write.host().equals(host) && !lastRelease.contains(host))
+        .filter(write -> write.host().equals(host))
         .filter(write -> write.version() > read.version() && binds.test(write.endMillis()))
         .findFirst()
         .ifPresent(
@@ -204,7 +187,6 @@ final class HistoryChecks {
             .filter(write -> write.version() > read.version())
             .filter(write -> write.endMillis() < now - SPREAD_MILLIS)
             .filter(write -> timeline.hadPath(write.host(), host, write.endMillis(), now))
-            .filter(write -> !timeline.had(host, Impact.Effect.NO_LEADER, write.endMillis(), now))
             .limit(2)
             .toList();
     if (overdue.size() == 2) {
@@ -221,8 +203,7 @@ final class HistoryChecks {
     Map<String, Event.FailedWrite> lastFailures = new HashMap<>();
     for (Event.FailedWrite failure : failures) {
       String host = failure.host();
-      if (!lastRelease.contains(host)
-          && timeline.hadMajority(host, failure.beginMillis(), failure.endMillis())) {
+      if (timeline.hadMajority(host, failure.beginMillis(), failure.endMillis())) {
         Event.FailedWrite last = lastFailures.put(host, failure);
         if (last != null
             && last.endMillis() < failure.beginMillis()
@@ -244,8 +225,7 @@ final class HistoryChecks {
   private void checkLogs() {
     for (Event.LoggedError error : errors) {
       long millis = error.foundMillis();
-      if (!lastRelease.contains(error.host())
-          && !error.line().contains(SLOW_STOP)
+      if (!error.line().contains(SLOW_STOP)
           && !timeline.had(error.host(), Impact.Effect.DISK, millis, millis)) {
         violate(Invariant.EXPLAINED_ERRORS.text(), error);
       }

@@ -21,9 +21,7 @@ record Impact(Effect effect, Set<String> hosts, Set<String> severedLinks, Set<St
     /** The node runs no requests, but passes on those of its clients. */
     NOT_SERVING,
     /** The node serves, but cannot write to its disk. */
-    DISK,
-    /** The node may have no path to the leader, so its policy may grow old. */
-    NO_LEADER
+    DISK
   }
 
   static Impact on(Effect effect, String... hosts) {

@@ -25,9 +25,7 @@ final class Layout {
   static final List<String> HOSTS = List.of("a1", "a2", "a3", "b1", "b2", "c1", BEHIND_NAT);
   static final Set<String> LAST_RELEASE = Set.of("a3", "b2");
 
-  /**
-   * The founders that run this build. Their disks can fail, and they must call around broken links.
-   */
+  /** The founders that run this build. Their disks can fail. */
   static final List<String> NEW_FOUNDERS = List.of("a1", "a2", "b1", "c1");
 
   static final String JOB_SITE = "a";

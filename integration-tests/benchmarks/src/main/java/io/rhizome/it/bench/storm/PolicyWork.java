@@ -117,8 +117,7 @@ final class PolicyWork {
       return;
     }
     String key = created.json().required("key").asText();
-    boolean showsOwnWrites = !mesh.lastRelease().contains(host);
-    if (statusWith(key, host) == 401 && showsOwnWrites) {
+    if (statusWith(key, host) == 401) {
       history.violate("a node shows its own writes", host + " refuses the key that it created");
     }
     Command removed =
@@ -127,7 +126,7 @@ final class PolicyWork {
       long version = removed.json().required("version").asLong();
       revoked.put(version, key);
       history.note(host + " revoked a key with version " + version);
-      if (statusWith(key, host) == 200 && showsOwnWrites) {
+      if (statusWith(key, host) == 200) {
         history.violate(REVOKED_KEYS, host + " takes the key that it revoked");
       }
     }

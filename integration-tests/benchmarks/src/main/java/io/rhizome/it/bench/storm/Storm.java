@@ -18,7 +18,6 @@ import java.time.Duration;
  *   <li>No problem is expected for a thin link or a NAT that forgets.
  *   <li>Only the remedy of {@code node-paused} is run as it is printed. The other faults end as
  *       their remedies describe in words, such as by freeing the disk.
- *   <li>Nodes of the last release are excused from some promises: see {@link HistoryChecks}.
  * </ul>
  */
 final class Storm {

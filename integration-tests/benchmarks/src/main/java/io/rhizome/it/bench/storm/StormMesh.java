@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -45,7 +44,6 @@ final class StormMesh implements AutoCloseable {
   private final Map<String, MockEngine> engines = new TreeMap<>();
   private final Map<String, SmallDisk> disks = new TreeMap<>();
   private final Map<String, WallClock> clocks = new TreeMap<>();
-  private final Set<String> lastRelease;
   private final WanMesh mesh;
   private final Mosquitto broker;
   private final WebhookReceiver webhook;
@@ -107,7 +105,6 @@ final class StormMesh implements AutoCloseable {
       throws IOException, InterruptedException {
     this.mesh = mesh;
     WanBed bed = mesh.bed();
-    lastRelease = purpose == Purpose.STORM ? Layout.LAST_RELEASE : Set.of();
     var unused =
         mesh.add(bed.addNatSite(Layout.siteOf(Layout.BEHIND_NAT), WanLink.ofMillis(15)).addHost());
     WanHost brokerHost = node(Layout.PIPELINE_SITE + 1).host().site().addHost();
@@ -151,7 +148,7 @@ final class StormMesh implements AutoCloseable {
     Path launcher =
         new ReleasedDistribution(checkout, ReleasedDistribution.LAST)
             .unpackInto(mesh.directory().resolve("last-release"));
-    lastRelease.forEach(host -> node(host).process().useLauncher(launcher));
+    Layout.LAST_RELEASE.forEach(host -> node(host).process().useLauncher(launcher));
     Path library = NativeLibrary.build(checkout, "wallclock", mesh.directory());
     for (String host : Layout.NEW_FOUNDERS) {
       NodeProcess process = node(host).process();
@@ -209,11 +206,6 @@ final class StormMesh implements AutoCloseable {
         .filter(host -> node(host).name().equals(name))
         .findFirst()
         .orElse(name);
-  }
-
-  /** Returns the hosts whose nodes run the last release. */
-  Set<String> lastRelease() {
-    return lastRelease;
   }
 
   MockEngine engine(String host) {

@@ -57,7 +57,7 @@ final class Trial {
         course.run(mesh, workload, history).values().forEach(readings::with);
         workload.checkRecovery();
         workload.readings().values().forEach(readings::with);
-        HistoryChecks.check(history.events(), mesh.lastRelease()).forEach(history::add);
+        HistoryChecks.check(history.events()).forEach(history::add);
       } catch (IOException | RuntimeException e) {
         history.violate("the run reaches its end", e.toString());
       }

@@ -16,9 +16,7 @@ final class HistoryChecksTest {
   private final List<Event> events = new ArrayList<>();
 
   private List<String> violated() {
-    return HistoryChecks.check(events, Layout.LAST_RELEASE).stream()
-        .map(Event.Violation::invariant)
-        .toList();
+    return HistoryChecks.check(events).stream().map(Event.Violation::invariant).toList();
   }
 
   private void fault(long fromSecond, long toSecond, Impact impact) {
@@ -84,14 +82,27 @@ final class HistoryChecksTest {
   }
 
   @Test
-  void theLastReleaseMayFailBesideASilentHolderButNeverAnswerWrongly() {
+  void theLastReleaseMustFailOverAndAnswerCorrectly() {
     fault(10, 20, Impact.on(Impact.Effect.DOWN, "b1"));
-    fault(90, 110, Impact.on(Impact.Effect.DISK, "b1"));
     failure(15, "a3");
     request(16, "a3", Layout.PINNED_MODEL, Event.Outcome.WRONG, "b1");
-    failure(100, "a3");
 
-    assertThat(violated()).containsExactly("no answer is wrong", IN_REACH);
+    assertThat(violated()).containsExactly(IN_REACH, "no answer is wrong");
+  }
+
+  @Test
+  void theLastReleaseMustContinueStreamsCommitWritesAndLogNoError() {
+    fault(10, 20, Impact.on(Impact.Effect.NOT_SERVING, "c1"));
+    request(15, "a3", Layout.CHAT_MODEL, Event.Outcome.BROKE_OFF, "c1");
+    events.add(new Event.FailedWrite("a3", 100_000, 100_000, "no leader"));
+    events.add(new Event.FailedWrite("a3", 110_000, 110_000, "no leader"));
+    events.add(new Event.LoggedError("a3", 120_000, "cannot save"));
+
+    assertThat(violated())
+        .containsExactly(
+            "a stream continues while an engine is in reach",
+            "writes succeed while a majority is in reach",
+            "a fault explains each error in the log");
   }
 
   @Test
@@ -157,13 +168,14 @@ final class HistoryChecksTest {
   }
 
   @Test
-  void aNodeOfThisReleaseShowsItsOwnWrites() {
+  void aNodeOfEitherReleaseShowsItsOwnWrites() {
     write(1, "a1", 5);
     read(2, "a1", 4);
     write(3, "a3", 6);
     read(4, "a3", 5);
 
-    assertThat(violated()).containsExactly("a node shows its own writes");
+    assertThat(violated())
+        .containsExactly("a node shows its own writes", "a node shows its own writes");
   }
 
   @Test
