@@ -50,7 +50,7 @@ final class AllBenchmarksTest {
     CountDownLatch begun = new CountDownLatch(2);
     AllBenchmarks.Runner runner =
         name -> {
-          if (name.equals("hop")) {
+          if (name.equals("telemetry")) {
             assertThat(begun.getCount()).isEqualTo(2);
           } else {
             begun.countDown();
@@ -59,7 +59,7 @@ final class AllBenchmarksTest {
           write(name, HEAD, Map.of(), Map.of());
         };
 
-    List<String> names = List.of("wan", "hop", "telemetry");
+    List<String> names = List.of("wan", "telemetry", "tiers");
     assertThat(AllBenchmarks.run(names, HEAD.id(), results, runner, Duration.ZERO)).isZero();
   }
 
