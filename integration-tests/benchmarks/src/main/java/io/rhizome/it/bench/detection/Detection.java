@@ -2,6 +2,7 @@
 package io.rhizome.it.bench.detection;
 
 import io.rhizome.it.bench.detection.GossipProcess.Kind;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -25,6 +26,9 @@ record Detection(
     double allDead,
     List<Integer> missedBy) {
   private static final double LIMIT_SECONDS = PlannedOutage.LENGTH.toNanos() / 1e9;
+
+  /** The time after an outage in which a report of its death is late, but not false. */
+  private static final Duration GRACE = Duration.ofSeconds(12);
 
   static Detection of(
       PlannedOutage outage,
@@ -81,8 +85,7 @@ record Detection(
                         outage ->
                             outage.victim() == observation.subject()
                                 && observation.atNanos() >= outage.atNanos()
-                                && observation.atNanos()
-                                    < outage.endNanos() + PlannedOutage.GAP.toNanos()))
+                                && observation.atNanos() < outage.endNanos() + GRACE.toNanos()))
         .count();
   }
 }
