@@ -50,9 +50,14 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - name: Check that the tag names the revision in pom.xml, which is no snapshot
+        run: |
+          revision=$(sed -n 's|.*<revision>\(.*\)</revision>.*|\1|p' pom.xml)
+          if [ "$GITHUB_REF_NAME" != "v$revision" ] || [ "$revision" != "${revision%-SNAPSHOT}" ]; then
+            echo "the tag is $GITHUB_REF_NAME, but the revision in pom.xml is $revision; tag a commit with that revision and no -SNAPSHOT" >&2
+            exit 1
+          fi
       - run: deploy/package
-      - name: Check that the tag names the version in pom.xml
-        run: ls "target/packages/rhizome-${GITHUB_REF_NAME#v}-linux-x86_64.tar.gz"
       - run: >-
           gh release create "$GITHUB_REF_NAME" target/packages/* --repo "$GITHUB_REPOSITORY"
           --notes "See the [changelog]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md)."
