@@ -107,10 +107,10 @@ final class ServingFixture {
 
   final List<Forwarder.LoadAnswer> answers = new ArrayList<>();
 
-  /** The engines beside this node. */
   /** Watches the next stream; null for none. */
   @Nullable Continuation continuation;
 
+  /** The engines beside this node. */
   final FakeEngines engines = new FakeEngines();
 
   /** The loads that were begun here: the test ends them. */
