@@ -51,7 +51,7 @@ class LogsCommandTest {
       CliRun seal = CliRun.of("seal", dir.toString(), "--set", "storage.sealKey=" + key);
 
       assertThat(seal.status()).as(seal.err()).isZero();
-      assertThat(dir.resolve("log")).doesNotExist();
+      assertThat(dir.resolve("log")).isEmptyDirectory();
       assertThat(CliRun.of("node", "logs", dir.toString()).err()).contains("storage.sealKey");
     } finally {
       Files.delete(key);
