@@ -11,7 +11,6 @@ import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.identity.NodeCertificate;
-import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.TokenBody;
 import io.rhizome.node.core.resources.CanonicalJson;
 import io.rhizome.node.core.resources.Kind;
@@ -31,7 +30,6 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -120,7 +118,7 @@ final class SiteAddCommand implements Callable<Integer> {
     TokenCreateCommand token = new TokenCreateCommand();
     try (PolicyView view = policy.open()) {
       token.uses = nodes - SiteCommand.nodesAt(site, view).size();
-      for (Map.Entry<Resource, TokenBody> earlier : tokens(view).entrySet()) {
+      for (Map.Entry<Resource, TokenBody> earlier : SiteCommand.tokensFor(site, view).entrySet()) {
         if (token.uses > 0 && !isSpent(earlier.getValue())) {
           err.println(
               "token %s still admits %d node(s); if it is lost: rhizome token rm %1$s"
@@ -226,7 +224,7 @@ final class SiteAddCommand implements Callable<Integer> {
   private void deleteSpentTokens() throws IOException {
     try (PolicyView view = policy.open()) {
       List<Change> deletions =
-          tokens(view).entrySet().stream()
+          SiteCommand.tokensFor(site, view).entrySet().stream()
               .filter(token -> isSpent(token.getValue()))
               .map(token -> Change.delete(token.getKey().key(), token.getKey().version()))
               .limit(PolicyLimits.MAX_CHANGES)
@@ -235,16 +233,6 @@ final class SiteAddCommand implements Callable<Integer> {
         view.propose(deletions);
       }
     }
-  }
-
-  /** The tokens for this site alone. */
-  private Map<Resource, TokenBody> tokens(PolicyView view) {
-    Map<Resource, TokenBody> tokens = new LinkedHashMap<>();
-    view.snapshot()
-        .list(EnrollmentKind.TOKEN.text())
-        .forEach((key, token) -> tokens.put(token, TokenBody.parse(key, token.body())));
-    tokens.values().removeIf(token -> !List.of(site).equals(token.labels().get("site")));
-    return tokens;
   }
 
   private static boolean isSpent(TokenBody token) {

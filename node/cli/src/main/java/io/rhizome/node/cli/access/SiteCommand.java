@@ -5,7 +5,11 @@ import io.rhizome.node.cli.options.CommandGroup;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.core.identity.enrollment.TokenBody;
+import io.rhizome.node.policy.Resource;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 
 /** {@code rhizome site ...}: the sites of a fleet. */
@@ -20,5 +24,15 @@ public final class SiteCommand extends CommandGroup {
         .filter(node -> site.equals(EntryBody.parse(node.key(), node.body()).labels().get("site")))
         .map(node -> node.key().name())
         .toList();
+  }
+
+  /** The tokens for one site alone. */
+  static Map<Resource, TokenBody> tokensFor(String site, PolicyView view) {
+    Map<Resource, TokenBody> tokens = new LinkedHashMap<>();
+    view.snapshot()
+        .list(EnrollmentKind.TOKEN.text())
+        .forEach((key, token) -> tokens.put(token, TokenBody.parse(key, token.body())));
+    tokens.values().removeIf(token -> !List.of(site).equals(token.labels().get("site")));
+    return tokens;
   }
 }

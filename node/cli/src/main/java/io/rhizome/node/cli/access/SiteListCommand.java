@@ -81,6 +81,9 @@ final class SiteListCommand implements Callable<Integer> {
           site.getAlive() + " of " + site.getNodes());
     }
     table.print(out);
+    if (sites.isEmpty() && !filter.isEmpty()) {
+      out.println("no site has '%s' in its name; --filter takes plain text".formatted(filter));
+    }
     page.printFooter(out, sites.size(), PageOption.ROWS);
     return 0;
   }

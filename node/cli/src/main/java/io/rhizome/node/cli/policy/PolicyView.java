@@ -101,6 +101,11 @@ public final class PolicyView implements AutoCloseable {
     return status.getEpoch();
   }
 
+  /** The ids of the voters when the view was opened. */
+  public List<String> voters() {
+    return status.getVotersList();
+  }
+
   PolicyImage image() {
     return image;
   }
