@@ -52,6 +52,7 @@ final class FleetDutiesScenario implements Scenario {
       mesh.apply(1, FLEET);
       addShip(mesh);
       mesh.eventually(() -> assertThat(mesh.voters()).isEqualTo(OFFICE));
+      mistypedCommandsSaySo(mesh);
       mesh.pushBuiltIn(1, "timer", "m", "--param", "service_millis=1");
       mesh.eventually(
           () -> assertThat(mesh.copies(1, "m", 1, "READY")).containsExactly(1, 4, 5, 6, 7, 8));
@@ -83,6 +84,23 @@ final class FleetDutiesScenario implements Scenario {
     assertThat(mesh.operate(1, "site", "add", "d").out()).isEmpty();
     assertThat(mesh.operate(1, "token", "ls").out()).doesNotContain("site=d");
     mesh.awaitOutput(1, "certificate_serial", "status", "--on", "node-8", "--json");
+  }
+
+  private static void mistypedCommandsSaySo(ScriptedMesh mesh) throws Exception {
+    assertThat(mesh.tryToOperate(1, "site", "rm", "h", "--force").err())
+        .contains("3 of the 3 votes");
+    assertThat(mesh.voters()).isEqualTo(OFFICE);
+
+    mesh.operate(1, "site", "add", "typo", "--no-wait");
+    assertThat(mesh.operate(1, "token", "ls").out()).contains("site=typo");
+    mesh.operate(1, "site", "rm", "typo");
+    assertThat(mesh.operate(1, "token", "ls").out()).doesNotContain("site=typo");
+
+    assertThat(mesh.operate(1, "site", "ls", "--filter", "a*").out()).contains("no site has 'a*'");
+    assertThat(mesh.operate(1, "node", "ls", "--filter", "sit=a").out())
+        .contains("no node matches 'sit=a'");
+    assertThat(mesh.operate(1, "status", "--kind", "site-absen").err())
+        .contains("did you mean 'site-absent'");
   }
 
   private static void theOfficeHearsOfAShipsProblemWithoutAskingIt(ScriptedMesh mesh)

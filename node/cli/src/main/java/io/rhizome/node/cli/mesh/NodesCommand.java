@@ -123,6 +123,11 @@ public final class NodesCommand implements Callable<Integer> {
                         .collect(Collectors.joining(" ")))));
       }
       table.print(out);
+      if (nodes.getTotal() == 0 && nodes.getNodesCount() == 0 && !filter.isEmpty()) {
+        out.println(
+            "no node matches '%s'; --filter takes plain text, or a label as in site=berlin"
+                .formatted(filter));
+      }
       page.printFooter(out, nodes.getTotal(), PageOption.ROWS);
       PairedComputerList.print(client.admin().status(StatusRequest.getDefaultInstance()), out);
       return 0;

@@ -3,11 +3,13 @@ package io.rhizome.node.cli.mesh;
 
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.PageOption;
 import io.rhizome.node.cli.output.EngineModels;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
+import io.rhizome.text.Suggestions;
 import io.rhizome.v1.AttachedEngine;
 import io.rhizome.v1.Gpu;
 import io.rhizome.v1.ListProblemsRequest;
@@ -23,6 +25,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -134,6 +137,15 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   private ProblemList readProblems(NodeClient client) {
+    List<String> known = Stream.of(ProblemKind.values()).map(ProblemKind::label).toList();
+    if (!kind.isEmpty() && !known.contains(kind)) {
+      // A node of a later release may know it, so this is no error.
+      spec.commandLine()
+          .getErr()
+          .println(
+              "warning: --kind '%s' is unknown%s"
+                  .formatted(kind, Suggestions.suggestion("", kind, known)));
+    }
     return ProblemList.read(
         client,
         ListProblemsRequest.newBuilder()
