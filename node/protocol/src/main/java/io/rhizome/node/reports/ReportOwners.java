@@ -204,7 +204,8 @@ public final class ReportOwners {
   /**
    * The nodes that keep the history of a region: its owners, and a node outside of it if the region
    * is a single site. That site's history can then be read while the site is away, when a second
-   * node outside takes a copy.
+   * node outside takes a copy. A leaf takes none: it sees no other leaf, so each would choose
+   * itself.
    */
   public List<ReportingNode> keepersOf(String region) {
     return keepersByRegion.computeIfAbsent(region, this::chooseKeepers);
@@ -217,6 +218,7 @@ public final class ReportOwners {
       boolean enough = wellConnected.stream().filter(isOutside).limit(OWNERS).count() == OWNERS;
       (enough ? wellConnected.stream() : sites.keySet().stream().flatMap(this::answering))
           .filter(isOutside)
+          .filter(node -> !fleet.agreed() || !isLeaf(node.site()))
           .sorted(bySuitability().thenComparing(byHash("outside " + region)))
           .limit(Math.max(1, OWNERS - keepers.size()))
           .forEach(keepers::add);

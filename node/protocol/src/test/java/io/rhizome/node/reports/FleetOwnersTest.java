@@ -42,6 +42,15 @@ class FleetOwnersTest {
   }
 
   @Test
+  void noShipKeepsTheOfficesHistoryUnlessRelease04ExpectsOneTo() {
+    assertThat(view(1, true, true).keepersOf("land"))
+        .extracting(ReportingNode::site)
+        .containsExactly("hq", "hq");
+    assertThat(view(1, true, false).keepersOf("land")).isEmpty();
+    assertThat(view(4, false, true).keepersOf("land")).anyMatch(ReportingNode::dialsOutOnly);
+  }
+
+  @Test
   void shipsSumThemselvesWithoutAnOfficeOrBesideRelease04() {
     assertThat(view(4, true, false).ofRegion("sea"))
         .hasSize(2)
