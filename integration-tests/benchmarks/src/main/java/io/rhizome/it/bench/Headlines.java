@@ -27,7 +27,7 @@ final class Headlines {
           new Headline(
               "swarm",
               "torrent_ratio",
-              "Time to copy a model",
+              "Time to copy a model of 32 MB",
               "to five nodes at three emulated sites, relative to BitTorrent",
               "×"),
           new Headline(
