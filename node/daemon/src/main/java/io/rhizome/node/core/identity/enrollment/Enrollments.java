@@ -89,8 +89,7 @@ public final class Enrollments implements EnrolledMembers {
     if (replaced == null || entry == null) {
       return this;
     }
-    Roster.Entry next =
-        new Roster.Entry(entry.name(), NodeId.ofPublicKey(key.getEncoded()), key, entry.labels());
+    Roster.Entry next = SuccessionRules.successor(entry, key);
     ResourceKey nextKey = EnrollmentKind.NODE.key(next.id());
     resources.put(
         nextKey,

@@ -31,14 +31,8 @@ final class JoinRules {
     Proof proof = proposal.proof();
     ResourceKey tokenKey = EnrollmentKind.TOKEN.key(proof.subject());
     TokenBody token = token(policy, tokenKey);
-    requireSigned(token, proof.statement().toArray(), proof.signature().toArray());
-    JoinStatement statement = statement(proof);
-    if (!statement.getMesh().equals(mesh)) {
-      throw MeshRules.denied("the token is for another mesh");
-    }
+    requireAdmits(token, proposal, mesh);
     Change node = nodeOf(proposal);
-    Roster.Entry entry = EntryBody.parse(node.key(), String.valueOf(node.body()));
-    requireAsStated(statement, entry);
     Resource enrolled = policy.resources().get(node.key());
     if (enrolled != null && enrolled.body().equals(node.body())) {
       // A replay is harmless, because the change requires the node to be absent.
@@ -46,8 +40,25 @@ final class JoinRules {
     }
     requireUnused(token);
     requireUnexpired(token, ExpiryClock.nowMillis(nowMillis, ExpiryClock.stampMillis(policy)));
-    requireAllowed(token, entry);
     requireUse(proposal, tokenKey, token, version(policy, tokenKey));
+  }
+
+  /**
+   * Checks that the token signed the join's statement, and that the join's {@code Node} is as
+   * stated and as the token allows. Needs no clock and no policy, and ignores the token's uses.
+   * Throws {@link IllegalArgumentException} if the statement or the entry is damaged.
+   */
+  static void requireAdmits(TokenBody token, Proposal join, String mesh) throws PolicyException {
+    Proof proof = join.proof();
+    requireSigned(token, proof.statement().toArray(), proof.signature().toArray());
+    JoinStatement statement = statement(proof);
+    if (!statement.getMesh().equals(mesh)) {
+      throw MeshRules.denied("the token is for another mesh");
+    }
+    Change node = nodeOf(join);
+    Roster.Entry entry = EntryBody.parse(node.key(), String.valueOf(node.body()));
+    requireAsStated(statement, entry);
+    requireAllowed(token, entry);
   }
 
   static TokenBody token(PolicySnapshot policy, ResourceKey key) throws PolicyException {

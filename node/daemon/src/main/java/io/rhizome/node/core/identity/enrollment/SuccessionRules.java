@@ -29,8 +29,7 @@ public final class SuccessionRules {
    * @param version the policy version that last changed the node
    */
   public static List<Change> changes(Roster.Entry old, long version, PublicKey key) {
-    Roster.Entry next =
-        new Roster.Entry(old.name(), NodeId.ofPublicKey(key.getEncoded()), key, old.labels());
+    Roster.Entry next = successor(old, key);
     List<Change> changes = new ArrayList<>();
     changes.add(Change.delete(EnrollmentKind.NODE.key(old.id()), version));
     changes.add(Change.put(EnrollmentKind.NODE.key(next.id()), EntryBody.of(next), Change.ABSENT));
@@ -40,6 +39,11 @@ public final class SuccessionRules {
             new RevokedBody(old.name(), REASON).text(),
             Change.ABSENT));
     return sorted(changes);
+  }
+
+  /** Returns the entry that replaces a node's entry. Only the key and the id differ. */
+  public static Roster.Entry successor(Roster.Entry old, PublicKey key) {
+    return new Roster.Entry(old.name(), NodeId.ofPublicKey(key.getEncoded()), key, old.labels());
   }
 
   static void check(PolicySnapshot policy, Proposal proposal) throws PolicyException {

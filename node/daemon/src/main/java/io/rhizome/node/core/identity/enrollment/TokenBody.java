@@ -50,7 +50,12 @@ public record TokenBody(
 
   /** Returns a copy with one use consumed. */
   TokenBody used() {
-    return new TokenBody(expiresMillis, key, labels, uses - 1);
+    return withUses(uses - 1);
+  }
+
+  /** Returns a copy with that many remaining joins. */
+  public TokenBody withUses(int remaining) {
+    return new TokenBody(expiresMillis, key, labels, remaining);
   }
 
   /** Returns the resource body. */
