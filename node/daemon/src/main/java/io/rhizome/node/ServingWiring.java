@@ -46,6 +46,7 @@ import io.rhizome.node.request.telemetry.SlowRequestLog;
 import io.rhizome.node.request.telemetry.StatsdExport;
 import io.rhizome.node.request.telemetry.TraceIds;
 import io.rhizome.scheduler.admission.AdmissionConfig;
+import io.rhizome.store.release.Release;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -223,7 +224,8 @@ final class ServingWiring {
             AdmissionConfig.of(capacity.workers(), capacity.queueCapacity()),
             cluster.runtime::nanos);
     Function<String, RelayRule> relayRules =
-        model -> relay -> routing.objectionToRelay(model, relay);
+        model ->
+            relay -> model.equals(Release.NAME) ? null : routing.objectionToRelay(model, relay);
     ModelSource source = new GrpcModelSource(cluster.peers, cluster.blocking, relayRules);
     Models models =
         cluster.shutdown.add(

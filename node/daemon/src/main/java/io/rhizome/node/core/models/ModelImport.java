@@ -19,6 +19,7 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.ModelVersion;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.Signers;
+import io.rhizome.store.release.Release;
 import java.io.IOException;
 import java.util.List;
 import java.util.NavigableSet;
@@ -161,6 +162,13 @@ final class ModelImport {
           Code.UNTRUSTED, "no trusted key signed " + manifest + "; push it with an operator's key");
     }
     String name = manifest.manifest().name();
+    if (name.equals(Release.NAME)) {
+      throw new ModelException(
+          Code.CONFLICT,
+          "the name '"
+              + name
+              + "' is that of Rhizome's releases; push this model under another name");
+    }
     if (isEngineModel.test(name)) {
       throw new ModelException(
           Code.CONFLICT, "an engine has a model '" + name + "'; push this one under another name");

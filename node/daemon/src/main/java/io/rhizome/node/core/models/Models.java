@@ -99,6 +99,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   private final ModelImport imports;
   private final ModelExports exports;
   private final StoreRoom room;
+  private final Releases releases;
   private volatile Predicate<NodeId> isRevoked = signer -> true;
   private volatile Removals byHand = new Removals(this::unload, this::remove);
 
@@ -130,6 +131,9 @@ public final class Models implements ReadyModels, AutoCloseable {
     this.downloads =
         new ModelDownloads(
             config, inventory, room, fetcher, running, tracker, operations, ports.runtime());
+    this.releases =
+        new Releases(
+            store, inventory, room, fetcher, downloads, operations, peers, ports.signers());
     this.repair = new FileRepair(store, inventory, fetcher, downloads);
     this.lost = new LostModels(inventory, ports, fetcher, downloads, this::serveAsBefore);
     this.imports =
@@ -539,12 +543,17 @@ public final class Models implements ReadyModels, AutoCloseable {
    * @param version the version counter; 0 for all
    */
   public CompletableFuture<List<FileVerification>> verify(String name, long version) {
-    return repair.verify(() -> name.isEmpty() ? inventory.all() : stored(name, version));
+    return repair.verify(() -> name.isEmpty() ? inventory.models() : stored(name, version));
   }
 
   /** All stored versions, trusted or not. */
   public List<SignedManifest> manifests() {
-    return inventory.all();
+    return inventory.models();
+  }
+
+  /** The releases of Rhizome, which share the store and the swarm with the models. */
+  public Releases releases() {
+    return releases;
   }
 
   /**

@@ -7,6 +7,7 @@ import io.rhizome.node.request.routing.PolicyRouting;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.placement.SiteFacts;
+import io.rhizome.store.release.Release;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -24,6 +25,9 @@ record PolicyTransferRules(
     implements TransferRules {
   @Override
   public Optional<String> objection(@Nullable Member peer, String model) {
+    if (model.equals(Release.NAME)) {
+      return Optional.empty(); // Every node may have the program, whatever a Route for "*" says.
+    }
     if (policyAwaited.getAsBoolean()) {
       return Optional.of("this node does not have the mesh's policy yet");
     }

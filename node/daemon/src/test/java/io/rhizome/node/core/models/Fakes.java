@@ -15,6 +15,7 @@ import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.models.download.ChunkRange;
 import io.rhizome.node.core.models.download.ModelPorts;
 import io.rhizome.node.core.models.download.PeerDirectory;
+import io.rhizome.node.core.models.download.ReleaseHolders;
 import io.rhizome.node.core.models.download.SwarmCalls;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.core.models.support.ModelsConfig;
@@ -35,6 +36,7 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.StoredChunk;
 import io.rhizome.store.TensorSpec;
+import io.rhizome.store.release.Release;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.swarm.Holdings;
 import io.rhizome.store.swarm.Offer;
@@ -47,6 +49,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -130,6 +133,12 @@ public final class Fakes {
     return new SignedManifest(manifest, ManifestJson.encode(manifest), signer, new byte[70]);
   }
 
+  static SignedManifest signed(Release release, boolean byOperator) {
+    Manifest manifest = release.toManifest();
+    return new SignedManifest(
+        manifest, ManifestJson.encode(manifest), byOperator ? OPERATOR : STRANGER, new byte[70]);
+  }
+
   public static <T> T done(CompletableFuture<T> future)
       throws ExecutionException, InterruptedException, TimeoutException {
     return future.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
@@ -164,6 +173,15 @@ public final class Fakes {
     /** Adds a peer that serves a model. */
     Membership server(int number, SignedManifest held) {
       return put(number, Member.Status.ALIVE, number, Residency.State.READY, held);
+    }
+
+    /** Adds a peer that stores a release of Rhizome. */
+    Membership releaseHolder(int number, SignedManifest release) {
+      Member peer = Objects.requireNonNull(holder(number).members.get(node(number)));
+      SortedMap<String, String> labels =
+          new TreeMap<>(Map.of(ReleaseHolders.LABEL, ReleaseHolders.encode(List.of(release.id()))));
+      members.put(peer.id(), peer.withState(peer.state().withLabels(labels)));
+      return this;
     }
 
     Membership dead(int number, SignedManifest... held) {

@@ -79,7 +79,13 @@ public final class TransferPeers {
 
   /** Returns a manifest, unless each of its holders is behind a link whose cap is too small. */
   public SignedManifest requireHolderWithinCap(SignedManifest manifest) throws ModelException {
-    long bytes = manifest.manifest().files().stream().mapToLong(Manifest.File::bytes).sum();
+    return requireHolderWithinCap(
+        manifest, manifest.manifest().files().stream().mapToLong(Manifest.File::bytes).sum());
+  }
+
+  /** Like {@link #requireHolderWithinCap(SignedManifest)}, if only so many bytes are missing. */
+  public SignedManifest requireHolderWithinCap(SignedManifest manifest, long bytes)
+      throws ModelException {
     if (usable().stream()
         .filter(peer -> advertises(peer, manifest.id()))
         .noneMatch(peer -> isWithinCap(peer, bytes))) {
@@ -157,7 +163,8 @@ public final class TransferPeers {
 
   private static boolean advertises(Member peer, Digest manifest) {
     String id = manifest.toString();
-    return peer.state().models().stream().anyMatch(held -> held.manifest().equals(id));
+    return peer.state().models().stream().anyMatch(held -> held.manifest().equals(id))
+        || ReleaseHolders.holds(peer, manifest);
   }
 
   private static String site(Member member) {

@@ -14,6 +14,7 @@ import io.rhizome.store.Manifest;
 import io.rhizome.store.ManifestCatalogue;
 import io.rhizome.store.ModelVersion;
 import io.rhizome.store.SignedManifest;
+import io.rhizome.store.release.Release;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,9 +93,15 @@ public final class Inventory {
     return catalogue.all();
   }
 
+  /** Like {@link #all}, without the releases of Rhizome. */
+  public List<SignedManifest> models() {
+    return all().stream().filter(each -> !Release.isRelease(each.manifest())).toList();
+  }
+
   /** The stored versions of a model, oldest first; counter 0 stands for any. */
   public List<SignedManifest> versions(String name, long counter) {
     return catalogue.versions(name).stream()
+        .filter(m -> !Release.isRelease(m.manifest()))
         .filter(m -> counter == 0 || m.manifest().version() == counter)
         .toList();
   }
@@ -327,7 +334,7 @@ public final class Inventory {
   public void publish() {
     List<Residency> now = new ArrayList<>();
     List<Digest> evicted = served.evicted();
-    for (SignedManifest manifest : catalogue.all()) {
+    for (SignedManifest manifest : models()) {
       Residency.State state =
           isLoaded(manifest)
               ? Residency.State.READY
