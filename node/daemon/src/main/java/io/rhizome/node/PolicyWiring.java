@@ -18,6 +18,9 @@ import io.rhizome.node.core.discovery.ContainerNetworks;
 import io.rhizome.node.core.identity.enrollment.FirstPolicy;
 import io.rhizome.node.core.identity.enrollment.Founding;
 import io.rhizome.node.core.identity.enrollment.MeshRules;
+import io.rhizome.node.core.identity.origins.AdmissionExchange;
+import io.rhizome.node.core.identity.origins.MeshVerifier;
+import io.rhizome.node.core.identity.origins.RefusedPolicy;
 import io.rhizome.node.core.mesh.MeshServer;
 import io.rhizome.node.core.resources.KnownRules;
 import io.rhizome.node.core.resources.ResourceRules;
@@ -35,6 +38,7 @@ import io.rhizome.node.features.quorum.peers.GrpcEpochExchange;
 import io.rhizome.node.features.quorum.peers.GrpcPolicySource;
 import io.rhizome.node.features.quorum.peers.GrpcVoterTransport;
 import io.rhizome.node.policy.ElapsedTime;
+import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.NodePolicyStore;
 import io.rhizome.node.policy.PolicyImage;
@@ -70,8 +74,10 @@ final class PolicyWiring {
   final PolicyRouting routing;
   final FirstPolicy first;
   final VoterSearch voterSearch;
+  final MeshVerifier verifier;
   private final GrpcVoterTransport voters;
   private final Epochs epochs;
+  private final RefusedPolicy refused;
   private final QuorumMember quorum;
   private final PolicyStore store;
   private final ClusterWiring cluster;
@@ -82,6 +88,13 @@ final class PolicyWiring {
     blocking = cluster.runtime.blockingPool(cluster.shutdown, "rhizome-policy-files");
     voters = new GrpcVoterTransport(cluster.channels);
     epochs = openEpochs();
+    refused = new RefusedPolicy(cluster.enrolled::name, cluster.runtime::nanos);
+    verifier =
+        new MeshVerifier(
+            cluster.meshId,
+            cluster.enrolled::current,
+            () -> epochs.current().map(EpochStatement::number).orElse(0L),
+            refused::add);
     quorum = cluster.shutdown.add(openQuorum());
     // Only the first start of an initial node may precede the mesh's first policy.
     long leastVersion =
@@ -129,6 +142,7 @@ final class PolicyWiring {
         cluster.identity,
         cluster.meshId,
         cluster.enrolled,
+        new AdmissionExchange(cluster.enrolled, store, verifier),
         epochs,
         cluster.state,
         new VoterSearch.Ports(
@@ -154,6 +168,10 @@ final class PolicyWiring {
 
   private void keepCopy(List<NodeId> voting, PolicyImage image) {
     quorum.keepCopy(voting, image);
+  }
+
+  private PolicyImage trustedPolicy() {
+    return quorum.store().image();
   }
 
   private Epochs openEpochs() throws IOException {
@@ -199,7 +217,8 @@ final class PolicyWiring {
                   .backedBy(
                       this::keepCopy,
                       () -> cluster.enrolled.current().nodes().size(),
-                      reserve::release),
+                      reserve::release)
+                  .verifiedBy(verifier, this::trustedPolicy),
               new FencedTransport(voters, epochs, label),
               rules,
               thread,
@@ -218,7 +237,7 @@ final class PolicyWiring {
             cluster.config.policy().replaceVoterAfter(),
             cluster.seal),
         new QuorumDependencies(
-            new GrpcPolicySource(cluster.channels, epochs, answers),
+            new GrpcPolicySource(cluster.channels, epochs, verifier, answers),
             opening,
             voters::invite,
             new GrpcEpochExchange(cluster.peers, epochs, answers)::ask,
@@ -303,6 +322,7 @@ final class PolicyWiring {
         node -> cluster.channels.links().to(node).isMetered(),
         node -> cluster.channels.links().prices().takesExcerpt(cluster.traffic.siteOf(node)),
         founder,
-        cluster.members);
+        cluster.members,
+        () -> refused.problem().stream().toList());
   }
 }

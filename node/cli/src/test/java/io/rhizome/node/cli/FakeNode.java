@@ -135,7 +135,8 @@ public final class FakeNode {
                     MESH,
                     voter -> false,
                     policy,
-                    new PolicyRecoveryPort(() -> Optional.ofNullable(epoch), this::recover),
+                    new PolicyRecoveryPort(
+                        () -> Optional.ofNullable(epoch), (order, force) -> recover(order)),
                     () -> false))
             .addService(
                 new JobService(

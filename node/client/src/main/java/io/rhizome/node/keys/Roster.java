@@ -35,6 +35,7 @@ public final class Roster {
 
   private final SortedMap<NodeId, Entry> nodes = new TreeMap<>();
   private final SortedMap<NodeId, Entry> operators = new TreeMap<>();
+  private final boolean isProtected;
 
   /**
    * An admitted key.
@@ -55,14 +56,22 @@ public final class Roster {
     }
   }
 
+  /** Creates the roster of a mesh that is not protected, which release 0.4 can found too. */
   public Roster(Collection<Entry> nodes, Collection<Entry> operators) {
+    this(nodes, operators, false);
+  }
+
+  /** Creates a roster. If it is protected, every node verifies policy from the founding on. */
+  public Roster(Collection<Entry> nodes, Collection<Entry> operators, boolean isProtected) {
+    this.isProtected = isProtected;
     nodes.forEach(entry -> this.nodes.put(entry.id(), entry));
     operators.forEach(entry -> this.operators.put(entry.id(), entry));
   }
 
   /** The form of the file. */
-  record Lists(List<Item> nodes, List<Item> operators) {
-    Lists(@Nullable List<Item> nodes, @Nullable List<Item> operators) {
+  record Lists(List<Item> nodes, List<Item> operators, Boolean protect) {
+    Lists(@Nullable List<Item> nodes, @Nullable List<Item> operators, @Nullable Boolean protect) {
+      this.protect = Boolean.TRUE.equals(protect);
       this.nodes = entries("nodes", nodes);
       this.operators = entries("operators", operators);
       if (this.nodes.isEmpty()) {
@@ -130,7 +139,8 @@ public final class Roster {
     SortedSet<String> seen = new TreeSet<>();
     return new Roster(
         unique(yaml, "/nodes", lists.nodes(), seen),
-        unique(yaml, "/operators", lists.operators(), seen));
+        unique(yaml, "/operators", lists.operators(), seen),
+        lists.protect());
   }
 
   private static List<Entry> unique(
@@ -153,6 +163,11 @@ public final class Roster {
     text.append(
         "# The mesh's initial members. All initial nodes need the same file. After their\n");
     text.append("# first start, policy holds the list. An id is the SHA-256 of the public key.\n");
+    if (isProtected) {
+      text.append(
+          "# Every node verifies policy. Release 0.4 cannot be an initial node of such a mesh.\n");
+      text.append("protect: true\n");
+    }
     text.append("nodes:\n");
     nodes.values().stream().sorted(Roster::byName).forEach(entry -> append(text, entry));
     text.append("# Keys that may push, load and unload models.\n");
@@ -175,6 +190,11 @@ public final class Roster {
       text.append("    labels:\n");
       entry.labels().forEach((name, value) -> text.append("      " + name + ": " + value + "\n"));
     }
+  }
+
+  /** Returns whether the mesh is to be protected from its founding. */
+  public boolean isProtected() {
+    return isProtected;
   }
 
   /** The admitted nodes, ordered by id. */

@@ -64,6 +64,7 @@ public record EpochStatement(
         new PolicyRecord(version, id, "operator:" + operator, stampMillis, List.of());
     return new PolicyImage(
         new PolicySnapshot(version, last.snapshot().with(PolicySnapshot.EXCERPT, null).resources()),
-        List.of(order));
+        List.of(order),
+        last.origins());
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy;
 
+import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import java.io.IOException;
 import java.time.Duration;
@@ -19,8 +20,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The policy store of a non-voting node. Streams changes from one voter at a time, and accepts them
- * from voters only. Saves a copy, so that the node can start while no voter is reachable. Drives
- * {@link FollowerState}. That state and the copy are confined to {@code thread}.
+ * from voters only, and only if they pass {@link VerifiedMachine}. Saves a copy, so that the node
+ * can start while no voter is reachable. Drives {@link FollowerState}. That state and the copy are
+ * confined to {@code thread}.
  *
  * <p>Voters send history record by record. The store neither shows nor saves the states that it
  * passes on the way to the version that its voter announced; see {@link CatchUp}. A store without a
@@ -40,6 +42,9 @@ public final class FollowerPolicyStore implements PolicyStore {
   /** The silence after which a voter counts as stalled if it owes a committed version. */
   private static final Duration STALLED = Duration.ofSeconds(2);
 
+  /** The time after which a voter with a majority must have reached this node's version. */
+  private static final long AHEAD_NANOS = TimeUnit.SECONDS.toNanos(60);
+
   private final PolicySource source;
 
   /** Null for a store {@link #inMemory}. */
@@ -48,7 +53,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   private final WithheldPolicy withheld;
   private final ScheduledExecutorService thread;
   private final LongSupplier nanoTime;
-  private final PolicyMachine machine;
+  private final VerifiedMachine machine;
   private final PolicyFeed feed;
   private final FollowerState following;
 
@@ -107,7 +112,7 @@ public final class FollowerPolicyStore implements PolicyStore {
     this.nanoTime = nanoTime;
     this.saved = first;
     this.savedAtNanos = nanoTime.getAsLong() - SAVE_NANOS;
-    this.machine = new PolicyMachine(saved.image());
+    this.machine = new VerifiedMachine(source.verifier(), saved.image());
     this.confirmed.onVersion(machine.version());
     this.feed = new PolicyFeed(saved.image());
     this.following = new FollowerState(random, nanoTime.getAsLong());
@@ -224,6 +229,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   private boolean isSaved(PolicyImage image) {
     return image.snapshot().version() == saved.image().snapshot().version()
         && image.snapshot().isExcerpt() == saved.image().snapshot().isExcerpt()
+        && image.lacksOrigins() == saved.image().lacksOrigins()
         && voters.equals(saved.voters());
   }
 
@@ -253,8 +259,9 @@ public final class FollowerPolicyStore implements PolicyStore {
               stream = next;
               cancelStream =
                   file == null
-                      ? source.follow(voter, machine.version(), next)
-                      : source.followExcerpt(voter, machine.version(), machine.isExcerpt(), next);
+                      ? source.follow(voter, machine.followAfter(voter), next)
+                      : source.followExcerpt(
+                          voter, machine.followAfter(voter), machine.isExcerpt(), next);
             });
     if (currentUntilNotified) {
       confirmed.onNewest(snapshot().version(), nanoTime.getAsLong());
@@ -292,6 +299,7 @@ public final class FollowerPolicyStore implements PolicyStore {
     PolicySnapshot last = saved.image().snapshot();
     return !saveFailed
         && last.isExcerpt()
+        && !saved.image().lacksOrigins()
         && next.image().snapshot().isExcerpt()
         && next.voters().equals(saved.voters())
         && next.image().recordAfter(last.version()).isPresent()
@@ -306,6 +314,9 @@ public final class FollowerPolicyStore implements PolicyStore {
 
     /** The time of a write through this store since which the voter has been silent. */
     private OptionalLong owesSinceNanos = OptionalLong.empty();
+
+    /** The time since which this voter, with a majority, has been behind this node. */
+    private OptionalLong behindSinceNanos = OptionalLong.empty();
 
     Stream(NodeId voter) {
       this.voter = voter;
@@ -336,16 +347,34 @@ public final class FollowerPolicyStore implements PolicyStore {
       }
     }
 
+    /** A voter can lie about versions, which makes its follower ignore all later changes. */
+    private void reportIfAhead(PolicySource.Voting voting) {
+      PolicySource.Newest newest = voting.newest();
+      long now = nanoTime.getAsLong();
+      if (!voting.current() || newest == null || newest.version() >= machine.version()) {
+        behindSinceNanos = OptionalLong.empty();
+      } else if (behindSinceNanos.isEmpty()) {
+        behindSinceNanos = OptionalLong.of(now);
+      } else if (now - behindSinceNanos.getAsLong() >= AHEAD_NANOS) {
+        source
+            .verifier()
+            .report(
+                Optional.empty(),
+                "the voters have version %d, but one of them gave this node version %d"
+                    .formatted(newest.version(), machine.version()));
+      }
+    }
+
     private void show() {
       if (reported
           && announced.isPresent()
           && catchUp.mayShow(machine.version(), announced.getAsLong())
-          && (machine.version() > snapshot().version()
-              || machine.isExcerpt() != snapshot().isExcerpt())) {
+          && machine.image().replaces(image())) {
         confirmed.onVersion(machine.version());
         PolicyImage image = machine.image();
         saveWritten(image);
         saveDeletions(image);
+        following.onAccepted();
         feed.publish(image);
       }
     }
@@ -358,6 +387,7 @@ public final class FollowerPolicyStore implements PolicyStore {
             following.onReport(voting, nanoTime.getAsLong());
             confirm(voting);
             onAnnounced(voting);
+            reportIfAhead(voting);
             show();
             if (!voting.voters().contains(voter)) {
               end("it has no vote any more");
@@ -369,15 +399,22 @@ public final class FollowerPolicyStore implements PolicyStore {
     public void onImage(PolicyImage image) {
       runIfCurrent(
           () -> {
-            if (image.snapshot().replaces(machine.snapshot())) {
-              machine.restore(image);
+            try {
+              machine.onImage(voter, image, image());
               show();
+            } catch (PolicyException e) {
+              refuse(e);
             }
           });
     }
 
     @Override
     public void onRecord(PolicyRecord record) {
+      onRecord(record, Bytes.EMPTY);
+    }
+
+    @Override
+    public void onRecord(PolicyRecord record, Bytes digest) {
       runIfCurrent(
           () -> {
             long next = machine.version() + 1;
@@ -385,9 +422,18 @@ public final class FollowerPolicyStore implements PolicyStore {
               end("it sent version %d instead of %d".formatted(record.version(), next));
               return;
             }
-            machine.replay(record);
-            show();
+            try {
+              machine.onRecord(voter, record, digest);
+              show();
+            } catch (PolicyException e) {
+              refuse(e);
+            }
           });
+    }
+
+    private void refuse(PolicyException why) {
+      following.onRefused();
+      end(String.valueOf(why.getMessage()));
     }
 
     @Override

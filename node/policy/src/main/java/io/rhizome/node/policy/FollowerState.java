@@ -29,6 +29,9 @@ final class FollowerState {
   /** The wait for a voter without a majority, which may never learn that it lost its vote. */
   static final Backoff PATIENCE_NANOS = new Backoff(2_000_000_000L, 60_000_000_000L);
 
+  /** The wait after refused policy, which may have been a whole state on a priced link. */
+  static final Backoff REFUSED_NANOS = new Backoff(100_000_000L, 600_000_000_000L);
+
   private static final int MAX_VOTERS = 16;
 
   private final RandomGenerator random;
@@ -37,6 +40,7 @@ final class FollowerState {
   private boolean following;
   private long dueNanos;
   private long waitNanos = WAIT_NANOS.first();
+  private long refusedNanos;
   private long patienceNanos = PATIENCE_NANOS.first();
   private OptionalLong leaveNanos = OptionalLong.empty();
 
@@ -91,6 +95,17 @@ final class FollowerState {
   /** Resets the backoff after a message from the voter. */
   void onProgress() {
     waitNanos = WAIT_NANOS.first();
+  }
+
+  /** Lengthens the next wait, because the voter's policy was refused. */
+  void onRefused() {
+    refusedNanos = REFUSED_NANOS.next(refusedNanos);
+    waitNanos = refusedNanos;
+  }
+
+  /** Forgets earlier refusals, because a voter's policy was accepted. */
+  void onAccepted() {
+    refusedNanos = 0;
   }
 
   /** Schedules the next voter after a stream ended. */

@@ -12,12 +12,20 @@ import java.util.function.LongSupplier;
 public final class InMemoryPolicyStore implements PolicyStore {
   private final NodeId self;
   private final ProposalGuard guard;
+  private final PolicyVerifier verifier;
   private final LongSupplier wallMillis;
   private final PolicyMachine machine = new PolicyMachine(PolicyImage.EMPTY);
   private final PolicyFeed feed = new PolicyFeed(PolicyImage.EMPTY);
 
   /** A store whose only voter is this node. */
   public InMemoryPolicyStore(NodeId self, ProposalGuard guard, LongSupplier wallMillis) {
+    this(self, guard, PolicyVerifier.NONE, wallMillis);
+  }
+
+  /** A store that can hold the policy of a protected mesh. */
+  public InMemoryPolicyStore(
+      NodeId self, ProposalGuard guard, PolicyVerifier verifier, LongSupplier wallMillis) {
+    this.verifier = verifier;
     this.self = self;
     this.guard = guard;
     this.wallMillis = wallMillis;
@@ -44,7 +52,7 @@ public final class InMemoryPolicyStore implements PolicyStore {
   }
 
   private synchronized long committed(Proposal proposal) throws PolicyException {
-    Decision decision = machine.decide(proposal, wallMillis.getAsLong());
+    Decision decision = machine.decide(proposal, wallMillis.getAsLong(), verifier);
     if (decision instanceof Decision.Refused refused) {
       throw new PolicyException(refused.code(), refused.message());
     }

@@ -10,11 +10,16 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes proposals, records and images: big-endian, length-prefixed and canonical, so that the
@@ -25,6 +30,15 @@ public final class PolicyCodec {
   private static final String SIGNED = "rhizome-proposal-v1\0";
   private static final String EPOCH = "rhizome-epoch-v1\0";
   private static final byte FORMAT = 1;
+
+  /** The format of an image with origins. It leaves out the bodies and changes that they repeat. */
+  private static final byte SIGNED_FORMAT = 2;
+
+  /** Begins a record with an origin, in the place of the version. */
+  private static final long SIGNED_RECORD = -1;
+
+  /** More origins and tombstones than the limits of policy allow. */
+  private static final int MAX_ORIGINS = 1 << 17;
 
   /** Begins the copy of an excerpt. Earlier releases read a bad length, and fetch the whole. */
   private static final int EXCERPT_COPY = -1;
@@ -83,67 +97,183 @@ public final class PolicyCodec {
             }));
   }
 
-  /** Encodes a record. */
+  static Bytes digest(PolicySnapshot snapshot) {
+    MessageDigest digest;
+    try {
+      digest = MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+    for (Resource resource : snapshot.resources().values()) {
+      if (!resource.key().equals(PolicySnapshot.EXCERPT)) {
+        digest.update(
+            written(
+                out -> {
+                  key(out, resource.key());
+                  text(out, resource.body());
+                }));
+      }
+    }
+    return Bytes.of(digest.digest());
+  }
+
+  /** Encodes an origin with its grants. */
+  public static byte[] encode(Origin origin) {
+    return written(out -> write(out, origin));
+  }
+
+  /** Reads {@link #encode(Origin)}. */
+  public static Origin origin(byte[] encoded) {
+    return read(encoded, PolicyCodec::readOrigin);
+  }
+
+  private static void write(DataOutputStream out, Origin origin) throws IOException {
+    OriginTable table = new OriginTable();
+    table.number(origin);
+    write(out, table);
+  }
+
+  private static Origin readOrigin(DataInputStream in) throws IOException {
+    List<Origin> links = readTable(in, PolicyLimits.MAX_ORIGIN_LINKS).all();
+    if (links.isEmpty()) {
+      throw new IllegalArgumentException("an origin without a proposal");
+    }
+    return links.get(links.size() - 1);
+  }
+
+  private static void write(DataOutputStream out, OriginTable table) throws IOException {
+    out.writeInt(table.all().size());
+    for (Origin origin : table.all()) {
+      bytes(out, encode(origin.proposal()));
+      out.writeInt(table.number(origin.grant()));
+    }
+  }
+
+  private static OriginTable readTable(DataInputStream in, int max) throws IOException {
+    OriginTable table = new OriginTable();
+    for (int left = count(in, max); left > 0; left--) {
+      table.add(proposal(bytes(in, PolicyLimits.MAX_PROPOSAL_BYTES)), in.readInt());
+    }
+    return table;
+  }
+
+  /** Encodes a record. Releases before 0.5 can read it if it has no origin. */
   public static byte[] encode(PolicyRecord record) {
-    return written(out -> write(out, record));
+    return written(out -> writeAlone(out, record));
   }
 
   /** Reads {@link #encode(PolicyRecord)}. */
   public static PolicyRecord record(byte[] encoded) {
-    return read(encoded, PolicyCodec::readRecord);
+    return read(encoded, PolicyCodec::readAlone);
+  }
+
+  private static void writeAlone(DataOutputStream out, PolicyRecord record) throws IOException {
+    if (record.origin() != null) {
+      out.writeLong(SIGNED_RECORD);
+      write(out, record.origin());
+    }
+    write(out, record);
+  }
+
+  private static PolicyRecord readAlone(DataInputStream in) throws IOException {
+    in.mark(Long.BYTES);
+    if (in.readLong() == SIGNED_RECORD) {
+      return readRecord(in, readOrigin(in));
+    }
+    in.reset();
+    return readRecord(in, null);
   }
 
   /**
-   * Encodes an image. Its size is at most slightly above the two totals in {@link PolicyLimits}.
+   * Encodes an image. Its size is at most slightly above the totals in {@link PolicyLimits}.
+   * Releases before 0.5 can read it if it has no origins.
    */
   public static byte[] encode(PolicyImage image) {
+    OriginTable table = new OriginTable();
+    image.origins().values().forEach(table::number);
+    image.records().forEach(record -> table.number(record.origin()));
+    boolean signed = !table.all().isEmpty();
     return written(
         out -> {
-          out.writeByte(FORMAT);
+          out.writeByte(signed ? SIGNED_FORMAT : FORMAT);
+          if (signed) {
+            write(out, table);
+            out.writeInt(image.origins().size());
+            for (Map.Entry<ResourceKey, Origin> each : image.origins().entrySet()) {
+              key(out, each.getKey());
+              out.writeInt(table.number(each.getValue()));
+            }
+          }
           out.writeLong(image.snapshot().version());
           out.writeInt(image.snapshot().resources().size());
           for (Resource resource : image.snapshot().resources().values()) {
-            text(out, resource.key().kind());
-            text(out, resource.key().name());
+            key(out, resource.key());
             out.writeLong(resource.version());
-            text(out, resource.body());
+            boolean inOrigin = resource.body().equals(bodyIn(image.origins(), resource.key()));
+            text(out, inOrigin ? "" : resource.body());
             text(out, resource.author());
             out.writeLong(resource.stampMillis());
           }
           out.writeInt(image.records().size());
           for (PolicyRecord record : image.records()) {
+            if (signed) {
+              out.writeInt(table.number(record.origin()));
+            }
             write(out, record);
           }
         });
   }
 
+  /** Returns the body that a resource's origin gives it, or an empty text. */
+  private static String bodyIn(Map<ResourceKey, Origin> origins, ResourceKey key) {
+    return Optional.ofNullable(origins.get(key))
+        .flatMap(origin -> origin.change(key))
+        .map(Change::body)
+        .orElse("");
+  }
+
   /** Reads {@link #encode(PolicyImage)}. */
   public static PolicyImage image(byte[] encoded) {
-    return read(
-        encoded,
-        in -> {
-          if (in.readByte() != FORMAT) {
-            throw new IllegalArgumentException("a policy image of an unknown format");
-          }
-          long version = in.readLong();
-          SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
-          // The mark of an excerpt counts against no limit.
-          for (int left = count(in, PolicyLimits.MAX_RESOURCES + 1); left > 0; left--) {
-            Resource resource =
-                new Resource(
-                    key(in),
-                    in.readLong(),
-                    text(in, PolicyLimits.MAX_BODY_BYTES),
-                    text(in, MAX_AUTHOR_CHARS),
-                    in.readLong());
-            resources.put(resource.key(), resource);
-          }
-          List<PolicyRecord> records = new ArrayList<>();
-          for (int left = count(in, PolicyLimits.MAX_RECORDS); left > 0; left--) {
-            records.add(readRecord(in));
-          }
-          return new PolicyImage(new PolicySnapshot(version, resources), records);
-        });
+    return read(encoded, PolicyCodec::readImage);
+  }
+
+  private static PolicyImage readImage(DataInputStream in) throws IOException {
+    byte format = in.readByte();
+    if (format != FORMAT && format != SIGNED_FORMAT) {
+      throw new IllegalArgumentException("a policy image of an unknown format");
+    }
+    boolean signed = format == SIGNED_FORMAT;
+    OriginTable table = signed ? readTable(in, MAX_ORIGINS) : new OriginTable();
+    SortedMap<ResourceKey, Origin> origins = new TreeMap<>();
+    for (int left = signed ? count(in, MAX_ORIGINS) : 0; left > 0; left--) {
+      ResourceKey key = key(in);
+      Origin origin = table.get(in.readInt());
+      if (origin == null) {
+        throw new IllegalArgumentException(key + " has an empty origin");
+      }
+      origins.put(key, origin);
+    }
+    long version = in.readLong();
+    SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
+    // The mark of an excerpt counts against no limit.
+    for (int left = count(in, PolicyLimits.MAX_RESOURCES + 1); left > 0; left--) {
+      ResourceKey key = key(in);
+      long changed = in.readLong();
+      String body = text(in, PolicyLimits.MAX_BODY_BYTES);
+      resources.put(
+          key,
+          new Resource(
+              key,
+              changed,
+              body.isEmpty() ? bodyIn(origins, key) : body,
+              text(in, MAX_AUTHOR_CHARS),
+              in.readLong()));
+    }
+    List<PolicyRecord> records = new ArrayList<>();
+    for (int left = count(in, PolicyLimits.MAX_RECORDS); left > 0; left--) {
+      records.add(readRecord(in, signed ? table.get(in.readInt()) : null));
+    }
+    return new PolicyImage(new PolicySnapshot(version, resources), records, origins);
   }
 
   static byte[] encode(FollowerCopy copy) {
@@ -182,7 +312,7 @@ public final class PolicyCodec {
   private static PolicyImage replayRest(PolicyImage image, DataInputStream in) throws IOException {
     PolicyMachine machine = new PolicyMachine(image);
     while (in.available() > 0) {
-      machine.replay(readRecord(in));
+      machine.replay(readAlone(in));
     }
     return machine.image();
   }
@@ -193,7 +323,7 @@ public final class PolicyCodec {
         out -> {
           for (PolicyRecord record : image.records()) {
             if (record.version() > version) {
-              write(out, record);
+              writeAlone(out, record);
             }
           }
         });
@@ -275,23 +405,31 @@ public final class PolicyCodec {
     out.writeLong(record.id().low());
     text(out, record.author());
     out.writeLong(record.stampMillis());
-    changes(out, record.changes());
+    Origin origin = record.origin();
+    boolean inOrigin = origin != null && origin.proposal().changes().equals(record.changes());
+    if (origin != null) {
+      out.writeBoolean(inOrigin);
+    }
+    if (!inOrigin) {
+      changes(out, record.changes());
+    }
   }
 
-  private static PolicyRecord readRecord(DataInputStream in) throws IOException {
+  private static PolicyRecord readRecord(DataInputStream in, @Nullable Origin origin)
+      throws IOException {
     return new PolicyRecord(
         in.readLong(),
         new ProposalId(in.readLong(), in.readLong()),
         text(in, MAX_AUTHOR_CHARS),
         in.readLong(),
-        changes(in));
+        origin != null && in.readBoolean() ? origin.proposal().changes() : changes(in),
+        origin);
   }
 
   private static void changes(DataOutputStream out, List<Change> changes) throws IOException {
     out.writeInt(changes.size());
     for (Change change : changes) {
-      text(out, change.key().kind());
-      text(out, change.key().name());
+      key(out, change.key());
       out.writeLong(change.expected());
       out.writeBoolean(change.body() != null);
       if (change.body() != null) {
@@ -311,6 +449,11 @@ public final class PolicyCodec {
               : Change.delete(key, expected));
     }
     return changes;
+  }
+
+  private static void key(DataOutputStream out, ResourceKey key) throws IOException {
+    text(out, key.kind());
+    text(out, key.name());
   }
 
   private static ResourceKey key(DataInputStream in) throws IOException {

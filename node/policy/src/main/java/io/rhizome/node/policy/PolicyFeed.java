@@ -21,7 +21,7 @@ public final class PolicyFeed {
   /** Publishes a state if it replaces the current one. Watchers hear only of new versions. */
   public void publish(PolicyImage next) {
     synchronized (this) {
-      if (!next.snapshot().replaces(image.snapshot())) {
+      if (!next.replaces(image)) {
         return;
       }
       image = next;

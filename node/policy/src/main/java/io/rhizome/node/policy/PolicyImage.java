@@ -1,21 +1,61 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * The complete state of a {@link PolicyMachine}, from which it can be restored. Immutable.
  *
  * @param snapshot the current resources
  * @param records the recent records, oldest first; the last has the snapshot's version
+ * @param origins the origin of each resource, and the tombstones; empty unless the mesh is
+ *     protected
  */
-public record PolicyImage(PolicySnapshot snapshot, List<PolicyRecord> records) {
+public record PolicyImage(
+    PolicySnapshot snapshot, List<PolicyRecord> records, SortedMap<ResourceKey, Origin> origins) {
   /** The state before the first write. */
   public static final PolicyImage EMPTY = new PolicyImage(PolicySnapshot.EMPTY, List.of());
 
   public PolicyImage {
     records = List.copyOf(records);
+    origins = Collections.unmodifiableSortedMap(new TreeMap<>(origins));
+  }
+
+  /** Creates an image without origins. */
+  public PolicyImage(PolicySnapshot snapshot, List<PolicyRecord> records) {
+    this(snapshot, records, Collections.emptySortedMap());
+  }
+
+  /** Returns this image as releases before 0.5 read it. */
+  public PolicyImage withoutOrigins() {
+    return new PolicyImage(snapshot, records.stream().map(PolicyRecord::withoutOrigin).toList());
+  }
+
+  /** Returns whether release 0.4 stored this copy of a protected policy. */
+  boolean lacksOrigins() {
+    return snapshot.isProtected() && origins.isEmpty();
+  }
+
+  /** Returns whether this is a later version, or another form of the same version. */
+  boolean replaces(PolicyImage other) {
+    return snapshot.replaces(other.snapshot)
+        || (snapshot.version() == other.snapshot.version()
+            && other.lacksOrigins()
+            && !origins.isEmpty());
+  }
+
+  /** Returns the resources and origins of some keys, without the records. */
+  public PolicyImage select(Predicate<ResourceKey> keys) {
+    SortedMap<ResourceKey, Resource> resources = new TreeMap<>(snapshot.resources());
+    SortedMap<ResourceKey, Origin> kept = new TreeMap<>(origins);
+    resources.keySet().removeIf(keys.negate());
+    kept.keySet().removeIf(keys.negate());
+    return new PolicyImage(new PolicySnapshot(snapshot.version(), resources), List.of(), kept);
   }
 
   /**

@@ -27,6 +27,18 @@ public final class PolicyLimits {
   /** Bodies of all remembered records together. */
   public static final int MAX_RECORDS_BYTES = 8 << 20;
 
+  /** The deletions of each kind that a protected mesh can prove to a node that was away. */
+  public static final int MAX_TOMBSTONES = 1024;
+
+  /** The signed proposals that a protected mesh keeps as origins, together. */
+  public static final int MAX_ORIGINS_BYTES = 24 << 20;
+
+  /** An encoded image, with its records and origins. */
+  public static final int MAX_IMAGE_BYTES = 64 << 20;
+
+  /** The proposals of one {@link Origin}. Each replacement of a key adds one. */
+  static final int MAX_ORIGIN_LINKS = 64;
+
   static final int MAX_PROOF_BYTES = 512;
   static final int MAX_SUBJECT_CHARS = 128;
 

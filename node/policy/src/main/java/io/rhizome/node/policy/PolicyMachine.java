@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PolicyMachine {
   private final SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
+  private final SortedMap<ResourceKey, Origin> origins = new TreeMap<>();
   private final Deque<PolicyRecord> records = new ArrayDeque<>();
   private final SortedMap<ProposalId, Long> recent = new TreeMap<>();
   private long version;
@@ -31,27 +33,25 @@ public final class PolicyMachine {
   /** Replaces the whole state. */
   public void restore(PolicyImage image) {
     resources.clear();
+    origins.clear();
     records.clear();
     recent.clear();
     recordsBytes = 0;
     version = image.snapshot().version();
     resources.putAll(image.snapshot().resources());
+    origins.putAll(image.origins());
     stateBytes = resources.values().stream().mapToLong(r -> bytes(r.body())).sum();
     image.records().forEach(this::remember);
   }
 
   /** Returns the complete state. */
   public PolicyImage image() {
-    return new PolicyImage(snapshot(), new ArrayList<>(records));
+    return new PolicyImage(snapshot(), new ArrayList<>(records), origins);
   }
 
   /** Returns the current resources. */
   public PolicySnapshot snapshot() {
     return new PolicySnapshot(version, resources);
-  }
-
-  boolean isExcerpt() {
-    return resources.containsKey(PolicySnapshot.EXCERPT);
   }
 
   /** Returns the version of the last record. */
@@ -97,6 +97,73 @@ public final class PolicyMachine {
   }
 
   /**
+   * Decides a proposal, and verifies it if the mesh is protected. No earlier release could protect
+   * a mesh, so their logs are decided as before.
+   */
+  public Decision decide(Proposal proposal, long stampMillis, PolicyVerifier verifier) {
+    Decision decision = decide(proposal, stampMillis);
+    if (!(decision instanceof Decision.Commit commit)) {
+      return decision;
+    }
+    PolicyImage held = new PolicyImage(snapshot(), List.of(), origins);
+    try {
+      Origin origin = verifier.originOf(held, proposal).orElse(null);
+      if (origin == null) {
+        return decision;
+      }
+      PolicyRecord record =
+          new PolicyRecord(
+              commit.record().version(),
+              proposal.id(),
+              proposal.proof().author(),
+              stampMillis,
+              proposal.isEndorsement() ? List.of() : proposal.changes(),
+              origin);
+      if (proposal.isEndorsement() && !proposal.changes().stream().allMatch(this::changesNothing)) {
+        return new Decision.Refused(
+            Code.INVALID, "an endorsement must repeat resources as they are");
+      }
+      PolicyImage next = imageAfter(record);
+      verifier.checkDecision(held, next);
+      requireRoomForOrigins(held, next, proposal);
+      return new Decision.Commit(record);
+    } catch (PolicyException e) {
+      return new Decision.Refused(e.code(), String.valueOf(e.getMessage()));
+    } catch (IllegalArgumentException e) {
+      return new Decision.Refused(Code.INVALID, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private boolean changesNothing(Change change) {
+    Resource now = resources.get(change.key());
+    return change.key().equals(Origin.ENDORSEMENT)
+        || (now != null && now.body().equals(change.body()));
+  }
+
+  private PolicyImage imageAfter(PolicyRecord record) {
+    SortedMap<ResourceKey, Resource> changed = new TreeMap<>(resources);
+    SortedMap<ResourceKey, Origin> signed = new TreeMap<>(origins);
+    record.changes().forEach(change -> apply(changed, record, change));
+    Origins.update(signed, changed, record);
+    return new PolicyImage(new PolicySnapshot(record.version(), changed), List.of(record), signed);
+  }
+
+  /** Lets through what revokes or makes room, however much is kept. */
+  private static void requireRoomForOrigins(PolicyImage held, PolicyImage next, Proposal proposal)
+      throws PolicyException {
+    long bytes = Origins.estimatedBytes(next.origins());
+    if (bytes > PolicyLimits.MAX_ORIGINS_BYTES
+        && !proposal.isEndorsement()
+        && proposal.changes().stream().allMatch(change -> change.body() != null)
+        && bytes > Origins.estimatedBytes(held.origins())) {
+      throw new PolicyException(
+          Code.INVALID,
+          "the signed proposals behind policy would have %d bytes, at most %d are allowed; sign it afresh with: rhizome policy protect"
+              .formatted(bytes, PolicyLimits.MAX_ORIGINS_BYTES));
+    }
+  }
+
+  /**
    * Applies a record.
    *
    * @throws IllegalArgumentException if it is not the next version
@@ -108,16 +175,26 @@ public final class PolicyMachine {
     }
     version = record.version();
     for (Change change : record.changes()) {
-      Resource old =
-          change.body() == null
-              ? resources.remove(change.key())
-              : resources.put(
-                  change.key(),
-                  new Resource(
-                      change.key(), version, change.body(), record.author(), record.stampMillis()));
+      Resource old = apply(resources, record, change);
       stateBytes += bytes(change.body()) - (old == null ? 0 : bytes(old.body()));
     }
+    Origins.update(origins, resources, record);
     remember(record);
+  }
+
+  /** Applies a change, and returns the resource that it replaced. */
+  private static @Nullable Resource apply(
+      SortedMap<ResourceKey, Resource> to, PolicyRecord record, Change change) {
+    return change.body() == null
+        ? to.remove(change.key())
+        : to.put(
+            change.key(),
+            new Resource(
+                change.key(),
+                record.version(),
+                change.body(),
+                record.author(),
+                record.stampMillis()));
   }
 
   /** Proposals with an older basis can no longer be deduplicated. */
@@ -185,6 +262,8 @@ public final class PolicyMachine {
   }
 
   private static long bytes(PolicyRecord record) {
-    return record.changes().stream().mapToLong(change -> bytes(change.body())).sum();
+    List<Change> kept =
+        record.origin() == null ? record.changes() : record.origin().proposal().changes();
+    return kept.stream().mapToLong(change -> bytes(change.body())).sum();
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy;
 
+import io.rhizome.gossip.Bytes;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -18,6 +19,9 @@ public record PolicySnapshot(long version, SortedMap<ResourceKey, Resource> reso
 
   /** The resource that marks an excerpt. No proposal can write it, and no voter has it. */
   public static final ResourceKey EXCERPT = new ResourceKey("Excerpt", "mesh");
+
+  /** The resource that makes nodes verify policy. See {@link PolicyVerifier}. */
+  public static final ResourceKey PROTECTION = new ResourceKey("Protection", "mesh");
 
   public PolicySnapshot {
     resources = Collections.unmodifiableSortedMap(new TreeMap<>(resources));
@@ -40,11 +44,21 @@ public record PolicySnapshot(long version, SortedMap<ResourceKey, Resource> reso
     return resources.containsKey(EXCERPT);
   }
 
+  /** Returns whether every resource has an {@link Origin}, which every node verifies. */
+  public boolean isProtected() {
+    return resources.containsKey(PROTECTION);
+  }
+
   /** Returns a copy in which a key has this resource, or none. */
   public PolicySnapshot with(ResourceKey key, @Nullable Resource resource) {
     SortedMap<ResourceKey, Resource> changed = new TreeMap<>(resources);
     changed.compute(key, (same, old) -> resource);
     return new PolicySnapshot(version, changed);
+  }
+
+  /** Returns the SHA-256 of all keys and bodies, without the mark of an excerpt. */
+  public Bytes digest() {
+    return PolicyCodec.digest(this);
   }
 
   /** Returns whether this is a later version, or the other form of the same version. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy;
 
+import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import java.time.Duration;
 import java.util.List;
@@ -59,6 +60,11 @@ public interface PolicySource {
     /** The next record. */
     void onRecord(PolicyRecord record);
 
+    /** Receives the next record, and the {@link PolicySnapshot#digest} of the voter after it. */
+    default void onRecord(PolicyRecord record, Bytes digest) {
+      onRecord(record);
+    }
+
     /** Signals the end of the stream. */
     void onEnd(String why);
   }
@@ -83,6 +89,11 @@ public interface PolicySource {
    */
   default CompletionStage<Optional<Resource>> get(NodeId voter, ResourceKey key) {
     return CompletableFuture.failedFuture(new UnsupportedOperationException());
+  }
+
+  /** Returns the verifier of what the voters send. */
+  default PolicyVerifier verifier() {
+    return PolicyVerifier.NONE;
   }
 
   /** Returns the time to allow for an exchange with a voter that may take {@code onLan} there. */

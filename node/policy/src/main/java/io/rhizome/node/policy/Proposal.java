@@ -27,6 +27,11 @@ public record Proposal(ProposalId id, String mesh, long basis, List<Change> chan
     }
   }
 
+  /** Returns whether this proposal only signs resources again. See {@link Origin#ENDORSEMENT}. */
+  public boolean isEndorsement() {
+    return changes.stream().anyMatch(change -> change.key().equals(Origin.ENDORSEMENT));
+  }
+
   /** Returns the bytes to sign: the canonical encoding of everything except the proof. */
   public Bytes signedBytes() {
     return PolicyCodec.signedBytes(this);

@@ -25,7 +25,10 @@ public interface VotingPolicyStore extends PolicyStore {
    */
   boolean beganAfresh();
 
-  /** Returns whether the voter has failed, such as on a full disk. It may run again later. */
+  /**
+   * Returns whether the voter has failed, such as on a full disk, or refuses its log. It may run
+   * again later.
+   */
   boolean hasStopped();
 
   /** Shows readers a committed state that came from another voter, unless they have a newer one. */

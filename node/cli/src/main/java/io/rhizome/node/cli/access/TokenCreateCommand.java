@@ -15,6 +15,7 @@ import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.JoinText;
+import io.rhizome.node.core.identity.enrollment.ProtectionBody;
 import io.rhizome.node.core.identity.enrollment.TokenBody;
 import io.rhizome.node.core.identity.enrollment.TokenKey;
 import io.rhizome.node.core.mesh.MemberAddresses;
@@ -91,6 +92,9 @@ final class TokenCreateCommand implements Callable<Integer> {
               .setSecret(ByteString.copyFrom(secret))
               .setExpiresMillis(body.expiresMillis())
               .addAllSeeds(seeds.nodes().stream().map(TokenCreateCommand::seed).toList());
+      ProtectionBody.in(view.snapshot())
+          .ifPresent(
+              root -> token.setProtection(ByteString.copyFrom(root.fingerprint().toArray())));
       claims.forEach(
           (label, values) ->
               token.putLabels(label, Claim.newBuilder().addAllValues(values).build()));

@@ -252,13 +252,7 @@ final class GpuSetupCommand implements Callable<Integer> {
   }
 
   private void confirm() {
-    boolean agreed =
-        yes
-            || (Terminal.isAttached()
-                && String.valueOf(
-                        Objects.requireNonNull(System.console()).readLine("download? [y/N] "))
-                    .matches("(?i)\\s*y(es)?\\s*"));
-    if (!agreed) {
+    if (!yes && !Terminal.confirms("download?")) {
       throw new ConfigException("nothing was downloaded; pass --yes to agree without a question");
     }
   }

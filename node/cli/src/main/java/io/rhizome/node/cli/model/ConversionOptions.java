@@ -5,7 +5,6 @@ import io.rhizome.node.cli.convert.Converter;
 import io.rhizome.node.cli.convert.Original;
 import io.rhizome.node.cli.output.Terminal;
 import io.rhizome.text.ConfigException;
-import java.io.Console;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import picocli.CommandLine.Option;
@@ -33,9 +32,7 @@ final class ConversionOptions {
     String risk =
         "%s is %s, so converting it runs its author's code on this machine"
             .formatted(original.path().getFileName(), original.code());
-    Console console = Terminal.isAttached() ? System.console() : null;
-    String answer = console == null ? null : console.readLine("%s. Go on? [y/N] ", risk);
-    if (answer == null || !answer.strip().matches("(?i)y|yes")) {
+    if (!Terminal.confirms(risk + ". Go on?")) {
       throw new ConfigException(risk + "; if you trust the author, pass --trust-code");
     }
   }

@@ -22,6 +22,13 @@ public final class Terminal {
     }
   }
 
+  /** Asks a question that "y" or "yes" confirms. Returns false if there is no terminal. */
+  public static boolean confirms(String question) {
+    Console console = isAttached() ? System.console() : null;
+    String answer = console == null ? null : console.readLine("%s [y/N] ", question);
+    return answer != null && answer.strip().matches("(?i)y|yes");
+  }
+
   /** Returns whether standard error goes to the terminal too. Only Linux tells if it does not. */
   public static boolean showsErrors() {
     try {

@@ -74,7 +74,8 @@ record PodDirectory(Path path) {
     Files.writeString(path.resolve(DefaultPlacement.FILE), DefaultPlacement.YAML);
     new Roster(
             List.of(Roster.Entry.of(name, Identity.load(keyFile()), labels)),
-            List.of(Roster.Entry.of("operator", operator, new TreeMap<>())))
+            List.of(Roster.Entry.of("operator", operator, new TreeMap<>())),
+            true)
         .write(path.resolve(Roster.FILE));
   }
 

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
     description = "Show, change, back up and recover the mesh's policy.",
     subcommands = {
       PolicyStatusCommand.class,
+      PolicyProtectCommand.class,
       PolicyBackupCommand.class,
       PolicyRestoreCommand.class,
       PolicyRecoverCommand.class

@@ -80,7 +80,7 @@ public final class PolicyNames {
     return switch (kind.get()) {
       case NODE, OPERATOR -> EntryBody.parse(key, body).name();
       case REVOKED -> RevokedBody.parse(key, body).name();
-      case TOKEN, MESH_KEY, FOUNDING -> "";
+      case TOKEN, MESH_KEY, FOUNDING, PROTECTION -> "";
     };
   }
 

@@ -59,6 +59,11 @@ final class PolicyRecoverCommand implements Callable<Integer> {
           "Recover even from a node at a leaf. Join tokens, and certificates that their nodes have not installed, are lost.")
   boolean fromExcerpt;
 
+  @Option(
+      names = "--force",
+      description = "Recover even if a majority is in reach, for nodes that refuse its policy.")
+  boolean force;
+
   @Option(names = "--json", description = "Print JSON.")
   boolean json;
 
@@ -135,6 +140,7 @@ final class PolicyRecoverCommand implements Callable<Integer> {
           .recover(
               RecoverRequest.newBuilder()
                   .setTakesExcerpt(fromExcerpt)
+                  .setForce(force)
                   .setEpoch(ByteString.copyFrom(PolicyCodec.encode(order)))
                   .build())
           .getVersion();

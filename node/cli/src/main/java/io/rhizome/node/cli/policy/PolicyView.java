@@ -46,11 +46,16 @@ import java.util.function.Supplier;
 
 /** A snapshot of policy read from one node. Proposes operator-signed changes based on it. */
 public final class PolicyView implements AutoCloseable {
+  private static final int ATTEMPTS = 5;
+
   private final NodeClient client;
   private final Identity operator;
   private final PolicyStatusResponse status;
   private final PolicyImage image;
   private final CallRetries founding;
+
+  /** The newest version that this view has seen or written. */
+  private long basis;
 
   private PolicyView(
       NodeClient client,
@@ -63,6 +68,7 @@ public final class PolicyView implements AutoCloseable {
     this.status = status;
     this.image = image;
     this.founding = founding;
+    this.basis = image.snapshot().version();
   }
 
   /**
@@ -211,15 +217,41 @@ public final class PolicyView implements AutoCloseable {
           "%d resources would change; at most %d are committed at once: apply them in parts"
               .formatted(changes.size(), PolicyLimits.MAX_CHANGES));
     }
-    Proposal proposal =
-        Proposals.sign(
-            operator,
-            Proof.By.OPERATOR,
-            ProposalId.random(new SecureRandom()),
-            mesh(),
-            snapshot().version(),
-            changes);
-    return send(proposal, force);
+    for (int attempt = 1; ; attempt++) {
+      try {
+        ProposalId id = ProposalId.random(new SecureRandom());
+        long version =
+            send(Proposals.sign(operator, Proof.By.OPERATOR, id, mesh(), basis, changes), force);
+        basis = Math.max(basis, version);
+        return version;
+      } catch (StatusRuntimeException e) {
+        if (attempt == ATTEMPTS || !isOvertaken(e, changes) || !advanceBasis()) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /**
+   * A protected mesh refuses a change that was made before the resource's last one, even if it
+   * expects any version.
+   */
+  private boolean isOvertaken(StatusRuntimeException failure, List<Change> changes) {
+    return snapshot().isProtected()
+        && failure.getStatus().getCode() == Status.Code.ABORTED
+        && changes.stream().anyMatch(change -> change.expected() == Change.ANY);
+  }
+
+  private boolean advanceBasis() {
+    long before = basis;
+    basis =
+        Math.max(
+            basis,
+            client
+                .policyWithProof(operator)
+                .policyStatus(PolicyStatusRequest.getDefaultInstance())
+                .getVersion());
+    return basis > before;
   }
 
   private long send(Proposal proposal, boolean force) {

@@ -119,7 +119,7 @@ record RestorePlan(
           now.resources().containsKey(EnrollmentKind.NODE.key(id))
               || now.resources().containsKey(EnrollmentKind.OPERATOR.key(id));
       case TOKEN -> false;
-      case MESH_KEY, FOUNDING -> true;
+      case MESH_KEY, FOUNDING, PROTECTION -> true;
     };
   }
 

@@ -110,7 +110,8 @@ class ReplaceKeyCommandTest {
                     founding.mesh(),
                     any -> false,
                     unreliable(policy),
-                    new PolicyRecoveryPort(Optional::empty, order -> new CompletableFuture<>()),
+                    new PolicyRecoveryPort(
+                        Optional::empty, (order, force) -> new CompletableFuture<>()),
                     () -> false))
             .addService(new Challenges())
             .intercept(new ProofRecorder())

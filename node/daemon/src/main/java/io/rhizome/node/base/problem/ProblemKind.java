@@ -83,6 +83,9 @@ public enum ProblemKind {
       Severity.WARNING,
       "the node relays 80% of the connections that [it may](fleet.md#limits); critical from 95%"),
   POLICY_OLD(Severity.WARNING, "the confirmation of the node's policy is two minutes late"),
+  POLICY_REFUSED(
+      Severity.CRITICAL,
+      "in the last half hour, a voter sent the node policy that [nobody signed, or that is older](protection.md#if-a-node-refuses-policy) than its own"),
   POLICY_INCOMPLETE(
       Severity.WARNING, "the node refuses requests, because it has no complete policy yet"),
   CLOCK_WRONG(

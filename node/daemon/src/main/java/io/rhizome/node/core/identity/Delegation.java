@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.identity;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.PublicKeys;
 import java.nio.ByteBuffer;
@@ -75,6 +76,11 @@ public final class Delegation {
     } catch (IllegalArgumentException notAKey) {
       return false;
     }
+  }
+
+  /** Returns the id of the delegate's key. */
+  public NodeId delegate() {
+    return NodeId.ofPublicKey(Arrays.copyOfRange(bytes, Long.BYTES, TERMS_BYTES));
   }
 
   private byte[] signatureAt(int offset) {

@@ -3,6 +3,7 @@ package io.rhizome.node.features.quorum;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.fleet.FleetNode;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.mesh.PeerService;
@@ -22,6 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Takes part in the replication of policy, and offers policy to operators. */
@@ -34,6 +36,7 @@ public final class PolicyFeature implements Feature {
   private final PolicyFeedService feed;
   private final @Nullable BootstrapProposer founder;
   private final KnownMembers members;
+  private final Supplier<List<Problem>> problems;
 
   public PolicyFeature(
       NodeId self,
@@ -47,7 +50,9 @@ public final class PolicyFeature implements Feature {
       Predicate<NodeId> metered,
       Predicate<NodeId> atLeaf,
       @Nullable BootstrapProposer founder,
-      KnownMembers members) {
+      KnownMembers members,
+      Supplier<List<Problem>> problems) {
+    this.problems = problems;
     this.mesh = mesh;
     this.quorum = quorum;
 
@@ -93,6 +98,11 @@ public final class PolicyFeature implements Feature {
   @Override
   public void addRoutes(RestRoutes routes) {
     new PolicyEndpoints(routes, mesh, service::readable, () -> FleetNode.all(members)).add();
+  }
+
+  @Override
+  public List<Problem> problems() {
+    return problems.get();
   }
 
   @Override

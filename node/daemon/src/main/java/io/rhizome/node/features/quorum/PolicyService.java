@@ -127,8 +127,8 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
   private CompletableFuture<List<String>> lossesOf(ProposeRequest request) {
     try {
-      if (!request.getForce()) {
-        Proposal proposal = PolicyCodec.proposal(request.getProposal().toByteArray());
+      Proposal proposal = PolicyCodec.proposal(request.getProposal().toByteArray());
+      if (!request.getForce() && !proposal.isEndorsement()) {
         return losses.of(proposal);
       }
     } catch (IllegalArgumentException malformed) {
@@ -146,7 +146,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
   private void check(Proposal proposal) throws PolicyException {
     for (Change change : proposal.changes()) {
-      if (EnrollmentKind.of(change.key().kind()).isEmpty()) {
+      if (EnrollmentKind.of(change.key().kind()).isEmpty() && !proposal.isEndorsement()) {
         rules.check(change);
       }
     }
@@ -259,6 +259,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
             .setLeader(status.leader().map(NodeId::toString).orElse(""))
             .setTerm(status.term())
             .setVersion(status.version())
+            .setProtected(store.snapshot().isProtected())
             .setMesh(mesh);
     status.voters().forEach(voter -> answer.addVoters(voter.toString()));
     status.voters().stream()
@@ -296,7 +297,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
     var unused =
         recovery
             .recover()
-            .apply(order)
+            .apply(order, request.getForce())
             .whenComplete(
                 (version, failure) -> {
                   if (failure != null) {

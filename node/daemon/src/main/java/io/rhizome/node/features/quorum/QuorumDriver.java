@@ -199,12 +199,12 @@ final class QuorumDriver {
   }
 
   /** As {@link QuorumMember#recover}. */
-  CompletionStage<Long> recover(EpochStatement order) {
+  CompletionStage<Long> recover(EpochStatement order, boolean force) {
     CompletableFuture<Long> version = new CompletableFuture<>();
     thread.execute(
         () -> {
           try {
-            recovery.check(order, stores.active().status());
+            recovery.check(order, stores.active().status(), force);
             if (!state.canRecover()) {
               throw new PolicyException(
                   Code.CONFLICT, "this node's vote is changing; try again in some seconds");

@@ -168,11 +168,12 @@ public final class QuorumMember implements AutoCloseable {
   /**
    * Makes this node the only voter of a new epoch, on an operator's order.
    *
+   * @param force true to recover although a majority of the voters is in reach
    * @return the first version of the epoch, or a {@link PolicyException}, after which the order may
    *     be retried
    */
-  public CompletionStage<Long> recover(EpochStatement order) {
-    return driver.recover(order);
+  public CompletionStage<Long> recover(EpochStatement order, boolean force) {
+    return driver.recover(order, force);
   }
 
   /**

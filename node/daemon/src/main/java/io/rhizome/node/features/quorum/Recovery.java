@@ -34,8 +34,8 @@ record Recovery(
   private static final Logger log = LoggerFactory.getLogger(Recovery.class);
   private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** Throws unless the order is valid and a recovery is needed. */
-  void check(EpochStatement order, PolicyStatus status) throws PolicyException {
+  /** Throws unless the order is valid and a recovery is needed or forced. */
+  void check(EpochStatement order, PolicyStatus status, boolean force) throws PolicyException {
     if (!order.node().equals(self)) {
       throw new PolicyException(
           Code.INVALID, "the order is for node " + order.node() + "; this is node " + self);
@@ -50,7 +50,7 @@ record Recovery(
           "the order is for epoch %d, and epoch %d is known here already: sign a higher one"
               .formatted(order.number(), known));
     }
-    if (status.overdueNanos() < CURRENT_NANOS) {
+    if (!force && status.overdueNanos() < CURRENT_NANOS) {
       throw new PolicyException(
           Code.CONFLICT,
           "a majority of the voters is reachable, so no recovery is needed; a lost voter is"

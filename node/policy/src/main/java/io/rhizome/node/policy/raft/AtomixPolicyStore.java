@@ -103,7 +103,8 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
 
   @Override
   public boolean hasStopped() {
-    return !closed && supervisor.voter().failure().cause() != null;
+    Voter voter = supervisor.voter();
+    return !closed && (voter.failure().cause() != null || voter.refusesItsState());
   }
 
   @Override
@@ -280,7 +281,8 @@ public final class AtomixPolicyStore implements VotingPolicyStore {
   @Override
   public PolicyStatus status() {
     Voter voter = supervisor.voter();
-    long ageNanos = voter.ageNanos(); // Read before the version, which can only get newer.
+    // The age is read before the version, which can only get newer.
+    long ageNanos = voter.refusesItsState() ? Long.MAX_VALUE : voter.ageNanos();
     PolicyStore follower = standIn;
     if (follower != null) {
       ageNanos = Math.min(ageNanos, follower.status().ageNanos());

@@ -21,8 +21,10 @@ import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyFeed;
 import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicyMachine;
 import io.rhizome.node.policy.PolicyRecord;
+import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.raft.disk.LogForce;
 import io.rhizome.node.policy.raft.disk.VoterFailure;
 import java.util.Optional;
@@ -51,11 +53,11 @@ final class PolicyReplica implements PrimitiveType {
   static final OperationId PROPOSE_BY_RULES_1 = OperationId.command("propose-1");
 
   static final OperationId RESTORE = OperationId.command("restore");
-  private static final int MAX_IMAGE_BYTES = 64 << 20;
 
   private final PolicyMachine machine = new PolicyMachine(PolicyImage.EMPTY);
   private final PolicyFeed feed;
   private final RestoredParts parts = new RestoredParts();
+  private final PolicyVerifier verifier;
   private final LogForce log;
   private final VoterFailure failure;
   private final LongSupplier snapshotIndex;
@@ -72,11 +74,13 @@ final class PolicyReplica implements PrimitiveType {
    */
   PolicyReplica(
       PolicyFeed feed,
+      PolicyVerifier verifier,
       LogForce log,
       VoterFailure failure,
       LongSupplier snapshotIndex,
       LongSupplier appliedIndex) {
     this.feed = feed;
+    this.verifier = verifier;
     this.log = log;
     this.failure = failure;
     this.snapshotIndex = snapshotIndex;
@@ -114,8 +118,12 @@ final class PolicyReplica implements PrimitiveType {
           "entry %d of the log ('%s') is of a later release: upgrade this node"
               .formatted(index, rules.id()));
     }
-    Decision decision = machine.decide(PolicyCodec.proposal(proposal), stampMillis);
+    Decision decision = machine.decide(PolicyCodec.proposal(proposal), stampMillis, verifier);
     if (decision instanceof Decision.Refused refused) {
+      if (refused.code() == PolicyException.Code.DENIED) {
+        verifier.report(
+            Optional.empty(), "a leader logged a change that is void: " + refused.message());
+      }
       return ProposalResult.refused(refused);
     }
     if (decision instanceof Decision.Repeated repeated) {
@@ -167,7 +175,7 @@ final class PolicyReplica implements PrimitiveType {
 
   private static byte[] bytes(BackupInput input) {
     int length = input.readInt();
-    if (length < 0 || length > MAX_IMAGE_BYTES) {
+    if (length < 0 || length > PolicyLimits.MAX_IMAGE_BYTES) {
       throw new IllegalArgumentException("a snapshot of " + length + " bytes");
     }
     return input.readBytes(length);

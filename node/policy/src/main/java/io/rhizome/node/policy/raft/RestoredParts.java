@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.policy.raft;
 
+import io.rhizome.node.policy.PolicyLimits;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -15,7 +16,7 @@ import java.util.Optional;
 final class RestoredParts {
   static final int PART_BYTES = 48 << 10;
   private static final int HEADER_BYTES = 2 * Integer.BYTES;
-  private static final int MAX_PARTS = 1024;
+  private static final int MAX_PARTS = PolicyLimits.MAX_IMAGE_BYTES / PART_BYTES;
 
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
   private int next;

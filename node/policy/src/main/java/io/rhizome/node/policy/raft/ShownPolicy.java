@@ -2,33 +2,45 @@
 package io.rhizome.node.policy.raft;
 
 import io.rhizome.node.policy.CatchUp;
+import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyFeed;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.raft.guards.RaftDispatcher;
 import io.rhizome.node.policy.raft.guards.RaftInterceptor;
 import io.rhizome.node.policy.raft.guards.RaftRpc;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the states that a voter applies on to its readers, but for those that it only replays on
- * the way to the leader's commit index; see {@link CatchUp}. Thread-safe.
+ * the way to the leader's commit index; see {@link CatchUp}. A leader can replace the whole state
+ * with a snapshot or a log of its own, so each state is verified against the last that the node
+ * trusted. Thread-safe.
  */
 final class ShownPolicy implements RaftInterceptor {
   private final PolicyFeed applied;
   private final PolicyFeed shown;
+  private final VoterConfig.Verification verification;
   private final ObjLongConsumer<PolicyImage> showing;
   private final AtomicLong leaderCommit = new AtomicLong();
   private final CatchUp catchUp = new CatchUp();
+  private volatile @Nullable PolicyImage refused;
 
   /**
    * Connects two feeds.
    *
    * @param showing receives each state and its index before it is shown
    */
-  ShownPolicy(PolicyFeed applied, PolicyFeed shown, ObjLongConsumer<PolicyImage> showing) {
+  ShownPolicy(
+      PolicyFeed applied,
+      PolicyFeed shown,
+      VoterConfig.Verification verification,
+      ObjLongConsumer<PolicyImage> showing) {
     this.applied = applied;
     this.shown = shown;
+    this.verification = verification;
     this.showing = showing;
   }
 
@@ -52,11 +64,41 @@ final class ShownPolicy implements RaftInterceptor {
     PolicyImage image = applied.image();
     synchronized (this) {
       if (!catchUp.mayShow(index, Math.max(commitIndex, leaderCommit.get()))
-          || image.snapshot().version() <= shown.image().snapshot().version()) {
+          || image.snapshot().version() <= shown.image().snapshot().version()
+          || !verify(image)) {
         return;
       }
       showing.accept(image, index);
     }
     shown.publish(image);
+  }
+
+  /** Returns whether the newest applied state failed verification. */
+  boolean isRefusing() {
+    return refused != null;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Entries that are no proposals leave the same image.
+  private boolean verify(PolicyImage image) {
+    PolicyImage trusted = verification.trusted().get();
+    long version = image.snapshot().version();
+    // Readers stay with the trusted state until this voter has caught up with it.
+    if (version < trusted.snapshot().version()) {
+      return true;
+    }
+    if (image == refused) {
+      return false;
+    }
+    try {
+      verification.verifier().checkReceived(trusted, image);
+      refused = null;
+      return true;
+    } catch (PolicyException e) {
+      refused = image;
+      verification
+          .verifier()
+          .report(Optional.empty(), "the log of its leader is false: " + e.getMessage());
+      return false;
+    }
   }
 }

@@ -118,9 +118,20 @@ final class Voter implements AutoCloseable {
     force = new LogForce(config.room(), failure);
     committed = new CommittedFile(config.directory().resolve("committed"));
     PolicyFeed applied = new PolicyFeed(PolicyImage.EMPTY);
-    replica = new PolicyReplica(applied, force, failure, this::snapshotIndex, this::appliedIndex);
+    replica =
+        new PolicyReplica(
+            applied,
+            config.verification().verifier(),
+            force,
+            failure,
+            this::snapshotIndex,
+            this::appliedIndex);
     shown =
-        new ShownPolicy(applied, feed, (image, index) -> beforeShowing(image, index, feed.image()));
+        new ShownPolicy(
+            applied,
+            feed,
+            config.verification(),
+            (image, index) -> beforeShowing(image, index, feed.image()));
     SenderAuthorization senders =
         new SenderAuthorization(config.self(), this::isMember, config.mayVote(), config.dead());
     timeouts = new AdaptiveTimeouts(config.election());
@@ -180,6 +191,11 @@ final class Voter implements AutoCloseable {
         entries,
         contacts,
         heartbeats);
+  }
+
+  /** Returns whether the log has led to a state that this node refuses to act on. */
+  boolean refusesItsState() {
+    return shown.isRefusing();
   }
 
   private RaftContext server() {

@@ -3,6 +3,7 @@ package io.rhizome.node.policy.raft;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.raft.disk.LogRoom;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import java.util.SortedSet;
 import java.util.function.BiConsumer;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param copy saves the voters and a state outside the log, before that state is shown; may block
  * @param nodes counts the admitted nodes of the mesh
  * @param reserve gives the log room on a full disk
+ * @param verification checks the log and the snapshots of a protected mesh
  */
 public record VoterConfig(
     Path directory,
@@ -43,7 +46,19 @@ public record VoterConfig(
     @Nullable LogCipher cipher,
     BiConsumer<List<NodeId>, PolicyImage> copy,
     IntSupplier nodes,
-    LogRoom.Reserve reserve) {
+    LogRoom.Reserve reserve,
+    Verification verification) {
+
+  /**
+   * How a voter verifies policy.
+   *
+   * @param trusted gives the newest state that the node has acted on
+   */
+  public record Verification(PolicyVerifier verifier, Supplier<PolicyImage> trusted) {
+    public static final Verification NONE =
+        new Verification(PolicyVerifier.NONE, () -> PolicyImage.EMPTY);
+  }
+
   /** The time-outs for voters whose round trips are short. */
   public static VoterConfig of(
       Path directory,
@@ -64,22 +79,66 @@ public record VoterConfig(
         null,
         (voters, image) -> {},
         () -> Integer.MAX_VALUE,
-        LogRoom.Reserve.NONE);
+        LogRoom.Reserve.NONE,
+        Verification.NONE);
   }
 
   /** Returns a copy with a cipher. {@link SealedLog#seal} must have sealed an existing log. */
   public VoterConfig sealedBy(@Nullable LogCipher other) {
     return new VoterConfig(
-        directory, self, seeds, election, heartbeat, call, propose, mayVote, dead, other, copy,
-        nodes, reserve);
+        directory,
+        self,
+        seeds,
+        election,
+        heartbeat,
+        call,
+        propose,
+        mayVote,
+        dead,
+        other,
+        copy,
+        nodes,
+        reserve,
+        verification);
   }
 
   /** Returns these settings with what a voter needs to get over a damaged log or a full disk. */
   public VoterConfig backedBy(
       BiConsumer<List<NodeId>, PolicyImage> copies, IntSupplier admitted, LogRoom.Reserve held) {
     return new VoterConfig(
-        directory, self, seeds, election, heartbeat, call, propose, mayVote, dead, cipher, copies,
-        admitted, held);
+        directory,
+        self,
+        seeds,
+        election,
+        heartbeat,
+        call,
+        propose,
+        mayVote,
+        dead,
+        cipher,
+        copies,
+        admitted,
+        held,
+        verification);
+  }
+
+  /** Returns these settings for a voter that verifies policy. */
+  public VoterConfig verifiedBy(PolicyVerifier verifier, Supplier<PolicyImage> trusted) {
+    return new VoterConfig(
+        directory,
+        self,
+        seeds,
+        election,
+        heartbeat,
+        call,
+        propose,
+        mayVote,
+        dead,
+        cipher,
+        copy,
+        nodes,
+        reserve,
+        new Verification(verifier, trusted));
   }
 
   LogRoom room() {

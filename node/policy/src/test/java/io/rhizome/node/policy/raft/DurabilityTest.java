@@ -23,6 +23,7 @@ import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyFeed;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
@@ -157,7 +158,13 @@ class DurabilityTest {
   @Test
   void aLoneVoterExposesOnlyDurableEntries() {
     PolicyReplica replica =
-        new PolicyReplica(new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 0, () -> 0);
+        new PolicyReplica(
+            new PolicyFeed(PolicyImage.EMPTY),
+            PolicyVerifier.NONE,
+            force,
+            failure,
+            () -> 0,
+            () -> 0);
     force.broken = true;
 
     assertThatThrownBy(() -> replica.apply(7, PolicyReplica.PROPOSE, proposal(), 1))
@@ -167,6 +174,7 @@ class DurabilityTest {
     PolicyReplica sound =
         new PolicyReplica(
             new PolicyFeed(PolicyImage.EMPTY),
+            PolicyVerifier.NONE,
             new CountedForce(),
             new VoterFailure(),
             () -> 0,
@@ -214,7 +222,13 @@ class DurabilityTest {
   @Test
   void aSnapshotThatCannotBeReadStopsTheVoter() {
     PolicyReplica replica =
-        new PolicyReplica(new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 5, () -> 5);
+        new PolicyReplica(
+            new PolicyFeed(PolicyImage.EMPTY),
+            PolicyVerifier.NONE,
+            force,
+            failure,
+            () -> 5,
+            () -> 5);
     HeapBuffer damaged = HeapBuffer.allocate(64);
     damaged.writeInt(3).write(new byte[] {9, 9, 9}).flip();
 
@@ -232,7 +246,13 @@ class DurabilityTest {
   @Test
   void anEntryAfterASnapshotThatWasNeverInstalledStopsTheVoter() {
     PolicyReplica replica =
-        new PolicyReplica(new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 5, () -> 5);
+        new PolicyReplica(
+            new PolicyFeed(PolicyImage.EMPTY),
+            PolicyVerifier.NONE,
+            force,
+            failure,
+            () -> 5,
+            () -> 5);
 
     assertThatThrownBy(() -> replica.apply(6, PolicyReplica.PROPOSE, proposal(), 1))
         .hasMessageContaining("snapshot 5 could not be installed");
@@ -269,7 +289,13 @@ class DurabilityTest {
   @Test
   void anEntryOfALaterReleaseStopsTheVoterWithoutBeingApplied() {
     PolicyReplica replica =
-        new PolicyReplica(new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 0, () -> 0);
+        new PolicyReplica(
+            new PolicyFeed(PolicyImage.EMPTY),
+            PolicyVerifier.NONE,
+            force,
+            failure,
+            () -> 0,
+            () -> 0);
 
     assertThatThrownBy(() -> replica.apply(7, OperationId.command("propose-2"), proposal(), 1))
         .hasMessageContaining("entry 7")

@@ -24,6 +24,7 @@ import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyFeed;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyRecord;
+import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.raft.disk.VoterFailure;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -105,6 +106,7 @@ class ForgedLeadersTest {
     PolicyReplica type =
         new PolicyReplica(
             new PolicyFeed(PolicyImage.EMPTY),
+            PolicyVerifier.NONE,
             new CountedForce(),
             new VoterFailure(),
             () -> 0,

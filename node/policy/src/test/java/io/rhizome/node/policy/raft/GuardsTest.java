@@ -35,6 +35,7 @@ import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyFeed;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.raft.disk.LogForce;
 import io.rhizome.node.policy.raft.disk.VoterFailure;
@@ -270,7 +271,8 @@ class GuardsTest {
   }
 
   private static PolicyReplica replica(LogForce force, VoterFailure failure) {
-    return new PolicyReplica(new PolicyFeed(PolicyImage.EMPTY), force, failure, () -> 0, () -> 0);
+    return new PolicyReplica(
+        new PolicyFeed(PolicyImage.EMPTY), PolicyVerifier.NONE, force, failure, () -> 0, () -> 0);
   }
 
   private static CommandRequest command(long session, Proposal proposal) {

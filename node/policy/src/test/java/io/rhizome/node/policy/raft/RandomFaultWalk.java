@@ -63,7 +63,8 @@ public final class RandomFaultWalk extends WalkedMesh {
         null,
         (voters, image) -> {},
         () -> Integer.MAX_VALUE,
-        LogRoom.Reserve.NONE);
+        LogRoom.Reserve.NONE,
+        VoterConfig.Verification.NONE);
   }
 
   private void wander(int steps) throws IOException {

@@ -82,7 +82,8 @@ public final class Voters implements AutoCloseable {
             ciphers.get(node),
             (voters, image) -> {},
             () -> Integer.MAX_VALUE,
-            LogRoom.Reserve.NONE);
+            LogRoom.Reserve.NONE,
+            VoterConfig.Verification.NONE);
     AtomixPolicyStore store =
         AtomixPolicyStore.start(
             config,

@@ -24,9 +24,11 @@ import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.JoinText;
 import io.rhizome.node.core.identity.enrollment.TokenKey;
+import io.rhizome.node.core.identity.origins.AdmissionExchange;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.link.ConnectionTimeouts;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.protocol.Reason;
 import io.rhizome.node.protocol.Reasons;
 import java.io.IOException;
@@ -155,6 +157,19 @@ public final class JoinClient {
         : cause.getMessage();
   }
 
+  /** Treats a seed that answers with false members like one that fails. */
+  private void requireSigned(JoinResponse response) {
+    try {
+      AdmissionExchange.checkAtJoin(token, response);
+    } catch (PolicyException e) {
+      throw Status.DATA_LOSS
+          .withDescription(
+              "it cannot prove the mesh's members; upgrade it, or revoke it if it was tampered with: "
+                  + e.getMessage())
+          .asRuntimeException();
+    }
+  }
+
   private Joined ask(JoinSeed seed, String name, Map<String, String> labels, Duration roundTrip)
       throws IOException {
     List<Endpoint> addresses = JoinText.addresses(seed);
@@ -197,7 +212,9 @@ public final class JoinClient {
                       .setStatement(ByteString.copyFrom(statement))
                       .setSignature(ByteString.copyFrom(key.sign(statement)))
                       .setTokenId(key.id())
+                      .setTakesOrigins(true)
                       .build());
+      requireSigned(response);
       return new Joined(addresses.get(winner), response);
     } finally {
       channels.forEach(ManagedChannel::shutdownNow);

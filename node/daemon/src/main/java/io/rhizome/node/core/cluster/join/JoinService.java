@@ -18,11 +18,11 @@ import io.rhizome.mesh.v1.JoinRequest;
 import io.rhizome.mesh.v1.JoinResponse;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.node.core.identity.MeshTls;
-import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.JoinDenial;
 import io.rhizome.node.core.identity.enrollment.JoinHandler;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.identity.origins.AdmissionExchange;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.EnrolledPeerInterceptor;
 import io.rhizome.node.core.resources.PolicyErrors;
@@ -90,7 +90,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
                   if (failure != null) {
                     observer.onError(status(failure));
                   } else {
-                    observer.onNext(joinResponse());
+                    observer.onNext(joinResponse(request));
                     observer.onCompleted();
                   }
                 });
@@ -109,14 +109,15 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   }
 
   /** Builds the response from the policy store, because {@link #enrolled} may lag behind. */
-  private JoinResponse joinResponse() {
+  private JoinResponse joinResponse(JoinRequest request) {
     JoinResponse.Builder joinResponse =
         JoinResponse.newBuilder()
             .setEpoch(voters.epoch())
             .setClientsOpen(clientsOpen.getAsBoolean())
             .setProxiedNeedKeys(proxiedNeedKeys)
             .setAdmissions(
-                ByteString.copyFrom(EnrollmentFile.encode(Enrollments.of(store.snapshot()))));
+                ByteString.copyFrom(
+                    AdmissionExchange.encode(store.image(), request.getTakesOrigins())));
     store.status().voters().forEach(id -> joinResponse.addVoters(ByteString.copyFrom(id.bytes())));
     return joinResponse.build();
   }

@@ -16,13 +16,12 @@ import io.rhizome.mesh.v1.VoterWarrants;
 import io.rhizome.node.base.runtime.BackgroundTask;
 import io.rhizome.node.base.runtime.SlowingSchedule;
 import io.rhizome.node.base.storage.NodeFiles;
-import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.identity.origins.AdmissionExchange;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.Epochs;
-import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
@@ -72,6 +71,7 @@ public final class VoterSearch {
 
   private final Identity self;
   private final PolicyEnrolledMembers enrolled;
+  private final AdmissionExchange admissions;
   private final Epochs epochs;
   private final Ports ports;
   private final StateFile<VoterWarrants> file;
@@ -114,12 +114,14 @@ public final class VoterSearch {
       Identity self,
       String mesh,
       PolicyEnrolledMembers enrolled,
+      AdmissionExchange admissions,
       Epochs epochs,
       StateDirectory state,
       Ports ports,
       long nowNanos) {
     this.self = self;
     this.enrolled = enrolled;
+    this.admissions = admissions;
     this.epochs = epochs;
     this.ports = ports;
     file = state.in("policy").file("warrants", FILE);
@@ -211,6 +213,7 @@ public final class VoterSearch {
   private FindVotersRequest request(boolean withAdmissions) {
     return FindVotersRequest.newBuilder()
         .setEpoch(epoch())
+        .setTakesOrigins(true)
         .setAdmissionsAfter(withAdmissions ? Math.max(1, enrolled.current().policy().version()) : 0)
         .build();
   }
@@ -275,7 +278,7 @@ public final class VoterSearch {
     Set<NodeId> trusted = trusted(status, known);
     boolean believed = trusted.contains(peer) && known.revoked(peer).isEmpty();
     if (believed && !answer.getAdmissions().isEmpty()) {
-      enrolled.adopt(PolicyCodec.image(answer.getAdmissions().toByteArray()).snapshot());
+      admissions.adopt(peer, answer.getAdmissions().toByteArray());
     }
     for (JoinSeed named : answer.getVotersList().stream().limit(MAX_VOTERS).toList()) {
       NodeId voter = NodeId.of(named.getNode().toByteArray());
@@ -327,7 +330,7 @@ public final class VoterSearch {
     }
     Enrollments now = enrolled.current();
     if (request.getAdmissionsAfter() > 0 && now.policy().version() > request.getAdmissionsAfter()) {
-      answer.setAdmissions(ByteString.copyFrom(EnrollmentFile.encode(now)));
+      answer.setAdmissions(ByteString.copyFrom(admissions.encode(request.getTakesOrigins())));
     }
     return answer.build();
   }

@@ -19,7 +19,9 @@ public enum EnrollmentKind {
   /** The gossip secret, a singleton. */
   MESH_KEY("MeshKey"),
   /** The mesh's bootstrap record, an immutable singleton. */
-  FOUNDING("Founding");
+  FOUNDING("Founding"),
+  /** The root of all signatures in a protected mesh, an immutable singleton. */
+  PROTECTION("Protection");
 
   /** The name of singleton resources. */
   static final String ONLY = "mesh";

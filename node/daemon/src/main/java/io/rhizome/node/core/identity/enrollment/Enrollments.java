@@ -121,6 +121,11 @@ public final class Enrollments implements EnrolledMembers {
     return founding().map(FoundingBody::mesh);
   }
 
+  /** Returns whether every node of the mesh verifies policy, or is too old to vote. */
+  public boolean isProtected() {
+    return policy.isProtected();
+  }
+
   /** The node that was the first voter. */
   public Optional<NodeId> founder() {
     return founding().map(FoundingBody::founder);

@@ -15,6 +15,7 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -69,6 +70,15 @@ public record Founding(String mesh, List<Change> changes) {
               .formatted(PolicyLimits.MAX_CHANGES, all.size()));
     }
     return new Founding(mesh, all);
+  }
+
+  /** Returns this proposal for a protected mesh; unchanged if it has no room for that. */
+  public Founding protectedBy(Collection<Roster.Entry> operators) {
+    if (changes.size() == PolicyLimits.MAX_CHANGES) {
+      return this;
+    }
+    String body = ProtectionBody.ofFounding(operators, changes).text();
+    return with(List.of(Change.put(PolicySnapshot.PROTECTION, body, Change.ABSENT)));
   }
 
   private static void put(List<Change> changes, ResourceKey key, String body) {

@@ -63,9 +63,13 @@ public record InitialEnrollments(Enrollments known, @Nullable Founding founding)
               + ": no such file, and this node belongs to no mesh yet; found one with `rhizome mesh init`,"
               + " or join one with `rhizome join TOKEN DIR`");
     }
+    Roster first = Roster.load(roster);
     Founding founding =
-        Founding.of(Roster.load(roster), MeshKey.load(meshKey, seal))
+        Founding.of(first, MeshKey.load(meshKey, seal))
             .with(DefaultPlacement.foundingChanges(roster));
+    if (first.isProtected()) {
+      founding = founding.protectedBy(first.operators());
+    }
     return new InitialEnrollments(Enrollments.of(founding.policy()), founding);
   }
 

@@ -23,7 +23,7 @@ import java.util.TreeMap;
  * Validates a join proposal. It must add exactly one {@code Node}, as stated by the token's holder
  * and allowed by the token, and consume one use. The proposing seed cannot add anything.
  */
-final class JoinRules {
+public final class JoinRules {
   private JoinRules() {}
 
   static void check(PolicySnapshot policy, Proposal proposal, String mesh, long nowMillis)
@@ -48,7 +48,8 @@ final class JoinRules {
    * stated and as the token allows. Needs no clock and no policy, and ignores the token's uses.
    * Throws {@link IllegalArgumentException} if the statement or the entry is damaged.
    */
-  static void requireAdmits(TokenBody token, Proposal join, String mesh) throws PolicyException {
+  public static void requireAdmits(TokenBody token, Proposal join, String mesh)
+      throws PolicyException {
     Proof proof = join.proof();
     requireSigned(token, proof.statement().toArray(), proof.signature().toArray());
     JoinStatement statement = statement(proof);

@@ -7,6 +7,7 @@ import io.rhizome.node.core.identity.Delegation;
 import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.ExpiryClock;
+import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyException.Code;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -70,6 +71,11 @@ public final class MeshRules implements ProposalGuard {
       throw denied("the proposal is for mesh %s, this is %s".formatted(proposal.mesh(), mesh));
     }
     try {
+      if (proposal.isEndorsement()) {
+        // The machine checks that it changes nothing, so resources of any release pass.
+        checkOperator(policy, proposal);
+        return;
+      }
       if (isFounding(proposal)) {
         checkFounding(policy, proposal);
         return;
@@ -124,41 +130,60 @@ public final class MeshRules implements ProposalGuard {
     ResourceKey key = EnrollmentKind.OPERATOR.key(NodeId.parse(proposal.proof().subject()));
     PublicKey operator =
         resource(policy, key).map(entry -> EntryBody.parse(key, entry.body()).key()).orElse(null);
-    Delegation delegation = Delegation.in(proposal.proof().signature().toArray()).orElse(null);
-    boolean signed =
-        operator != null
-            && (delegation == null
-                ? signedBy(operator, proposal)
-                : delegation.signs(
-                    proposal.signedBytes().toArray(),
-                    mesh,
-                    (grant, signature) -> PublicKeys.verify(operator, grant, signature)));
-    if (!signed) {
+    if (proposal.proof().by() != Proof.By.OPERATOR
+        || operator == null
+        || !signedByOperator(operator, proposal)) {
       throw denied("no operator of this mesh signed the proposal");
     }
+    Delegation delegation = Delegation.in(proposal.proof().signature().toArray()).orElse(null);
     if (delegation != null) {
-      checkDelegated(policy, proposal, delegation);
+      Optional<String> expiry =
+          delegation.expiry(
+              ExpiryClock.nowMillis(wallMillis.getAsLong(), ExpiryClock.stampMillis(policy)));
+      if (expiry.isPresent()) {
+        throw denied(expiry.get());
+      }
+      requireDelegable(proposal);
     }
   }
 
-  /** A delegate that could add an operator would outlast its grant. */
-  private void checkDelegated(PolicySnapshot policy, Proposal proposal, Delegation delegation)
-      throws PolicyException {
-    Optional<String> expiry =
-        delegation.expiry(
-            ExpiryClock.nowMillis(wallMillis.getAsLong(), ExpiryClock.stampMillis(policy)));
-    if (expiry.isPresent()) {
-      throw denied(expiry.get());
-    }
+  /** Verifies that an operator signed a proposal, itself or through a sign-in of any age. */
+  public static boolean signedByOperator(PublicKey operator, Proposal proposal) {
+    return Delegation.in(proposal.proof().signature().toArray())
+        .map(
+            delegation ->
+                delegation.signs(
+                    proposal.signedBytes().toArray(),
+                    proposal.mesh(),
+                    (grant, signature) -> PublicKeys.verify(operator, grant, signature)))
+        .orElseGet(() -> signedBy(operator, proposal));
+  }
+
+  /** Refuses what a sign-in may not do. A delegate that could add an operator would outlast it. */
+  public static void requireDelegable(Proposal proposal) throws PolicyException {
     for (Change change : proposal.changes()) {
       String kind = change.key().kind();
       if (kind.equals(EnrollmentKind.OPERATOR.text())
+          || kind.equals(EnrollmentKind.PROTECTION.text())
+          || change.key().equals(Origin.ENDORSEMENT)
           || (kind.equals(EnrollmentKind.NODE.text()) && change.body() != null)) {
         throw denied(
             "a sign-in to the console cannot change %s; use the operator's key"
                 .formatted(change.key()));
       }
     }
+  }
+
+  /**
+   * The operators of a protection are all the present ones. {@code MeshVerifier} checks the rest.
+   */
+  private static void checkProtection(PolicySnapshot policy, Change change, String body)
+      throws PolicyException {
+    if (policy.isProtected() || !change.key().equals(PolicySnapshot.PROTECTION)) {
+      throw denied("a mesh is protected once");
+    }
+    EnrollmentJson.requireSame(
+        change.key(), body, ProtectionBody.of(Enrollments.of(policy).operators()).text());
   }
 
   /** Verifies a proposal's signature with a key. */
@@ -177,6 +202,9 @@ public final class MeshRules implements ProposalGuard {
       if (kind.get() == EnrollmentKind.MESH_KEY) {
         throw denied("there must be a mesh key; replace it with: rhizome mesh rotate-key");
       }
+      if (kind.get() == EnrollmentKind.PROTECTION) {
+        throw denied("the protection of a mesh cannot be deleted");
+      }
     } else {
       switch (kind.get()) {
         case NODE, OPERATOR -> EntryRules.checkPut(policy, proposal, change.key(), body);
@@ -193,6 +221,7 @@ public final class MeshRules implements ProposalGuard {
           Bytes key = MeshKeyBody.parse(change.key(), body);
           EnrollmentJson.requireSame(change.key(), body, MeshKeyBody.of(key.toArray()));
         }
+        case PROTECTION -> checkProtection(policy, change, body);
         case FOUNDING -> throw denied("a mesh is founded once");
       }
     }

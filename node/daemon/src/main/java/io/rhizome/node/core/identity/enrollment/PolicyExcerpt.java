@@ -4,6 +4,7 @@ package io.rhizome.node.core.identity.enrollment;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -45,7 +46,8 @@ public record PolicyExcerpt(NodeId node) {
             .orElseGet(() -> mark(Change.ABSENT, "{}")));
     return new PolicyImage(
         new PolicySnapshot(whole.snapshot().version(), kept),
-        whole.records().stream().map(this::of).toList());
+        whole.records().stream().map(this::of).toList(),
+        whole.select(key -> !lacks(key)).origins());
   }
 
   /** Returns the record that takes an excerpt to the version of this one. */
@@ -59,13 +61,24 @@ public record PolicyExcerpt(NodeId node) {
         certificate = change.body();
       }
     }
+    Origin origin = record.origin();
+    boolean needsOrigin =
+        origin != null
+            && origin.proposal().changes().stream()
+                .anyMatch(
+                    change -> !lacks(change.key()) && !change.key().equals(Origin.ENDORSEMENT));
     if (certificate != null) {
       kept.add(
           Change.put(
               PolicySnapshot.EXCERPT, NodeCertificate.authorityBody(certificate), Change.ANY));
     }
     return new PolicyRecord(
-        record.version(), record.id(), record.author(), record.stampMillis(), kept);
+        record.version(),
+        record.id(),
+        record.author(),
+        record.stampMillis(),
+        kept,
+        needsOrigin ? origin : null);
   }
 
   /**

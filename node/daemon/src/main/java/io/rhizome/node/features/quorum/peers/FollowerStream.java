@@ -18,6 +18,7 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.Resource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -34,7 +35,9 @@ final class FollowerStream {
   private final Supplier<FeedPace> pace;
   private final PolicyExcerpt excerpt;
   private final BooleanSupplier wantsExcerpt;
+  private final boolean takesOrigins;
   private boolean hasExcerpt;
+  private boolean sentDigest;
   private FeedPace announced = FeedPace.USUAL;
   private long announcedVersion;
   private int quietSeconds;
@@ -54,6 +57,7 @@ final class FollowerStream {
     this.epoch = epoch;
     this.sent = request.getAfter();
     this.hasExcerpt = request.getHasExcerpt();
+    this.takesOrigins = request.getTakesOrigins();
     this.excerpt = excerpt;
     this.wantsExcerpt = wantsExcerpt;
     this.pace = pace;
@@ -151,17 +155,31 @@ final class FollowerStream {
     FollowPolicyResponse.Builder next = FollowPolicyResponse.newBuilder();
     Optional<PolicyRecord> record = image.recordAfter(sent);
     // Records go first, so that a revocation does not wait for a change of form.
-    if (record.isPresent() && (sameForm || sent > 0)) {
-      next.setRecord(
-          bytes(PolicyCodec.encode(hasExcerpt ? excerpt.of(record.get()) : record.get())));
-      sent++;
+    if (record.isPresent() && (sameForm || sent > 0) && !missesProtection(image)) {
+      PolicyRecord form = hasExcerpt ? excerpt.of(record.get()) : record.get();
+      next.setRecord(bytes(PolicyCodec.encode(takesOrigins ? form : form.withoutOrigin())));
+      if (++sent == version && !sentDigest && takesOrigins && image.snapshot().isProtected()) {
+        sentDigest = true;
+        next.setDigest(bytes(formOf(image).snapshot().digest().toArray()));
+      }
     } else {
       hasExcerpt = wanted;
-      next.setImage(bytes(PolicyCodec.encode(hasExcerpt ? excerpt.of(image) : image)));
+      next.setImage(bytes(PolicyCodec.encode(formOf(image))));
       sent = version;
     }
     follower.onNext(next.build());
     return true;
+  }
+
+  private PolicyImage formOf(PolicyImage whole) {
+    PolicyImage form = hasExcerpt ? excerpt.of(whole) : whole;
+    return takesOrigins ? form : form.withoutOrigins();
+  }
+
+  /** A follower that knows of the protection would refuse the records that precede it. */
+  private boolean missesProtection(PolicyImage image) {
+    Resource protection = image.snapshot().resources().get(PolicySnapshot.PROTECTION);
+    return takesOrigins && protection != null && sent < protection.version();
   }
 
   private static ByteString bytes(byte[] encoded) {

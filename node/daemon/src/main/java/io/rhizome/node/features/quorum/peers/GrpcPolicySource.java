@@ -9,6 +9,7 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
+import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.FollowPolicyRequest;
 import io.rhizome.mesh.v1.FollowPolicyResponse;
@@ -23,6 +24,7 @@ import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySource;
+import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
@@ -39,14 +41,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Reaches voters over {@link MeshChannels}. */
 public final class GrpcPolicySource implements PolicySource {
-  private static final int MAX_MESSAGE_BYTES =
-      2 * (PolicyLimits.MAX_STATE_BYTES + PolicyLimits.MAX_RECORDS_BYTES);
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
   private final Function<NodeId, @Nullable ManagedChannel> channels;
   private final Function<NodeId, LinkProfile> links;
   private final PeerCalls calls;
   private final Epochs epochs;
+  private final PolicyVerifier verifier;
   private final Executor threads;
 
   /**
@@ -55,8 +56,9 @@ public final class GrpcPolicySource implements PolicySource {
    * @param epochs used to reject voters of an older epoch
    * @param threads processes responses, which may block
    */
-  public GrpcPolicySource(MeshChannels channels, Epochs epochs, Executor threads) {
-    this(channels::to, channels.links()::to, epochs, threads);
+  public GrpcPolicySource(
+      MeshChannels channels, Epochs epochs, PolicyVerifier verifier, Executor threads) {
+    this(channels::to, channels.links()::to, epochs, verifier, threads);
   }
 
   /** Creates a source whose {@code channels} function returns null for an unreachable node. */
@@ -64,12 +66,19 @@ public final class GrpcPolicySource implements PolicySource {
       Function<NodeId, @Nullable ManagedChannel> channels,
       Function<NodeId, LinkProfile> links,
       Epochs epochs,
+      PolicyVerifier verifier,
       Executor threads) {
     this.channels = channels;
     this.links = links;
     this.calls = new PeerCalls(channels);
     this.epochs = epochs;
+    this.verifier = verifier;
     this.threads = threads;
+  }
+
+  @Override
+  public PolicyVerifier verifier() {
+    return verifier;
   }
 
   @Override
@@ -96,9 +105,15 @@ public final class GrpcPolicySource implements PolicySource {
     }
     Receiver receiver = new Receiver(listener);
     FollowPolicyRequest request =
-        wanted.setTakesRareHeartbeats(true).setEpoch(ByteString.copyFrom(epochs.encoded())).build();
+        wanted
+            .setTakesRareHeartbeats(true)
+            .setTakesOrigins(true)
+            .setEpoch(ByteString.copyFrom(epochs.encoded()))
+            .build();
     CallOptions options =
-        PeerCalls.standing().withExecutor(threads).withMaxInboundMessageSize(MAX_MESSAGE_BYTES);
+        PeerCalls.standing()
+            .withExecutor(threads)
+            .withMaxInboundMessageSize(PolicyLimits.MAX_IMAGE_BYTES);
     Context.ROOT.run(
         () ->
             ClientCalls.asyncServerStreamingCall(
@@ -175,7 +190,10 @@ public final class GrpcPolicySource implements PolicySource {
         switch (response.getNewsCase()) {
           case VOTERS -> onVoting(response.getVoters());
           case IMAGE -> listener.onImage(PolicyCodec.image(response.getImage().toByteArray()));
-          case RECORD -> listener.onRecord(PolicyCodec.record(response.getRecord().toByteArray()));
+          case RECORD ->
+              listener.onRecord(
+                  PolicyCodec.record(response.getRecord().toByteArray()),
+                  Bytes.of(response.getDigest().toByteArray()));
           case NEWS_NOT_SET -> {}
         }
       } catch (IllegalArgumentException e) {

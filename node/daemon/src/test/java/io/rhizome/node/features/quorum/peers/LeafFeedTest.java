@@ -34,6 +34,7 @@ import io.rhizome.node.policy.PolicyMachine;
 import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
@@ -129,7 +130,12 @@ final class LeafFeedTest {
     write(put(TOKEN), put(KEY), put(NodeCertificate.key(LEAF)), put(NodeCertificate.key(VOTER)));
     leaf =
         new FollowerPolicyStore(
-            new GrpcPolicySource(id -> channel, id -> LinkProfile.UNKNOWN, epochs, Runnable::run),
+            new GrpcPolicySource(
+                id -> channel,
+                id -> LinkProfile.UNKNOWN,
+                epochs,
+                PolicyVerifier.NONE,
+                Runnable::run),
             disk,
             thread,
             System::nanoTime,

@@ -23,6 +23,7 @@ import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
@@ -110,6 +111,7 @@ class PolicyFeedServiceTest {
             id -> id.equals(VOTER) ? channel : null,
             id -> LinkProfile.UNKNOWN,
             NONE,
+            PolicyVerifier.NONE,
             Runnable::run);
     FollowerPolicyStore follower =
         new FollowerPolicyStore(source, new NoFile(), thread, System::nanoTime, random);
@@ -268,7 +270,8 @@ class PolicyFeedServiceTest {
     ManagedChannel toOther = InProcessChannelBuilder.forName("no-vote").directExecutor().build();
     try {
       GrpcPolicySource source =
-          new GrpcPolicySource(id -> toOther, id -> LinkProfile.UNKNOWN, NONE, Runnable::run);
+          new GrpcPolicySource(
+              id -> toOther, id -> LinkProfile.UNKNOWN, NONE, PolicyVerifier.NONE, Runnable::run);
       FollowerPolicyStore second =
           new FollowerPolicyStore(source, new NoFile(), thread, System::nanoTime, random);
       second.onVoters(List.of(VOTER));
@@ -304,7 +307,12 @@ class PolicyFeedServiceTest {
       write(1);
       FollowerPolicyStore follower =
           new FollowerPolicyStore(
-              new GrpcPolicySource(id -> toOld, id -> LinkProfile.UNKNOWN, newer, Runnable::run),
+              new GrpcPolicySource(
+                  id -> toOld,
+                  id -> LinkProfile.UNKNOWN,
+                  newer,
+                  PolicyVerifier.NONE,
+                  Runnable::run),
               new NoFile(),
               thread,
               System::nanoTime,
@@ -344,7 +352,12 @@ class PolicyFeedServiceTest {
       Epochs learning = epochs();
       FollowerPolicyStore follower =
           new FollowerPolicyStore(
-              new GrpcPolicySource(id -> toIt, id -> LinkProfile.UNKNOWN, learning, Runnable::run),
+              new GrpcPolicySource(
+                  id -> toIt,
+                  id -> LinkProfile.UNKNOWN,
+                  learning,
+                  PolicyVerifier.NONE,
+                  Runnable::run),
               new NoFile(),
               thread,
               System::nanoTime,

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.policy;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.rhizome.node.cli.output.ProgressBar;
+import io.rhizome.node.cli.output.Terminal;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.MeshKeyBody;
+import io.rhizome.node.core.identity.enrollment.ProtectionBody;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.text.ConfigException;
+import io.rhizome.v1.PolicyStatusResponse;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code rhizome policy protect}: signs all policy, after which every node verifies it. */
+@Command(
+    name = "protect",
+    description =
+        "List all policy and sign it as it is. From then on, every node verifies policy, so that no voter can forge it."
+            + " New meshes start like this. Safe to rerun.")
+final class PolicyProtectCommand implements Callable<Integer> {
+
+  /** Each pass signs what has changed during the one before. */
+  private static final int MAX_PASSES = 5;
+
+  @Spec CommandSpec spec = CommandSpec.create();
+  @Mixin PolicyOption policy = new PolicyOption();
+
+  @Option(names = "--yes", description = "Sign without asking.")
+  boolean yes;
+
+  /** The version of each resource that has been signed. */
+  private final Map<ResourceKey, Long> signed = new TreeMap<>();
+
+  @Override
+  public Integer call() throws IOException {
+    requireUpgradedVoters();
+    for (int pass = 0; pass < MAX_PASSES; pass++) {
+      try (PolicyView view = policy.open()) {
+        List<Resource> open = unsigned(view.snapshot());
+        review(view, open);
+        OptionalLong version = endorse(view, open) ? finish(view) : OptionalLong.empty();
+        if (version.isPresent()) {
+          CommittedLine.print(
+              PolicySnapshot.PROTECTION,
+              "policy",
+              "protected",
+              version.getAsLong(),
+              policy.json,
+              spec.commandLine().getOut());
+          return 0;
+        }
+      }
+    }
+    throw new ConfigException(
+        "policy kept changing while it was signed, and is as it was; run this again while nobody changes it");
+  }
+
+  private void requireUpgradedVoters() {
+    try (var client = policy.node.connect()) {
+      PolicyStatuses all = PolicyStatuses.ask(policy.node, client, nodes -> List.of());
+      if (!all.here().hasProtected()) {
+        throw new ConfigException("this node runs a release before 0.5; upgrade all nodes first");
+      }
+      for (String voter : all.here().getVotersList()) {
+        PolicyStatusResponse status = all.answers().get(voter);
+        if (status == null || !status.hasProtected()) {
+          throw new ConfigException(
+              status == null
+                  ? "voter %s does not answer, so its release is unknown; bring it back, or wait until it is replaced"
+                      .formatted(all.name(voter))
+                  : "voter %s runs a release before 0.5; upgrade it first"
+                      .formatted(all.name(voter)));
+        }
+      }
+    }
+  }
+
+  /** Leaves out the mesh key, which no operator can read. The last commit replaces it. */
+  private List<Resource> unsigned(PolicySnapshot now) {
+    return now.resources().values().stream()
+        .filter(resource -> !resource.key().equals(EnrollmentKind.MESH_KEY.only()))
+        .filter(
+            resource -> signed.getOrDefault(resource.key(), Change.ABSENT) != resource.version())
+        .toList();
+  }
+
+  private void review(PolicyView view, List<Resource> resources) {
+    PrintWriter out = policy.json ? spec.commandLine().getErr() : spec.commandLine().getOut();
+    if (resources.isEmpty()) {
+      return;
+    }
+    PolicyNames names = new PolicyNames(view);
+    out.println(
+        signed.isEmpty() ? "your signature will vouch for:" : "these have changed meanwhile:");
+    for (Resource resource : resources) {
+      ResourceKey key = resource.key();
+      String name = names.name(key);
+      out.println("  " + key + (name.equals(key.name()) ? "" : " (" + name + ")"));
+    }
+    out.flush();
+    if (!yes && !Terminal.confirms("sign them?")) {
+      throw new ConfigException(
+          "nothing is protected yet; remove what you do not recognize, then confirm at a terminal or pass --yes");
+    }
+  }
+
+  /** Returns false if a resource has changed meanwhile. */
+  private boolean endorse(PolicyView view, List<Resource> resources) {
+    List<List<Change>> proposals = Endorsements.of(resources);
+    ProgressBar progress = ProgressBar.on(spec.commandLine().getErr());
+    long total = proposals.stream().mapToLong(RestorePlan::bytes).sum();
+    long done = 0;
+    boolean all = true;
+    for (List<Change> changes : proposals) {
+      if (commit(view, changes).isPresent()) {
+        changes.forEach(change -> signed.put(change.key(), change.expected()));
+      } else {
+        all = false;
+      }
+      done += RestorePlan.bytes(changes);
+      progress.show(done, total, "signed");
+    }
+    return all;
+  }
+
+  private static OptionalLong finish(PolicyView view) {
+    List<Change> changes = new ArrayList<>();
+    changes.add(Change.put(EnrollmentKind.MESH_KEY.only(), MeshKeyBody.random(), Change.ANY));
+    if (!view.snapshot().isProtected()) {
+      String body = ProtectionBody.of(Enrollments.of(view.snapshot()).operators()).text();
+      changes.add(Change.put(PolicySnapshot.PROTECTION, body, Change.ABSENT));
+    }
+    return commit(view, changes);
+  }
+
+  private static OptionalLong commit(PolicyView view, List<Change> changes) {
+    try {
+      return OptionalLong.of(view.propose(changes));
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != Status.Code.ABORTED) {
+        throw e;
+      }
+      return OptionalLong.empty();
+    }
+  }
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity.origins;
+
+import static io.rhizome.node.core.identity.origins.OriginSignatures.denied;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
+import io.rhizome.node.core.identity.enrollment.ProtectionBody;
+import io.rhizome.node.core.identity.origins.PolicyTransition.Side;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.EpochStatement;
+import io.rhizome.node.policy.Origin;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyVerifier;
+import io.rhizome.node.policy.Proof;
+import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Verifies the policy that reaches one node. The node knows its mesh's protection from its roster,
+ * its join or its own policy, and from then on accepts only what leads back to it. Thread-safe.
+ *
+ * <p>A recovery is an operator's order to take one node's policy, which may be older than others'.
+ * The first state of an epoch is therefore verified without regard to the held one.
+ */
+public final class MeshVerifier implements PolicyVerifier {
+
+  /** Keeps a false version below the start of a later epoch, so that a recovery mends it. */
+  private static final long MAX_UNSIGNED_VERSIONS = EpochStatement.VERSIONS / 2;
+
+  private final String mesh;
+  private final Supplier<Enrollments> known;
+  private final LongSupplier epoch;
+  private final BiConsumer<Optional<NodeId>, String> refusals;
+  private volatile @Nullable Root root;
+
+  private record Root(String body, OriginSignatures signatures) {}
+
+  /**
+   * Creates the verifier.
+   *
+   * @param known gives the node's membership, which may be ahead of its policy
+   * @param epoch gives the number of the newest recovery that an operator is known to have signed
+   * @param refusals receives each {@link #report}
+   */
+  public MeshVerifier(
+      String mesh,
+      Supplier<Enrollments> known,
+      LongSupplier epoch,
+      BiConsumer<Optional<NodeId>, String> refusals) {
+    this.mesh = mesh;
+    this.known = known;
+    this.epoch = epoch;
+    this.refusals = refusals;
+  }
+
+  /** Returns the check of single origins; empty if this node knows of no protection. */
+  public Optional<OriginSignatures> signatures() {
+    return Optional.ofNullable(protectionOf(known.get().policy())).map(this::signatures);
+  }
+
+  private OriginSignatures signatures(String protection) {
+    Root last = root;
+    if (last == null || !last.body().equals(protection)) {
+      last = new Root(protection, new OriginSignatures(mesh, ProtectionBody.parse(protection)));
+      root = last;
+    }
+    return last.signatures();
+  }
+
+  private static @Nullable String protectionOf(PolicySnapshot policy) {
+    Resource protection = policy.resources().get(PolicySnapshot.PROTECTION);
+    return protection == null ? null : protection.body();
+  }
+
+  @Override
+  public Optional<Origin> originOf(PolicyImage held, Proposal proposal) {
+    String protection = protectionOf(held.snapshot());
+    if (protection == null) {
+      // Those who protect a mesh are its first operators, so they need no grant.
+      boolean protects =
+          proposal.changes().stream()
+              .anyMatch(change -> change.key().equals(PolicySnapshot.PROTECTION));
+      return protects || proposal.isEndorsement()
+          ? Optional.of(new Origin(proposal, null))
+          : Optional.empty();
+    }
+    Proof proof = proposal.proof();
+    if (proof.by() == Proof.By.OPERATOR
+        && signatures(protection)
+            .protection()
+            .operators()
+            .containsKey(NodeId.parse(proof.subject()))) {
+      return Optional.of(new Origin(proposal, null));
+    }
+    Origin grant = held.origins().get(OriginSignatures.signerKey(proof));
+    // The uses of a token, and an operator's changes of its own entry, add nothing to the chain.
+    while (grant != null
+        && grant.grant() != null
+        && grant.proposal().proof().author().equals(proof.author())) {
+      grant = grant.grant();
+    }
+    if (grant != null
+        && grant.change(OriginSignatures.signerKey(proof)).map(Change::body).isEmpty()) {
+      throw new IllegalArgumentException(
+          "its signer, %s, has been deleted".formatted(proof.author()));
+    }
+    return Optional.of(new Origin(proposal, grant));
+  }
+
+  @Override
+  public void checkDecision(PolicyImage held, PolicyImage next) throws PolicyException {
+    String protection = protectionOf(next.snapshot());
+    if (protection == null && held.snapshot().isProtected()) {
+      throw denied("the protection of a mesh cannot be deleted");
+    }
+    if (protection != null) {
+      Side before = held.snapshot().isProtected() ? new Side(held, key -> false) : Side.NOTHING;
+      check(protectionOf(held.snapshot()), protection, before, new Side(next, key -> false));
+    }
+  }
+
+  private void check(@Nullable String first, String otherwise, Side held, Side next)
+      throws PolicyException {
+    try {
+      new PolicyTransition(signatures(Objects.requireNonNullElse(first, otherwise)), held, next)
+          .check();
+    } catch (IllegalArgumentException e) {
+      throw denied("policy is malformed: " + e.getMessage());
+    }
+  }
+
+  @Override
+  public void checkReceived(PolicyImage held, PolicyImage next) throws PolicyException {
+    checkReceived(side(held), side(next));
+  }
+
+  private Side side(PolicyImage image) {
+    boolean excerpt = image.snapshot().isExcerpt();
+    return new Side(image, key -> excerpt && PolicyExcerpt.mayLack(key.kind()));
+  }
+
+  /** Returns the members of a policy with their origins, as {@link #checkAdmissions} takes them. */
+  public static PolicyImage admissionsOf(PolicyImage policy) {
+    return policy.select(MeshVerifier::isAdmission);
+  }
+
+  private static boolean isAdmission(ResourceKey key) {
+    return EnrollmentKind.of(key.kind()).filter(kind -> kind != EnrollmentKind.TOKEN).isPresent();
+  }
+
+  /** Checks the members that a peer offers to a node that cannot follow the voters yet. */
+  public void checkAdmissions(PolicyImage held, PolicyImage offered) throws PolicyException {
+    Predicate<ResourceKey> others = key -> !isAdmission(key);
+    checkReceived(new Side(admissionsOf(held), others), new Side(admissionsOf(offered), others));
+  }
+
+  private void checkReceived(Side held, Side next) throws PolicyException {
+    Enrollments members = known.get();
+    String own = protectionOf(held.image().snapshot());
+    String enrolled = protectionOf(members.policy());
+    String offered = protectionOf(next.image().snapshot());
+    if (offered == null) {
+      if (own != null || enrolled != null) {
+        throw denied("the mesh is protected, but this policy is not");
+      }
+      return;
+    }
+    long epochStart = epoch.getAsLong() * EpochStatement.VERSIONS;
+    boolean recovered = held.version() < epochStart && epochStart <= next.version();
+    boolean expected =
+        (own == null && enrolled == null) || offered.equals(own) || offered.equals(enrolled);
+    if (!expected && !(recovered && isProtectedByKnownOperator(next, members))) {
+      throw denied("this policy leads back to other operators than the mesh's");
+    }
+    boolean continues = offered.equals(own) && !recovered && !held.image().origins().isEmpty();
+    check(null, offered, continues ? held : Side.NOTHING, next);
+    if (next.version() - epochStart > MAX_UNSIGNED_VERSIONS
+        && next.version() - newestSignedBasis(next.image()) > MAX_UNSIGNED_VERSIONS) {
+      throw denied("version %d is far beyond what any operator has seen".formatted(next.version()));
+    }
+  }
+
+  /** A recovery from a node that had missed the protection needs a new one. */
+  private static boolean isProtectedByKnownOperator(Side next, Enrollments members) {
+    Origin origin = next.origin(PolicySnapshot.PROTECTION);
+    if (origin == null || origin.proposal().proof().by() != Proof.By.OPERATOR) {
+      return false;
+    }
+    Proposal proposal = origin.proposal();
+    return members.operators().stream()
+        .anyMatch(
+            operator ->
+                members.verify(
+                    operator.id(),
+                    proposal.signedBytes().toArray(),
+                    proposal.proof().signature().toArray()));
+  }
+
+  private static long newestSignedBasis(PolicyImage image) {
+    return image.origins().values().stream()
+        .mapToLong(origin -> OriginAge.of(origin).basis())
+        .max()
+        .orElse(0);
+  }
+
+  @Override
+  public void report(Optional<NodeId> sender, String why) {
+    refusals.accept(sender, why);
+  }
+}

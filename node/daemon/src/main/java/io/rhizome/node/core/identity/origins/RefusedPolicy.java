@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity.origins;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Remembers the last policy that this node refused, as a problem. Thread-safe. */
+public final class RefusedPolicy {
+  private static final Logger log = LoggerFactory.getLogger(RefusedPolicy.class);
+
+  /** Longer than a follower waits before it tries again, so a lasting refusal is one problem. */
+  private static final long SHOWN_NANOS = TimeUnit.MINUTES.toNanos(30);
+
+  private static final int MAX_REASON_CHARS = 300;
+
+  private final Function<NodeId, Optional<String>> names;
+  private final LongSupplier nanoTime;
+  private volatile @Nullable Refusal last;
+
+  private record Refusal(String text, long nanos) {}
+
+  public RefusedPolicy(Function<NodeId, Optional<String>> names, LongSupplier nanoTime) {
+    this.names = names;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Takes a refusal. The reason may quote the sender. */
+  public void add(Optional<NodeId> sender, String why) {
+    String text =
+        "this node refused policy%s: %s"
+            .formatted(
+                sender.map(id -> " from " + names.apply(id).orElse(id.shortName())).orElse(""),
+                why.substring(0, Math.min(why.length(), MAX_REASON_CHARS))
+                    .replaceAll("\\p{Cntrl}", " "));
+    Refusal before = last;
+    last = new Refusal(text, nanoTime.getAsLong());
+    if (before == null || !before.text().equals(text)) {
+      log.error("{}", text);
+    }
+  }
+
+  public Optional<Problem> problem() {
+    return Optional.ofNullable(last)
+        .filter(refusal -> nanoTime.getAsLong() - refusal.nanos() < SHOWN_NANOS)
+        .map(
+            refusal ->
+                ProblemKind.POLICY_REFUSED.ofThisNode(
+                    refusal.text(),
+                    "revoke the voter that was tampered with; `rhizome policy status` names the voters and the leader. If nodes then stay behind, make all take the policy of a sound voter: `rhizome policy recover --from NODE --force`, and `rhizome policy protect`"));
+  }
+}
