@@ -191,8 +191,8 @@ final class OllamaCopyIT {
   @Order(4)
   void aRouteKeepsAModelAwayAndAPlacementBringsIt() throws Exception {
     apply("kind: Route\nname: far\nspec: {models: pirate-135m, residencyZones: [moon]}\n");
-    assertThat(mesh.tryToOperate(2, "model", "load", VARIANT).err()).contains("a Route keeps");
-    assertThat(mesh.tryToOperate(2, "model", "pull", VARIANT).err()).contains("a Route keeps");
+    assertThat(mesh.tryToOperate(2, "model", "load", VARIANT).err()).contains("policy keeps");
+    assertThat(mesh.tryToOperate(2, "model", "pull", VARIANT).err()).contains("policy keeps");
     assertThat(digest(ollama(2), VARIANT)).isEmpty();
 
     apply(

@@ -15,6 +15,7 @@ package io.rhizome.scheduler;
  *     #NO_ENERGY_WEIGHT} if not set
  * @param link the state of the link from the local site
  * @param encrypted true if the node reports that its data lies on an encrypted device
+ * @param rights the tenants and models that the node may serve
  */
 public record Place(
     String region,
@@ -25,12 +26,14 @@ public record Place(
     double pricePerGb,
     double energyWeight,
     LinkState link,
-    boolean encrypted) {
+    boolean encrypted,
+    ServingRights rights) {
   /** The weight of a site that sets none. Higher than any configured weight. */
   public static final double NO_ENERGY_WEIGHT = Double.POSITIVE_INFINITY;
 
   /** An unknown location. */
-  public static final Place UNKNOWN = new Place("", "", "", "", 0);
+  public static final Place UNKNOWN =
+      new Place("", "", "", "", 0).withRights(ServingRights.Fixed.UNKNOWN);
 
   /** Creates a place with no link price and no energy weight. */
   public Place(String region, String site, String tier, String zone, int securityLevel) {
@@ -62,11 +65,42 @@ public record Place(
     this(region, site, tier, zone, securityLevel, pricePerGb, energyWeight, link, false);
   }
 
+  /** Creates the place of a node with all rights. */
+  public Place(
+      String region,
+      String site,
+      String tier,
+      String zone,
+      int securityLevel,
+      double pricePerGb,
+      double energyWeight,
+      LinkState link,
+      boolean encrypted) {
+    this(
+        region,
+        site,
+        tier,
+        zone,
+        securityLevel,
+        pricePerGb,
+        energyWeight,
+        link,
+        encrypted,
+        ServingRights.Fixed.ALL);
+  }
+
+  /** Returns a copy with the given rights. */
+  public Place withRights(ServingRights other) {
+    return new Place(
+        region, site, tier, zone, securityLevel, pricePerGb, energyWeight, link, encrypted, other);
+  }
+
   /** Returns a copy with or without an encrypted device. */
   public Place withEncrypted(boolean is) {
     return is == encrypted
         ? this
-        : new Place(region, site, tier, zone, securityLevel, pricePerGb, energyWeight, link, is);
+        : new Place(
+            region, site, tier, zone, securityLevel, pricePerGb, energyWeight, link, is, rights);
   }
 
   /** Returns a copy with the given link state. */
@@ -74,16 +108,27 @@ public record Place(
     return state == link
         ? this
         : new Place(
-            region, site, tier, zone, securityLevel, pricePerGb, energyWeight, state, encrypted);
+            region,
+            site,
+            tier,
+            zone,
+            securityLevel,
+            pricePerGb,
+            energyWeight,
+            state,
+            encrypted,
+            rights);
   }
 
   /** Returns a copy with the given link price. */
   public Place withPrice(double perGb) {
-    return new Place(region, site, tier, zone, securityLevel, perGb, energyWeight, link, encrypted);
+    return new Place(
+        region, site, tier, zone, securityLevel, perGb, energyWeight, link, encrypted, rights);
   }
 
   /** Returns a copy with the given energy weight. */
   public Place withEnergyWeight(double weight) {
-    return new Place(region, site, tier, zone, securityLevel, pricePerGb, weight, link, encrypted);
+    return new Place(
+        region, site, tier, zone, securityLevel, pricePerGb, weight, link, encrypted, rights);
   }
 }

@@ -6,6 +6,7 @@ import io.rhizome.gossip.Reachability;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param loadOnDemand true if a cold holder may load the model for the request
  * @param closed the reason why the request may not run anywhere now; empty if it may
  * @param encrypted true if every node on the path must keep its data on an encrypted device
+ * @param subject what every node on the path needs the rights for; null if no node has limits
  */
 public record RouteRules(
     List<String> zones,
@@ -35,7 +37,8 @@ public record RouteRules(
     boolean leastEnergy,
     boolean loadOnDemand,
     String closed,
-    boolean encrypted) {
+    boolean encrypted,
+    @Nullable Subject subject) {
   /** No constraints. */
   public static final RouteRules NONE = new RouteRules(List.of(), List.of(), 0);
 
@@ -46,6 +49,41 @@ public record RouteRules(
     zones = List.copyOf(zones);
     tiers = List.copyOf(tiers);
     latencyBounds = Collections.unmodifiableSortedMap(new TreeMap<>(latencyBounds));
+  }
+
+  /**
+   * The requests that rules are for.
+   *
+   * @param tenant empty for a caller without one; null if the tenant does not matter, as for a
+   *     model's files; {@link #EVERY_TENANT} if the node must serve all
+   */
+  public record Subject(@Nullable String tenant, String model) {
+    /** No tenant has this name, so only a node without a list of tenants may serve it. */
+    public static final String EVERY_TENANT = "*";
+  }
+
+  /** Creates rules that ask for no rights. */
+  public RouteRules(
+      List<String> zones,
+      List<String> tiers,
+      int minSecurityLevel,
+      SortedMap<String, Long> latencyBounds,
+      boolean cheapest,
+      boolean leastEnergy,
+      boolean loadOnDemand,
+      String closed,
+      boolean encrypted) {
+    this(
+        zones,
+        tiers,
+        minSecurityLevel,
+        latencyBounds,
+        cheapest,
+        leastEnergy,
+        loadOnDemand,
+        closed,
+        encrypted,
+        null);
   }
 
   /** Creates rules that allow unencrypted devices. */
@@ -96,7 +134,8 @@ public record RouteRules(
         leastEnergy,
         loadOnDemand,
         closed,
-        required);
+        required,
+        subject);
   }
 
   /** Returns a copy that allows or forbids loading on demand. */
@@ -110,7 +149,8 @@ public record RouteRules(
         leastEnergy,
         may,
         closed,
-        encrypted);
+        encrypted,
+        subject);
   }
 
   /** Returns a copy that excludes all nodes for the given reason, unless the reason is empty. */
@@ -124,10 +164,36 @@ public record RouteRules(
         leastEnergy,
         loadOnDemand,
         why,
-        encrypted);
+        encrypted,
+        subject);
   }
 
-  /** Combines two rule sets so that both apply. Either may allow loading on demand. */
+  /** Returns a copy that asks for the rights to another subject, or for none. */
+  public RouteRules about(@Nullable Subject other) {
+    return Objects.equals(subject, other)
+        ? this
+        : new RouteRules(
+            zones,
+            tiers,
+            minSecurityLevel,
+            latencyBounds,
+            cheapest,
+            leastEnergy,
+            loadOnDemand,
+            closed,
+            encrypted,
+            other);
+  }
+
+  /** Returns a copy that asks for the right to the model, and to no tenant. */
+  public RouteRules forAnyTenant() {
+    return subject == null ? this : about(new Subject(null, subject.model()));
+  }
+
+  /**
+   * Combines two rule sets so that both apply. Either may allow loading on demand. They must be
+   * about one subject, if both have one.
+   */
   public RouteRules and(RouteRules other) {
     SortedMap<String, Long> bounds = new TreeMap<>(latencyBounds);
     for (Map.Entry<String, Long> bound : other.latencyBounds.entrySet()) {
@@ -142,7 +208,8 @@ public record RouteRules(
         leastEnergy || other.leastEnergy,
         loadOnDemand || other.loadOnDemand,
         closed.isEmpty() ? other.closed : closed,
-        encrypted || other.encrypted);
+        encrypted || other.encrypted,
+        subject == null ? other.subject : subject);
   }
 
   private static List<String> intersect(List<String> some, List<String> others) {
@@ -167,7 +234,7 @@ public record RouteRules(
     if (place.securityLevel() < minSecurityLevel) {
       return "minSecurityLevel " + minSecurityLevel + " is above its " + place.securityLevel();
     }
-    return null;
+    return subject == null ? null : place.rights().objection(subject.tenant(), subject.model());
   }
 
   /** Returns the rule that forbids passing through a node, or null. */

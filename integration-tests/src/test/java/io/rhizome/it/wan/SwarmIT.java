@@ -73,7 +73,7 @@ final class SwarmIT {
 
     Command refused = mesh.node(3).tryToOperate("model", "load", "private");
 
-    assertThat(refused.err()).contains("a Route keeps 'private' from node", "residencyZones");
+    assertThat(refused.err()).contains("policy keeps 'private' from node", "residencyZones");
   }
 
   private static void push(WanMesh mesh, String name, byte[] padding)

@@ -21,6 +21,7 @@ import io.rhizome.node.core.identity.enrollment.MeshRules;
 import io.rhizome.node.core.identity.origins.AdmissionExchange;
 import io.rhizome.node.core.identity.origins.MeshVerifier;
 import io.rhizome.node.core.identity.origins.RefusedPolicy;
+import io.rhizome.node.core.identity.enrollment.VotingRights;
 import io.rhizome.node.core.mesh.MeshServer;
 import io.rhizome.node.core.resources.KnownRules;
 import io.rhizome.node.core.resources.ResourceRules;
@@ -78,6 +79,7 @@ final class PolicyWiring {
   private final GrpcVoterTransport voters;
   private final Epochs epochs;
   private final RefusedPolicy refused;
+  private final VotingRights votingRights;
   private final QuorumMember quorum;
   private final PolicyStore store;
   private final ClusterWiring cluster;
@@ -86,7 +88,6 @@ final class PolicyWiring {
   PolicyWiring(ClusterWiring cluster, RevocationNotice revocation) throws IOException {
     this.cluster = cluster;
     blocking = cluster.runtime.blockingPool(cluster.shutdown, "rhizome-policy-files");
-    voters = new GrpcVoterTransport(cluster.channels);
     epochs = openEpochs();
     refused = new RefusedPolicy(cluster.enrolled::name, cluster.runtime::nanos);
     verifier =
@@ -95,6 +96,8 @@ final class PolicyWiring {
             cluster.enrolled::current,
             () -> epochs.current().map(EpochStatement::number).orElse(0L),
             refused::add);
+    votingRights = new VotingRights(cluster.enrolled::current, epochs::current);
+    voters = new GrpcVoterTransport(cluster.channels, votingRights::accepts);
     quorum = cluster.shutdown.add(openQuorum());
     // Only the first start of an initial node may precede the mesh's first policy.
     long leastVersion =
@@ -122,6 +125,7 @@ final class PolicyWiring {
     routing =
         PolicyRouting.watching(
             store(),
+            cluster.enrolled::current,
             KnownRules.get().routers(),
             () -> LocalTime.ofInstant(cluster.runtime.wall().instant(), ZoneOffset.UTC));
     // Created last, so that access and routing have the policy when it counts as arrived.
@@ -174,6 +178,13 @@ final class PolicyWiring {
     return quorum.store().image();
   }
 
+  private int countPossibleVoters() {
+    return (int)
+        cluster.enrolled.current().nodes().stream()
+            .filter(node -> votingRights.accepts(node.id()))
+            .count();
+  }
+
   private Epochs openEpochs() throws IOException {
     return new Epochs(
         cluster.meshId,
@@ -216,7 +227,7 @@ final class PolicyWiring {
                   .sealedBy(NodeSealing.cipherIfSealed(cluster.seal, directory))
                   .backedBy(
                       this::keepCopy,
-                      () -> cluster.enrolled.current().nodes().size(),
+                      this::countPossibleVoters,
                       reserve::release)
                   .verifiedBy(verifier, this::trustedPolicy),
               new FencedTransport(voters, epochs, label),
@@ -237,7 +248,7 @@ final class PolicyWiring {
             cluster.config.policy().replaceVoterAfter(),
             cluster.seal),
         new QuorumDependencies(
-            new GrpcPolicySource(cluster.channels, epochs, verifier, answers),
+            new GrpcPolicySource(cluster.channels, votingRights::accepts, epochs, verifier, answers),
             opening,
             voters::invite,
             new GrpcEpochExchange(cluster.peers, epochs, answers)::ask,

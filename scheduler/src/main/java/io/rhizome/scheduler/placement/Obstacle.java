@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** A hard limit that keeps a further copy off a node. */
 public enum Obstacle {
   NOT_SELECTED("not selected by spec.nodes"),
-  ROUTE("excluded by a Route's residency zones, tiers or security level"),
+  ROUTE("excluded by a Route's residency zones, tiers or security level, or by its rights"),
   DRAINING("drained or paused"),
   HAS_COPY("has a copy already"),
   NOT_REPORTING("unreachable or of an older release"),

@@ -8,6 +8,7 @@ import static io.rhizome.scheduler.placement.Replica.State.READY;
 import static io.rhizome.scheduler.placement.Replica.State.STORED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.scheduler.RouteRules;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -150,5 +151,24 @@ final class ProtectionTest {
     mesh.node("b1");
 
     assertThat(mesh.step(RULE)).isEmpty();
+  }
+
+  @Test
+  void aNodeForSomeTenantsIsNoStandbyOfOneForAll() {
+    has("a1", 1, READY, true);
+    mesh.node("a2");
+    PlannerFixture.Machine ship = mesh.node("b1");
+    ship.place = ship.place.withRights((tenant, model) -> tenant == null ? null : "only bridge");
+    PlacementRule rule =
+        new PlacementRule(
+                RULE.nodes(),
+                RULE.quotas(),
+                RouteRules.NONE.about(new RouteRules.Subject(null, "m")),
+                RULE.device(),
+                RULE.versions())
+            .protecting();
+
+    assertThat(mesh.step(rule)).containsExactly("STORE a2 STANDBY");
+    assertThat(mesh.step(rule)).isEmpty();
   }
 }

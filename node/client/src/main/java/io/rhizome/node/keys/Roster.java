@@ -44,10 +44,21 @@ public final class Roster {
    * @param id SHA-256 of the key
    * @param key the public key
    * @param labels region, site and tier; empty for operators
+   * @param rights the rights of a node; a roster file limits none
    */
-  public record Entry(String name, NodeId id, PublicKey key, SortedMap<String, String> labels) {
+  public record Entry(
+      String name, NodeId id, PublicKey key, SortedMap<String, String> labels, NodeRights rights) {
     public Entry {
       labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
+    }
+
+    /** Creates an entry with all rights. */
+    public Entry(String name, NodeId id, PublicKey key, SortedMap<String, String> labels) {
+      this(name, id, key, labels, NodeRights.ALL);
+    }
+
+    public Entry withRights(NodeRights other) {
+      return new Entry(name, id, key, labels, other);
     }
 
     /** The entry of this key pair. */

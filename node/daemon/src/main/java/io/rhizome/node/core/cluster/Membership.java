@@ -6,12 +6,16 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.Residency;
 import io.rhizome.gossip.transport.GossipLoop;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.members.FarMembers;
+import io.rhizome.node.keys.NodeRights;
+import io.rhizome.node.keys.Roster;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -24,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The gossip membership, restricted to admitted nodes. Labels from a node's enrollment override the
- * labels that it advertises. At a leaf, it includes the {@link FarMembers} that were fetched. Empty
- * until gossip starts. Thread-safe.
+ * labels that it advertises, and models beyond a peer's rights are left out. At a leaf, it includes
+ * the {@link FarMembers} that were fetched. Empty until gossip starts. Thread-safe.
  */
 public final class Membership implements Supplier<MembershipView> {
   private final MembershipView emptyView;
@@ -123,11 +127,23 @@ public final class Membership implements Supplier<MembershipView> {
         .forEach(
             (id, member) -> {
               if (now.isNode(id)) {
-                members.put(id, labelled(member, now.labels(id)));
+                Member known = labelled(member, now.labels(id));
+                Roster.Entry limited = id.equals(gossiped.self()) ? null : now.limited(id);
+                members.put(id, limited == null ? known : withinRights(known, limited.rights()));
               }
             });
     return new MembershipView(
         gossiped.self(), gossiped.version() + now.policy().version(), members);
+  }
+
+  private static Member withinRights(Member member, NodeRights rights) {
+    NodeState state = member.state();
+    List<Residency> allowed =
+        state.models().stream().filter(held -> rights.allowsModel(held.model())).toList();
+    return allowed.size() == state.models().size()
+        ? member
+        : member.withState(
+            new NodeState(state.mesh(), state.api(), state.cell(), state.labels(), allowed));
   }
 
   private static Member labelled(Member member, SortedMap<String, String> enrollment) {

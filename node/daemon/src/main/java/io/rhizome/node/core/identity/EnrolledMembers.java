@@ -2,6 +2,7 @@
 package io.rhizome.node.core.identity;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.NodeRights;
 import java.util.Optional;
 import java.util.SortedMap;
 
@@ -21,6 +22,13 @@ public interface EnrolledMembers {
 
   /** The labels that were given with enrollment ({@code region}, {@code site}, {@code tier}). */
   SortedMap<String, String> labels(NodeId node);
+
+  /**
+   * The rights that were given with enrollment. Ask {@link #isNode} too: a stranger has no limits.
+   */
+  default NodeRights rights(NodeId node) {
+    return NodeRights.ALL;
+  }
 
   /** Verifies a signature by an admitted node or operator. */
   boolean verify(NodeId signer, byte[] message, byte[] signature);

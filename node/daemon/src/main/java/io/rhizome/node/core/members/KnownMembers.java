@@ -3,6 +3,7 @@ package io.rhizome.node.core.members;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.Roster;
 import java.util.List;
 import java.util.SortedMap;
@@ -35,6 +36,11 @@ public final class KnownMembers {
   /** The admitted nodes that are away, ordered by id. */
   public List<KnownMember> absent() {
     return all().stream().filter(member -> !member.present()).toList();
+  }
+
+  /** The rights of an admitted node. */
+  public NodeRights rights(NodeId node) {
+    return enrollments.get().rights(node);
   }
 
   /** Counts the operators' keys that the mesh admits. */

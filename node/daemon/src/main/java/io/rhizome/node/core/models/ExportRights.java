@@ -72,7 +72,7 @@ final class ExportRights {
             return file;
           }
           refusal =
-              "a Route keeps '%s' from node %s: %s"
+              "policy keeps '%s' from node %s: %s"
                   .formatted(name, asker.shortName(), objection.get());
         }
       }

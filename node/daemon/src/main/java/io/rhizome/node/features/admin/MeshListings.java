@@ -8,6 +8,7 @@ import io.rhizome.gossip.Residency;
 import io.rhizome.node.core.members.KnownMember;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.members.Presence;
+import io.rhizome.node.core.members.RightsLabels;
 import io.rhizome.node.core.members.Sighting;
 import io.rhizome.node.core.members.SightingMessages;
 import io.rhizome.node.core.mesh.MeshChannels;
@@ -42,12 +43,13 @@ final class MeshListings {
     List<NodeInfo> nodes = new ArrayList<>();
     for (KnownMember known : members.all()) {
       Member member = view.members().get(known.id());
-      nodes.add(
+      NodeInfo info =
           member != null && member.status().usable()
               ? describe(view, member, known, loads.get(known.id()), paths.apply(known.id()))
               : describeAbsent(known, seen.get(known.id()))
                   .setSelf(known.id().equals(view.self()))
-                  .build());
+                  .build();
+      nodes.add(RightsLabels.addTo(info, members.rights(known.id())));
     }
     return nodes;
   }

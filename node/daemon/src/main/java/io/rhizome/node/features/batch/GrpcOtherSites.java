@@ -51,24 +51,29 @@ public final class GrpcOtherSites implements OtherSites {
   private final Supplier<MembershipView> membership;
   private final Function<Job, List<Offer>> offers;
   private final Function<JobSpec, RelayRule> relayRules;
+  private final JobRights rights;
   private final LongSupplier nanoClock;
 
-  public GrpcOtherSites(
+  GrpcOtherSites(
       MeshChannels channels,
       Supplier<MembershipView> membership,
       Function<Job, List<Offer>> offers,
       Function<JobSpec, RelayRule> relayRules,
+      JobRights rights,
       LongSupplier nanoClock) {
     this.channels = channels;
     this.membership = membership;
     this.offers = offers;
     this.relayRules = relayRules;
+    this.rights = rights;
     this.nanoClock = nanoClock;
   }
 
   @Override
   public List<Offer> offers(Job job) {
-    return offers.apply(job);
+    return offers.apply(job).stream()
+        .filter(offer -> rights.objectionToSite(offer.site(), job.spec()).isEmpty())
+        .toList();
   }
 
   @Override
@@ -149,6 +154,10 @@ public final class GrpcOtherSites implements OtherSites {
 
   @Override
   public void handOver(String site, Job job, Items items) throws IOException {
+    Optional<String> objection = rights.objectionToSite(site, job.spec());
+    if (objection.isPresent()) {
+      throw new IOException(objection.get());
+    }
     HandOverPart first =
         HandOverPart.newBuilder()
             .setJob(UnsafeByteOperations.unsafeWrap(SiteMessages.toBytes(job)))

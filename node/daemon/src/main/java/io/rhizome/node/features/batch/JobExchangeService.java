@@ -26,6 +26,7 @@ import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.ResultPages;
 import io.rhizome.node.jobs.Usage;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -39,12 +40,14 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
   static final long PAGE_BYTES = 8 << 20;
 
   private final Jobs jobs;
+  private final JobRights rights;
   private final Supplier<MembershipView> membership;
   private final LongSupplier nanoClock;
 
-  public JobExchangeService(
-      Jobs jobs, Supplier<MembershipView> membership, LongSupplier nanoClock) {
+  JobExchangeService(
+      Jobs jobs, JobRights rights, Supplier<MembershipView> membership, LongSupplier nanoClock) {
     this.jobs = jobs;
+    this.rights = rights;
     this.membership = membership;
     this.nanoClock = nanoClock;
   }
@@ -101,7 +104,15 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
       throw new JobException(
           JobException.Code.NOT_FOUND, "the calling site has no job with id " + id);
     }
+    requireRights(status.job());
     return status;
+  }
+
+  private void requireRights(Job job) throws JobException {
+    Optional<String> objection = rights.objectionToNode(CallingPeer.KEY.get(), job.spec());
+    if (objection.isPresent()) {
+      throw new JobException(JobException.Code.FORBIDDEN, objection.get());
+    }
   }
 
   @Override
@@ -153,6 +164,7 @@ public final class JobExchangeService extends JobExchangeGrpc.JobExchangeImplBas
         throw new IllegalArgumentException(
             "source: the caller belongs to site " + from + ", not " + job.spec().source().site());
       }
+      requireRights(job);
       upload = jobs.upload(job.spec(), 0);
     }
 

@@ -14,6 +14,7 @@ import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.placement.JobCopies;
 import io.rhizome.node.features.sites.SitesFeature;
 import io.rhizome.node.jobs.Job;
+import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.JobTimer;
 import io.rhizome.node.jobs.Jobs;
 import io.rhizome.node.jobs.NoJobs;
@@ -31,6 +32,7 @@ import io.rhizome.node.jobs.site.Offloader;
 import io.rhizome.node.jobs.site.PlacementConditions;
 import io.rhizome.node.jobs.site.SiteClock;
 import io.rhizome.node.jobs.site.SiteJobs;
+import io.rhizome.node.jobs.site.StartConditions;
 import io.rhizome.node.request.api.openai.LanguageModels;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
 import io.rhizome.node.request.ports.grpc.PublicService;
@@ -46,6 +48,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -128,9 +131,14 @@ public final class JobsFeature implements Feature {
             IsolatedIgnite::new,
             node.runtime()::nanos,
             timer);
+    JobRights rights =
+        new JobRights(node.enrolled()::current, model -> node.names().current(model, 0).model());
+    Function<JobSpec, Optional<String>> beyondRights =
+        spec -> rights.objectionHere(node.id(), name, spec);
     this.service =
         new SiteJobService(
             journal,
+            rights,
             this::reportTo,
             node.runtime()::wallMillis,
             peer -> enabled && peers.isOfSite(peer),
@@ -162,7 +170,8 @@ public final class JobsFeature implements Feature {
     this.quoteService =
         new QuoteService(node.serving(), copies, samples, name, node.workers(), this::refusal);
     MeshMarket market =
-        new MeshMarket(node, name, sites.accounts(), offers, copies, samples, quoteService, items);
+        new MeshMarket(
+            node, name, sites.accounts(), offers, rights, copies, samples, quoteService, items);
     JobContext context = new JobContext(self, site, journal, peers, clock, copying, market);
     this.lateJobs = () -> LateJobs.problem(name, context.courses().late());
     this.unwrittenSummary =
@@ -180,6 +189,7 @@ public final class JobsFeature implements Feature {
                 node.membership(),
                 offers,
                 offers::relayRule,
+                rights,
                 node.runtime()::nanos));
     PlacementConditions conditions =
         new PlacementConditions(
@@ -187,14 +197,21 @@ public final class JobsFeature implements Feature {
             node.runtime().wall(),
             new MainsPower(MainsPower.SUPPLIES, node.runtime()::nanos));
     this.kept = new KeptJobs(offloader, market, copies);
-    this.runner = new JobRunner(context, market::run, conditions.and(offloader).and(kept));
+    StartConditions withinRights = job -> beyondRights.apply(job.spec());
+    this.runner =
+        new JobRunner(context, market::run, withinRights.and(conditions).and(offloader).and(kept));
     this.reconciler = new JournalReconciler(context, runner, timer);
     SiteJobs.Limits most = new SiteJobs.Limits(config.request().maxBytes(), JOB_BYTES);
     Jobs jobs =
         enabled
-            ? new SiteJobs(context, most, offers::objection, this::waiting, runner::wake)
+            ? new SiteJobs(
+                context,
+                most,
+                spec -> beyondRights.apply(spec).or(() -> offers.objection(spec)),
+                this::waiting,
+                runner::wake)
             : new NoJobs();
-    this.exchange = new JobExchangeService(jobs, node.membership(), node.runtime()::nanos);
+    this.exchange = new JobExchangeService(jobs, rights, node.membership(), node.runtime()::nanos);
     LanguageModels languageModels =
         new LanguageModels(
             node.served(),

@@ -45,6 +45,7 @@ final class MeshMarket implements Market {
   private final String home;
   private final SiteAccounts accounts;
   private final EligibleSites eligible;
+  private final JobRights rights;
   private final RunSamples samples;
   private final ItemRunner items;
   private final SiteQuotes quotes;
@@ -64,6 +65,7 @@ final class MeshMarket implements Market {
       String home,
       SiteAccounts accounts,
       EligibleSites eligible,
+      JobRights rights,
       JobCopies copies,
       RunSamples samples,
       QuoteService own,
@@ -72,6 +74,7 @@ final class MeshMarket implements Market {
     this.home = home;
     this.accounts = accounts;
     this.eligible = eligible;
+    this.rights = rights;
     this.samples = samples;
     this.items = items;
     QuoteCache answers =
@@ -107,7 +110,10 @@ final class MeshMarket implements Market {
                   .request(spec)
                   .orElseGet(() -> Request.entering(spec.model(), spec.version(), 0));
           return SiteSurvey.of(
-              node.serving().view(request), node.membership().get().members().keySet(), request);
+              node.serving().view(request),
+              node.membership().get().members().keySet(),
+              request,
+              at -> rights.objectionToSite(at, spec));
         });
   }
 

@@ -43,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
   private final Journal journal;
+  private final JobRights rights;
   private final Function<NodeId, SitePeer.Part> part;
   private final LongSupplier wallMillis;
   private final Predicate<NodeId> ofSite;
@@ -55,13 +56,15 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
    * @param wallMillis this node's wall clock
    * @param ofSite tests whether a node belongs to this site
    */
-  public SiteJobService(
+  SiteJobService(
       Journal journal,
+      JobRights rights,
       Function<NodeId, SitePeer.Part> part,
       LongSupplier wallMillis,
       Predicate<NodeId> ofSite,
       LongSupplier nanoClock) {
     this.journal = journal;
+    this.rights = rights;
     this.part = part;
     this.wallMillis = wallMillis;
     this.ofSite = ofSite;
@@ -91,6 +94,13 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
       throw Status.PERMISSION_DENIED
           .withDescription("jobs are replicated within a site, and the caller belongs to another")
           .asRuntimeException();
+    }
+  }
+
+  private void requireRights(NodeId caller, JournalEntry entry) {
+    Optional<String> objection = rights.objectionToNode(caller, entry.job().spec());
+    if (objection.isPresent()) {
+      throw Status.PERMISSION_DENIED.withDescription(objection.get()).asRuntimeException();
     }
   }
 
@@ -159,6 +169,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
         return;
       }
       JournalEntry entry = JournalEntry.decode(message.getEntry().toByteArray());
+      requireRights(CallingPeer.KEY.get(), entry);
       Optional<JournalEntry> here = journal.entry(entry.job().id());
       if (here.isPresent()) {
         Journal.requireSame(here.get(), entry);
@@ -226,6 +237,7 @@ public final class SiteJobService extends SiteServiceGrpc.SiteServiceImplBase {
         observer.onError(Status.NOT_FOUND.withDescription("no job of that id here").asException());
         return;
       }
+      requireRights(CallingPeer.KEY.get(), entry.get());
       send(entry.get(), observer);
     } catch (IOException | RuntimeException e) {
       observer.onError(status(e).asException());

@@ -13,9 +13,11 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -32,7 +34,7 @@ record SiteSurvey(VersionKey key, boolean isCurrent, SortedMap<String, SiteNodes
    * @param allowed those that may run the items and can be reached, the holders first
    * @param serving those of them that answer for the version without placement
    * @param hasFiles true if any node of the site has the version on disk
-   * @param objection why policy allows none; empty if it allows one, or none can be reached
+   * @param objection why policy excludes the site; empty if it does not, or no node can be reached
    */
   record SiteNodes(
       Place place,
@@ -41,8 +43,16 @@ record SiteSurvey(VersionKey key, boolean isCurrent, SortedMap<String, SiteNodes
       boolean hasFiles,
       String objection) {}
 
-  /** Surveys the given members. One without a site counts only if it is this node. */
-  static SiteSurvey of(ClusterView view, Collection<NodeId> members, Request request) {
+  /**
+   * Surveys the given members. One without a site counts only if it is this node.
+   *
+   * @param toStore gives the reason why a site may not store the job
+   */
+  static SiteSurvey of(
+      ClusterView view,
+      Collection<NodeId> members,
+      Request request,
+      Function<String, Optional<String>> toStore) {
     Holders holders = view.holders(request.model());
     long current = holders.versions().isEmpty() ? 0 : holders.available(holders.versions()).get(0);
     long version = request.version() == 0 ? current : request.version();
@@ -72,7 +82,9 @@ record SiteSurvey(VersionKey key, boolean isCurrent, SortedMap<String, SiteNodes
                       allowed,
                       allowed.stream().filter(node -> serving.contains(node.id())).toList(),
                       nodes.stream().anyMatch(node -> withFiles.contains(node.id())),
-                      allowed.isEmpty() ? objection(view, rules, nodes.get(0)) : ""));
+                      allowed.isEmpty()
+                          ? objection(view, rules, nodes.get(0))
+                          : toStore.apply(site).orElse("")));
             });
     return new SiteSurvey(new VersionKey(request.model(), version), version == current, sites);
   }

@@ -14,6 +14,8 @@ import io.rhizome.node.core.members.FarMembers.Question;
 import io.rhizome.node.core.members.Sighting;
 import io.rhizome.node.core.members.SightingMessages;
 import io.rhizome.scheduler.Place;
+import io.rhizome.scheduler.ServingRights;
+import io.rhizome.scheduler.ServingRights.Fixed;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -49,12 +51,22 @@ final class DirectoryAnswers {
     }
   }
 
-  /** The facts by which a route may exclude a holder. Their number does not grow with a fleet. */
-  private record PlaceKind(String tier, String zone, int securityLevel, boolean encrypted) {
-    static final PlaceKind ANY = of(Place.UNKNOWN);
+  /**
+   * The facts by which policy may exclude a holder. Their number does not grow with a fleet, so all
+   * limited rights but the caller's own count as unknown.
+   */
+  private record PlaceKind(
+      String tier, String zone, int securityLevel, boolean encrypted, ServingRights rights) {
+    static final PlaceKind ANY = of(Place.UNKNOWN, Fixed.ALL);
 
-    static PlaceKind of(Place place) {
-      return new PlaceKind(place.tier(), place.zone(), place.securityLevel(), place.encrypted());
+    static PlaceKind of(Place place, ServingRights ofCaller) {
+      boolean usable = place.rights().equals(Fixed.ALL) || place.rights().equals(ofCaller);
+      return new PlaceKind(
+          place.tier(),
+          place.zone(),
+          place.securityLevel(),
+          place.encrypted(),
+          usable ? place.rights() : Fixed.UNKNOWN);
     }
   }
 
@@ -83,6 +95,7 @@ final class DirectoryAnswers {
                     member -> isLeaf.test(siteOf(member)) && !siteOf(member).equals(site)));
     List<Sighting> far = byFar.getOrDefault(true, List.of());
     MembershipView view = membership.get();
+    ServingRights ofCaller = view.member(caller).map(places).map(Place::rights).orElse(Fixed.ALL);
     Map<NodeId, List<Residency>> found = new HashMap<>();
     switch (question.subject()) {
       case ALL -> far.forEach(member -> found.put(member.id(), member.state().models()));
@@ -100,7 +113,7 @@ final class DirectoryAnswers {
                   view.member(member.id())
                       .filter(known -> known.status().usable())
                       .map(places)
-                      .map(PlaceKind::of)
+                      .map(place -> PlaceKind.of(place, ofCaller))
                       .orElse(PlaceKind.ANY),
               HOLDERS,
               found);

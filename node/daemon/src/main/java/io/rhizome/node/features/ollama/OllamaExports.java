@@ -114,7 +114,7 @@ final class OllamaExports {
     if (objection.isPresent()) {
       throw new ModelException(
           ModelException.Code.FORBIDDEN,
-          "a Route keeps '%s' from node %s: %s"
+          "policy keeps '%s' from node %s: %s"
               .formatted(model, asker.shortName(), objection.get()));
     }
     return held;

@@ -280,7 +280,7 @@ public final class OllamaModels {
     if (objection.isPresent()) {
       throw new ModelException(
           ModelException.Code.FORBIDDEN,
-          "a Route keeps '%s' from this node: %s".formatted(model, objection.get()));
+          "policy keeps '%s' from this node: %s".formatted(model, objection.get()));
     }
     return target;
   }

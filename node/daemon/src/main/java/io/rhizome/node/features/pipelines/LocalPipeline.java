@@ -375,7 +375,7 @@ final class LocalPipeline implements AutoCloseable {
       problems.add(
           problem(
               ProblemKind.PIPELINE_DOWN,
-              "has no node: its `nodes` selects none that is up at its site",
+              "has no node: its `nodes` selects none that is up at its site and has the rights to its tenant and models",
               "start such a node, or change `nodes`"));
     } else if (!source.isEmpty()) {
       problems.add(

@@ -65,6 +65,6 @@ final class PipelinePeerService extends PipelinePeerServiceGrpc.PipelinePeerServ
 
   @Override
   public void takeResults(QueuedResults request, StreamObserver<QueuedResultsTaken> observer) {
-    PipelineService.respond(() -> handover.take(request), observer);
+    PipelineService.respond(() -> handover.take(request, CallingPeer.KEY.get()), observer);
   }
 }

@@ -50,7 +50,19 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
                         PlacementNode.labels(
                             member.state().labels(), routing.place(member, member))))
             .map(Member::id)
+            .filter(node -> objectionToRights(spec, node).isEmpty())
             .toList());
+  }
+
+  /**
+   * Returns why a node's rights keep a pipeline from it. They must include the tenant and each
+   * step's model.
+   */
+  Optional<String> objectionToRights(PipelineSpec spec, NodeId node) {
+    return spec.models().stream()
+        .map(name -> routing.objectionToNode(node, spec.tenant(), names.current(name, 0).model()))
+        .filter(Objects::nonNull)
+        .findFirst();
   }
 
   boolean isAtSite(PipelineSpec spec, NodeId node) {
@@ -107,7 +119,10 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
                     .formatted(pipeline.model(), model));
   }
 
+  /** Returns the routes alone, because rights name models and not pipelines. */
   private RouteRules rules(Target target, String tenant) {
-    return routing.rules(target.entering(0).withClient(new Request.Client(tenant, "", "")));
+    return routing
+        .rules(target.entering(0).withClient(new Request.Client(tenant, "", "")))
+        .about(null);
   }
 }

@@ -187,7 +187,10 @@ final class PipelineViews {
         .map(model -> pipelines.get().get(sites.names().current(model, 0).model()))
         .filter(Objects::nonNull)
         .forEach(called -> used.addAll(called.spec.models()));
-    Optional<String> objection = sites.objectionToShow(used, spec.tenant(), node);
+    Optional<String> objection =
+        sites
+            .objectionToRights(spec, node)
+            .or(() -> sites.objectionToShow(used, spec.tenant(), node));
     if (objection.isPresent()) {
       throw Status.PERMISSION_DENIED
           .withDescription(

@@ -26,6 +26,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -200,11 +201,11 @@ final class QueueHandover {
   }
 
   /** Forces another node's results to this node's queue. */
-  CompletableFuture<QueuedResultsTaken> take(QueuedResults results) {
-    return driver.thread().submit(() -> append(results));
+  CompletableFuture<QueuedResultsTaken> take(QueuedResults results, NodeId sender) {
+    return driver.thread().submit(() -> append(results, sender));
   }
 
-  private QueuedResultsTaken append(QueuedResults results) {
+  private QueuedResultsTaken append(QueuedResults results, NodeId sender) {
     LocalPipeline pipeline = views.find(results.getPipeline());
     if (driver.holdsSources()) {
       throw refusal("it is leaving too");
@@ -213,6 +214,10 @@ final class QueueHandover {
       throw refusal("it may not run the pipeline");
     }
     views.requireAllowedAt(pipeline.spec, node.id());
+    Optional<String> objection = sites.objectionToRights(pipeline.spec, sender);
+    if (objection.isPresent()) {
+      throw refusal("it takes no results from " + objection.get());
+    }
     try {
       pipeline
           .openQueue(results.getSink())

@@ -44,6 +44,8 @@ public final class LivePlacementPolicy implements PlacementPolicy, Failover {
   private final Function<String, Optional<RolloutVersions>> rollouts;
   private volatile PlacementDocuments enforced;
   private volatile boolean hasDocuments;
+  private volatile Runnable onChange = () -> {};
+  private boolean limitsRequests;
 
   /**
    * Creates a policy that is empty until {@link #watch} is called.
@@ -64,18 +66,30 @@ public final class LivePlacementPolicy implements PlacementPolicy, Failover {
 
   /** Follows the store. Routing must watch it already, so that its rules are updated first. */
   public void watch(Runnable onChange) {
-    var unused =
-        PolicyWatcher.ofKinds(
-            store,
-            KINDS::contains,
-            snapshot -> {
-              PlacementDocuments documents =
-                  PlacementDocuments.read(snapshot, Map.of(), routing::rules);
-              documents.problems().forEach(log::warn);
-              enforced = documents.enforced();
-              hasDocuments = !documents.all().isEmpty();
-              onChange.run();
-            });
+    this.onChange = onChange;
+    var unused = PolicyWatcher.ofKinds(store, KINDS::contains, this::read);
+  }
+
+  private void read(PolicySnapshot snapshot) {
+    PlacementDocuments documents = PlacementDocuments.read(snapshot, Map.of(), routing::rules);
+    documents.problems().forEach(log::warn);
+    synchronized (this) {
+      enforced = documents.enforced();
+    }
+    hasDocuments = !documents.all().isEmpty();
+    onChange.run();
+  }
+
+  /** Takes whether any node has limited rights. The cached rules ask for rights only then. */
+  void onLimits(boolean any) {
+    synchronized (this) {
+      if (any == limitsRequests) {
+        return;
+      }
+      limitsRequests = any;
+      enforced = enforced.enforced();
+    }
+    onChange.run();
   }
 
   /** False until this node has the mesh's policy, as in the first seconds of a new mesh. */

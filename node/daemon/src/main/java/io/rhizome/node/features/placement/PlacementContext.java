@@ -4,6 +4,7 @@ package io.rhizome.node.features.placement;
 import io.rhizome.node.base.events.EventSink;
 import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.PeerCalls;
@@ -28,6 +29,8 @@ public interface PlacementContext extends FeatureContext {
   Membership membership();
 
   KnownMembers members();
+
+  PolicyEnrolledMembers enrolled();
 
   PeerCalls peers();
 

@@ -16,6 +16,7 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
+import io.rhizome.scheduler.RouteRules.Subject;
 import io.rhizome.scheduler.placement.Obstacle;
 import io.rhizome.scheduler.placement.PlacementPolicy;
 import io.rhizome.scheduler.placement.PlacementRule;
@@ -63,6 +64,10 @@ final class PlacementDocuments implements PlacementPolicy {
 
     boolean protects() {
       return spec.mode() == PlacementSpec.Mode.PROTECT;
+    }
+
+    private boolean wantsCopyAnywhere() {
+      return spec.nodes().isEmpty() && spec.min() > 0 && !spec.perSite() && !protects();
     }
 
     private int specificity() {
@@ -218,6 +223,11 @@ final class PlacementDocuments implements PlacementPolicy {
             .toList();
     RouteRules limits = routeRules(model, names);
     quotas.addAll(aliasQuotas(model, limits));
+    if (limits.subject() != null && applying.stream().anyMatch(Document::wantsCopyAnywhere)) {
+      // Otherwise all copies could lie on nodes that most tenants cannot use.
+      RouteRules forAll = limits.about(new Subject(Subject.EVERY_TENANT, model));
+      quotas.add(new Quota(labels -> true, 1, Integer.MAX_VALUE, forAll));
+    }
     return applying.stream()
         .map(Document::nodes)
         .reduce(Predicate::or)
@@ -263,6 +273,7 @@ final class PlacementDocuments implements PlacementPolicy {
     return names.stream()
         .map(name -> routes.apply(Request.entering(model, 0, 0).withAlias(name)))
         .reduce(RouteRules.NONE, RouteRules::and)
+        .forAnyTenant()
         .closedFor("");
   }
 

@@ -93,6 +93,8 @@ public final class PlacementFeature implements Feature {
           node.serving().view().setFailover(rules);
           driver.onPolicyChange();
         });
+    node.enrolled().onChange(now -> rules.onLimits(now.limitsRequests()));
+    rules.onLimits(node.enrolled().current().limitsRequests());
   }
 
   private void recordDeletion(Manifest deleted) {

@@ -36,7 +36,7 @@ public final class PushWarnings {
     Optional<PlacementRule> rule = policy.rule(model);
     if (policy.obstacleToLoad(model, false).isPresent()) {
       answer.addWarnings(
-          ("a Route's residency zones, tiers or security level exclude this node, so this copy of %s answers no request; "
+          ("a Route's residency zones, tiers or security level, or its rights, exclude this node, so this copy of %s answers no request; "
                   + "delete it with `rhizome model unload` and `rm` once an allowed node has the model")
               .formatted(model));
     } else if (rule.flatMap(

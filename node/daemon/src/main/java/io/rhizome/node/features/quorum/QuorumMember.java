@@ -4,6 +4,7 @@ package io.rhizome.node.features.quorum;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
+import io.rhizome.node.keys.NodeRights.Vote;
 import io.rhizome.node.policy.ElapsedTime;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.ImageFile;
@@ -155,10 +156,11 @@ public final class QuorumMember implements AutoCloseable {
   /**
    * Accepts an invitation to join the given voters.
    *
-   * @return false if the sender is not a known voter
+   * @return false if the sender is not a known voter, or this node may not vote
    */
   public boolean acceptInvitation(NodeId by, List<NodeId> voters) {
-    if (!store().status().voters().contains(by)) {
+    if (!store().status().voters().contains(by)
+        || ports.enrolled().rights(self).vote() != Vote.YES) {
       return false;
     }
     driver.on(state -> state.onInvited(voters));

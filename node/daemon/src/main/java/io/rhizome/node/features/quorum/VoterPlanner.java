@@ -3,6 +3,7 @@ package io.rhizome.node.features.quorum;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.EnrolledMembers;
+import io.rhizome.node.keys.NodeRights.Vote;
 import io.rhizome.node.policy.VoterChoice;
 import io.rhizome.node.policy.VoterChoice.Candidate;
 import io.rhizome.node.policy.VoterChoice.Handicap;
@@ -121,18 +122,28 @@ final class VoterPlanner {
     return isGone(id) || Objects.equals(surplus, id);
   }
 
-  /** Returns whether a voter was revoked, or has been unreachable long enough to replace. */
+  /**
+   * Returns whether a voter was revoked, has no right to vote, or has been unreachable long enough
+   * to replace. A leader without the right hands its vote over instead.
+   */
   private boolean isGone(NodeId id) {
-    if (!enrolled.isNode(id)) {
+    if (!enrolled.isNode(id) || (vote(id) == Vote.NO && !id.equals(self))) {
       return true;
     }
     Long since = goneSince.get(id);
     return since != null && nanoTime.getAsLong() - since >= goneNanos;
   }
 
-  /** Returns whether an admitted node was invited or is already a voter. */
+  private Vote vote(NodeId id) {
+    return enrolled.rights(id).vote();
+  }
+
+  /** Returns whether an admitted node with the right to vote was invited, or is already a voter. */
   boolean mayJoin(NodeId node, Collection<NodeId> voters) {
-    return enrolled.isNode(node) && (Objects.equals(invited, node) || voters.contains(node));
+    return enrolled.isNode(node)
+        && (voters.contains(node)
+            ? vote(node) != Vote.NO
+            : vote(node) == Vote.YES && Objects.equals(invited, node));
   }
 
   /**
@@ -207,8 +218,9 @@ final class VoterPlanner {
                 node ->
                     !atLeaf.test(node.getKey())
                         && !leaving.contains(node.getKey())
+                        && vote(node.getKey()) == Vote.YES
                         && now - node.getValue() >= STABLE_NANOS);
-    return id -> leaving.contains(id) || (hasCore && atLeaf.test(id));
+    return id -> leaving.contains(id) || vote(id) != Vote.YES || (hasCore && atLeaf.test(id));
   }
 
   private List<Candidate> candidates(

@@ -52,7 +52,7 @@ final class VoterReconciler {
                 ports.invite().accept(invite.node(), new TreeSet<>(status.voters()));
               } else if (step instanceof VoterPlanner.Step.Remove remove) {
                 log.warn(
-                    "policy: {} is no longer a voter: it was revoked or has been gone for long",
+                    "policy: {} is no longer a voter: it was revoked, may not vote, or has been gone for long",
                     name(remove.node()));
                 remove(remove.node(), status, leading);
               } else if (step instanceof VoterPlanner.Step.Retire retire) {

@@ -14,8 +14,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies Routes and Sites to transfers. Files go where the Routes for all tenants let the model
- * run, which is also where placement puts it.
+ * Applies Routes, Sites and the rights of nodes to transfers. Files go where the Routes for all
+ * tenants let the model run, which is also where placement puts it.
  *
  * @param policyAwaited true while the Routes are unknown
  * @param linkTo gives the terms of the link from this node's site to another
@@ -34,6 +34,7 @@ record PolicyTransferRules(
     return Optional.ofNullable(
         routing
             .rules(Request.entering(model, 0, 0))
+            .forAnyTenant()
             .closedFor("")
             .objectionToRun(peer == null ? Place.UNKNOWN : routing.place(peer, peer)));
   }

@@ -5,8 +5,11 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.gossip.Member;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.resources.Places;
 import io.rhizome.node.core.resources.SitePatterns;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.ParsedResources;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
@@ -37,7 +40,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements routing from the policy's {@code Route} and {@code Site} resources.
+ * Implements routing from the policy's {@code Route} and {@code Site} resources, and from the
+ * rights of nodes.
  *
  * <p>The rules of all matching routes apply together, and the most specific route selects the
  * router. A router keeps its state until its own configuration changes. If this node lacks a
@@ -50,6 +54,7 @@ public final class PolicyRouting implements Routing {
   private static final String ROUTE = "Route";
   private static final String SITE = "Site";
 
+  private final Supplier<Enrollments> enrollments;
   private final Routers routers;
   private final Supplier<LocalTime> timeOfDay;
   private final Router byDefault;
@@ -71,7 +76,9 @@ public final class PolicyRouting implements Routing {
       List<Router> routers,
       List<Router> engineRouters) {}
 
-  private PolicyRouting(Routers routers, Supplier<LocalTime> timeOfDay) {
+  private PolicyRouting(
+      Supplier<Enrollments> enrollments, Routers routers, Supplier<LocalTime> timeOfDay) {
+    this.enrollments = enrollments;
     this.routers = routers;
     this.timeOfDay = timeOfDay;
     this.byDefault = routers.create(Routers.DEFAULT, Collections.emptySortedMap());
@@ -81,14 +88,23 @@ public final class PolicyRouting implements Routing {
             List.of(), Collections.emptySortedMap(), List.of(byDefault), List.of(engineDefault));
   }
 
+  /** Creates a routing for nodes that have no admissions, and so all rights, as in a simulation. */
+  public static PolicyRouting watching(
+      PolicyStore store, Routers routers, Supplier<LocalTime> timeOfDay) {
+    return watching(store, () -> Enrollments.NONE, routers, timeOfDay);
+  }
+
   /**
    * Creates a routing that watches the policy store.
    *
    * @param timeOfDay the current time in UTC
    */
   public static PolicyRouting watching(
-      PolicyStore store, Routers routers, Supplier<LocalTime> timeOfDay) {
-    PolicyRouting routing = new PolicyRouting(routers, timeOfDay);
+      PolicyStore store,
+      Supplier<Enrollments> enrollments,
+      Routers routers,
+      Supplier<LocalTime> timeOfDay) {
+    PolicyRouting routing = new PolicyRouting(enrollments, routers, timeOfDay);
     var unused =
         PolicyWatcher.ofKinds(
             store,
@@ -224,7 +240,33 @@ public final class PolicyRouting implements Routing {
         all = all.and(routed.route().rules(timeOfDay.get()));
       }
     }
-    return all;
+    return enrollments.get().limitsRequests()
+        ? all.about(new RouteRules.Subject(request.client().tenant(), request.model()))
+        : all;
+  }
+
+  @Override
+  public @Nullable String objectionToSenders(Request request, NodeId self) {
+    if (!enrollments.get().limitsRequests()) {
+      return null;
+    }
+    List<NodeId> visited = request.path().visited();
+    String tenant = request.client().tenant();
+    String objection = visited.isEmpty() ? objectionToNode(self, tenant, request.model()) : null;
+    for (int i = 0; objection == null && i < visited.size(); i++) {
+      objection = objectionToNode(visited.get(i), tenant, request.model());
+    }
+    return objection;
+  }
+
+  /** Returns why a node may not speak for or serve a tenant and a model, with its name; or null. */
+  public @Nullable String objectionToNode(NodeId node, String tenant, String model) {
+    Roster.Entry limited = enrollments.get().limited(node);
+    if (limited == null) {
+      return null;
+    }
+    String objection = limited.rights().objection(tenant, model);
+    return objection == null ? null : "node " + limited.name() + ": " + objection;
   }
 
   /** Returns whether a route restricts the places at which a model may run, for any tenant. */
@@ -271,15 +313,19 @@ public final class PolicyRouting implements Routing {
 
   /** Returns the rule of the routes for all tenants that keeps a model from a relay, or null. */
   public @Nullable String objectionToRelay(String model, Member relay) {
-    return rules(Request.entering(model, 0, 0)).closedFor("").objectionToPass(place(relay));
+    return rules(Request.entering(model, 0, 0))
+        .forAnyTenant()
+        .closedFor("")
+        .objectionToPass(place(relay));
   }
 
-  /** True if every route that lets data be on a member also lets it pass through a relay. */
+  /** True if routes and rights let all data that may be on a member pass through a relay. */
   public boolean mayCarry(Member member, Member relay) {
     Place there = place(member);
     Place passed = place(relay);
     return (there.zone().isEmpty() || there.zone().equals(passed.zone()))
-        && passed.securityLevel() >= there.securityLevel();
+        && passed.securityLevel() >= there.securityLevel()
+        && enrollments.get().rights(relay.id()).covers(enrollments.get().rights(member.id()));
   }
 
   /** The region that a {@code Site} resource gives its site, if there is one. */
@@ -292,7 +338,10 @@ public final class PolicyRouting implements Routing {
   private Place place(Member member) {
     Map<String, String> labels = member.state().labels();
     Site site = rules.sites().get(labels.getOrDefault("site", ""));
-    return (site != null ? site.place() : Places.ofLabels(labels))
-        .withEncrypted(Places.isEncrypted(labels));
+    Place place =
+        (site != null ? site.place() : Places.ofLabels(labels))
+            .withEncrypted(Places.isEncrypted(labels));
+    Roster.Entry limited = enrollments.get().limited(member.id());
+    return limited == null ? place : place.withRights(new AdmittedRights(limited.rights()));
   }
 }

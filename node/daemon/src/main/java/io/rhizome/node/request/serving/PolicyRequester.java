@@ -56,7 +56,8 @@ record PolicyRequester(
 
   @Override
   public Optional<String> objectionToSite(String site) {
-    return Optional.ofNullable(routing.rules(request).objectionToRun(place(site)));
+    // An engine has the rights of its node, which routing has checked.
+    return Optional.ofNullable(routing.rules(request).about(null).objectionToRun(place(site)));
   }
 
   private Place place(String site) {

@@ -369,6 +369,14 @@ public final class Serving {
     } catch (AccessException e) {
       return ServingError.of(e);
     }
+    String objection = routing.objectionToSenders(request, self);
+    if (objection != null) {
+      return new ServingError(
+          ErrorCode.FORBIDDEN,
+          "the request may not pass "
+              + objection
+              + "; call another node, or ask an operator to widen them with `rhizome node rights`");
+    }
     long lag = request.isEntering() ? timers.lagNanos() : 0;
     if (activeRequests.get() >= MIN_ACTIVE_FOR_SHEDDING && lag > maxLagNanos(request.priority())) {
       String why = "this node is " + lag / 1_000_000 + " ms behind with its work";

@@ -19,7 +19,9 @@ import io.rhizome.node.GossipMembers;
 import io.rhizome.node.base.runtime.BlockingCalls;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.core.identity.EnrollmentFixtures;
 import io.rhizome.node.core.identity.MeshTls;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerAuthentication;
@@ -33,6 +35,8 @@ import io.rhizome.node.jobs.JobPlacement;
 import io.rhizome.node.jobs.JobSource;
 import io.rhizome.node.jobs.JobSpec;
 import io.rhizome.node.jobs.site.OtherSites;
+import io.rhizome.node.keys.NodeRights;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.protocol.inference.ModelInferResponse;
 import io.rhizome.node.request.api.FakeJobs;
 import java.io.IOException;
@@ -43,10 +47,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -74,6 +80,51 @@ class JobExchangeTest {
   private MembershipView members;
   private MeshChannels northern;
   private MeshChannels western;
+
+  /** The admissions as each end knows them. */
+  private volatile Enrollments ofSender = Enrollments.NONE;
+
+  private volatile Enrollments ofReceiver = Enrollments.NONE;
+
+  private static JobRights rights(Supplier<Enrollments> known) {
+    return new JobRights(known, model -> model);
+  }
+
+  private Enrollments limiting(int node, String tenant) {
+    Roster.Entry entry =
+        Roster.Entry.of(
+                "ship", nodes.identity(node), new TreeMap<>(Map.of("site", SITES.get(node))))
+            .withRights(new NodeRights(NodeRights.Vote.NO, List.of(tenant), List.of()));
+    return EnrollmentFixtures.of(new Roster(List.of(entry), List.of()));
+  }
+
+  /** A node with limited rights cannot "get a request, a job item or a model file beyond them". */
+  @Test
+  void noItemGoesToASiteWithANodeThatMayNotServeTheJob() throws Exception {
+    ofSender = limiting(3, "bridge");
+    assertThatThrownBy(() -> handOver(from(northern), JOB))
+        .hasMessageContaining(
+            "site south store its jobs, also node ship: its rights exclude tenant 'lab'");
+    assertThat(from(northern).progress("south", JOB.id())).isEmpty();
+
+    ofSender = limiting(3, "lab");
+    handOver(from(northern), JOB);
+    assertThat(jobs.items(PART)).hasSize(40);
+  }
+
+  /** A node with limited rights cannot "speak for another tenant or model". */
+  @Test
+  void aNodeNeitherHandsOverNorReadsTheJobOfAnotherTenant() throws Exception {
+    ofReceiver = limiting(NORTH, "bridge");
+    assertThatThrownBy(() -> handOver(from(northern), JOB))
+        .hasMessageContaining("its rights exclude tenant 'lab'");
+
+    ofReceiver = Enrollments.NONE;
+    handOver(from(northern), JOB);
+    ofReceiver = limiting(NORTH, "bridge");
+    assertThatThrownBy(() -> from(northern).results("south", JOB.id(), JOB.spec(), 0, 40))
+        .hasMessageContaining("its rights exclude tenant 'lab'");
+  }
 
   private static Job job(String from) {
     JobSource source = new JobSource("alps", from);
@@ -112,7 +163,8 @@ class JobExchangeTest {
             .callExecutor(BlockingCalls.of(JobExchangeGrpc.getServiceDescriptor(), blocking))
             .addService(
                 ServerInterceptors.intercept(
-                    new JobExchangeService(known, () -> members, System::nanoTime),
+                    new JobExchangeService(
+                        known, rights(() -> ofReceiver), () -> members, System::nanoTime),
                     new CallingPeer(),
                     PeerAuthentication.interceptor(nodes.enrolled())))
             .build()
@@ -146,7 +198,12 @@ class JobExchangeTest {
 
   private OtherSites from(MeshChannels channels) {
     return new GrpcOtherSites(
-        channels, () -> members, job -> List.of(), spec -> RelayRule.ANY, System::nanoTime);
+        channels,
+        () -> members,
+        job -> List.of(),
+        spec -> RelayRule.ANY,
+        rights(() -> ofSender),
+        System::nanoTime);
   }
 
   private void handOver(OtherSites sites, Job job) throws IOException {

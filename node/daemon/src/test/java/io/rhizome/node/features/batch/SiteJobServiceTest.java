@@ -19,6 +19,7 @@ import io.rhizome.node.GossipMembers;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.MeshTls;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerAuthentication;
@@ -87,7 +88,12 @@ class SiteJobServiceTest {
             .addService(
                 ServerInterceptors.intercept(
                     new SiteJobService(
-                        journal, peer -> part, () -> 7, node -> true, System::nanoTime),
+                        journal,
+                        new JobRights(() -> Enrollments.NONE, model -> model),
+                        peer -> part,
+                        () -> 7,
+                        node -> true,
+                        System::nanoTime),
                     new CallingPeer(),
                     PeerAuthentication.interceptor(nodes.enrolled())))
             .build()

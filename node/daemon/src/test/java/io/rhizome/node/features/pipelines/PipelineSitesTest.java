@@ -10,17 +10,25 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.node.core.access.TestPolicy;
+import io.rhizome.node.core.identity.EnrollmentFixtures;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.NodeRights;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.request.routing.PolicyRouting;
 import io.rhizome.node.request.serving.names.ModelNames;
+import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.routers.Routers;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.LocalTime;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class PipelineSitesTest {
   private static final String SPEC =
@@ -29,18 +37,19 @@ final class PipelineSitesTest {
   private final SortedMap<NodeId, Member> members = new TreeMap<>();
   private final NodeId self = add("a", Member.Status.ALIVE);
   private final TestPolicy policy = new TestPolicy(0);
+  private Enrollments enrollments = Enrollments.NONE;
   private final PipelineSites sites =
       new PipelineSites(
           () -> new MembershipView(self, 1, members),
-          PolicyRouting.watching(policy.store(), new Routers(List.of()), () -> LocalTime.NOON),
-          ModelNames.watching(
-              policy.store(),
-              model -> {
-                throw new AssertionError("claims need no holders");
-              }));
+          PolicyRouting.watching(
+              policy.store(), () -> enrollments, new Routers(List.of()), () -> LocalTime.NOON),
+          ModelNames.watching(policy.store(), model -> Holders.NONE));
 
   private NodeId add(String site, Member.Status status) {
-    NodeId id = NodeId.ofPublicKey(new byte[] {(byte) members.size()});
+    return add(NodeId.ofPublicKey(new byte[] {(byte) members.size()}), site, status);
+  }
+
+  private NodeId add(NodeId id, String site, Member.Status status) {
     Endpoint at = new Endpoint("192.0.2." + (members.size() + 1), 7700);
     NodeState state = new NodeState(at, at, "", new TreeMap<>(Map.of("site", site)), List.of());
     members.put(id, new Member(id, status, 1, state, 0));
@@ -65,5 +74,21 @@ final class PipelineSitesTest {
     assertThat(sites.mayClaim(spec(), add("a", Member.Status.LEFT))).isFalse();
     assertThat(sites.mayClaim(spec(), add("b", Member.Status.ALIVE))).isFalse();
     assertThat(sites.mayClaim(spec(), add("b", Member.Status.DEAD))).isFalse();
+  }
+
+  @Test
+  void aNodeWithoutTheRightToAStepsModelNeitherRunsNorClaimsThePipeline(@TempDir Path dir)
+      throws IOException {
+    Identity key = Identity.loadOrCreate(dir.resolve("ship.key"));
+    NodeId ship = add(key.nodeId(), "a", Member.Status.ALIVE);
+    for (String model : List.of("other", "m")) {
+      Roster.Entry entry =
+          Roster.Entry.of("ship", key, new TreeMap<>())
+              .withRights(new NodeRights(NodeRights.Vote.NO, List.of(), List.of(model)));
+      enrollments = EnrollmentFixtures.of(new Roster(List.of(entry), List.of()));
+
+      assertThat(sites.candidates(spec()).contains(ship)).isEqualTo(model.equals("m"));
+      assertThat(sites.mayClaim(spec(), ship)).isEqualTo(model.equals("m"));
+    }
   }
 }

@@ -7,6 +7,8 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.NodeRights;
+import io.rhizome.node.keys.NodeRights.Vote;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
@@ -30,16 +32,27 @@ final class VoterPlannerTest {
   @TempDir Path dir;
   private final AtomicLong now = new AtomicLong();
   private final List<NodeId> nodes = new ArrayList<>();
+  private final List<Roster.Entry> entries = new ArrayList<>();
   private VoterPlanner planner;
 
   @BeforeEach
   void fiveNodes() throws Exception {
-    List<Roster.Entry> entries = new ArrayList<>();
     for (int i = 1; i <= 5; i++) {
       Identity identity = Identity.loadOrCreate(dir.resolve(i + ".key"));
       entries.add(Roster.Entry.of("node-" + i, identity, new TreeMap<>()));
       nodes.add(identity.nodeId());
     }
+    startPlanner();
+  }
+
+  private void limit(Vote vote, int... indexes) {
+    for (int i : indexes) {
+      entries.set(i, entries.get(i).withRights(NodeRights.ALL.withVote(vote)));
+    }
+    startPlanner();
+  }
+
+  private void startPlanner() {
     // The last is not admitted any more.
     EnrolledMembers enrolled = EnrollmentFixtures.of(new Roster(entries.subList(0, 4), List.of()));
     planner =
@@ -148,5 +161,35 @@ final class VoterPlannerTest {
     TreeMap<ResourceKey, Resource> resources = new TreeMap<>();
     resources.put(key, new Resource(key, 1, "{\"voters\":5}", "op", 0));
     assertThat(DesiredVoterCount.of(new PolicySnapshot(1, resources))).isEqualTo(5);
+  }
+
+  /** A node with limited rights cannot "vote, lead or be followed without the right to vote". */
+  @Test
+  void aNodeWithoutTheRightIsNeitherInvitedNorAccepted() {
+    limit(Vote.NO, 1, 2);
+    pass(120, first(4), first(1));
+    assertThat(planner.nextStep(first(1), 3)).isEmpty();
+    assertThat(planner.mayJoin(nodes.get(1), first(2))).isFalse();
+  }
+
+  @Test
+  void aVoterWhoseRightIsEndingHandsOverAndOneWithoutItIsRemovedAtOnce() {
+    limit(Vote.ENDING, 1);
+    pass(10, first(4), first(3));
+    assertThat(planner.nextStep(first(3), 3)).contains(new VoterPlanner.Step.Invite(nodes.get(3)));
+    assertThat(planner.nextStep(first(4), 3)).contains(new VoterPlanner.Step.Retire(nodes.get(1)));
+
+    limit(Vote.NO, 1);
+    pass(10, first(4), first(3));
+    assertThat(planner.nextStep(first(3), 3)).contains(new VoterPlanner.Step.Remove(nodes.get(1)));
+  }
+
+  @Test
+  void aRecoveredLeaderWithoutTheRightKeepsItsVoteUntilAnotherMayTakeIt() {
+    limit(Vote.NO, 0, 1);
+    pass(10, first(2), first(1));
+    assertThat(planner.nextStep(first(1), 3)).isEmpty();
+    pass(10, first(3), first(1));
+    assertThat(planner.nextStep(first(1), 3)).contains(new VoterPlanner.Step.Invite(nodes.get(2)));
   }
 }

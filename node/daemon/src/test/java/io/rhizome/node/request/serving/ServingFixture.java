@@ -37,6 +37,7 @@ import io.rhizome.node.request.serving.reply.Continuation;
 import io.rhizome.node.request.serving.reply.Reply;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.view.ClusterViewBuilder;
+import io.rhizome.node.request.serving.view.Routing;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.admission.AdmissionConfig;
@@ -143,6 +144,11 @@ final class ServingFixture {
   }
 
   ServingFixture(@Nullable Tracing tracing, int maxInFlightBytes) {
+    this(tracing, maxInFlightBytes, null);
+  }
+
+  /** Creates a fixture that uses another routing than {@link #routing}, unless that is null. */
+  ServingFixture(@Nullable Tracing tracing, int maxInFlightBytes, @Nullable Routing other) {
     members.put(SELF, member(SELF, "self", Member.Status.ALIVE, List.of()));
     serving =
         new Serving(
@@ -159,7 +165,7 @@ final class ServingFixture {
                 () -> Bytes.EMPTY,
                 tracing),
             (tenant, names) -> access.requireModel(tenant, names),
-            routing,
+            other == null ? routing : other,
             new AdmissionDriver(new AdmissionConfig(8, 8, 64), timers::now),
             new InFlightBytes(maxInFlightBytes, timers::now),
             new NodeRuntime(timers::now, InstantSource.system(), () -> new Random(1)));

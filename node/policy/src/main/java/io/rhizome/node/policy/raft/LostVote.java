@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
  * acknowledged are gone, so its vote could form a majority that lacks committed entries. A node
  * with an empty log therefore asks the voters first, and leaves if they still list it.
  *
- * <p>In a mesh of two nodes, no leader can be elected that would let it leave. It then keeps its
- * vote. That is safe, because the other voter has every committed entry, and each leader needs its
- * vote.
+ * <p>If only two nodes may vote, no leader can be elected that would let it leave. It then keeps
+ * its vote. That is safe, because the other voter has every committed entry, and each leader needs
+ * its vote.
  */
 final class LostVote {
   private static final Logger log = LoggerFactory.getLogger(LostVote.class);

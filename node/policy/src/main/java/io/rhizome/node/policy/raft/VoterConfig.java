@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param dead tests for voters that this node has seen dead for long, or no longer needs
  * @param cipher encrypts the log and its snapshot; null to store them plain
  * @param copy saves the voters and a state outside the log, before that state is shown; may block
- * @param nodes counts the admitted nodes of the mesh
+ * @param nodes counts the admitted nodes that may vote
  * @param reserve gives the log room on a full disk
  * @param verification checks the log and the snapshots of a protected mesh
  */

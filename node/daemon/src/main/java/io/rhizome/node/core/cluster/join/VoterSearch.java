@@ -19,6 +19,7 @@ import io.rhizome.node.base.storage.NodeFiles;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.identity.origins.AdmissionExchange;
+import io.rhizome.node.core.identity.enrollment.VotingRights;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.Epochs;
@@ -73,6 +74,7 @@ public final class VoterSearch {
   private final PolicyEnrolledMembers enrolled;
   private final AdmissionExchange admissions;
   private final Epochs epochs;
+  private final VotingRights rights;
   private final Ports ports;
   private final StateFile<VoterWarrants> file;
   private final Warrants warrants;
@@ -123,6 +125,7 @@ public final class VoterSearch {
     this.enrolled = enrolled;
     this.admissions = admissions;
     this.epochs = epochs;
+    rights = new VotingRights(enrolled::current, epochs::current);
     this.ports = ports;
     file = state.in("policy").file("warrants", FILE);
     saved = file.read().orElse(VoterWarrants.getDefaultInstance());
@@ -258,7 +261,8 @@ public final class VoterSearch {
     }
     PolicyStatus status = ports.status().get();
     Enrollments known = enrolled.current();
-    boolean fromVoter = status.voters().contains(peer) && known.isNode(peer);
+    boolean fromVoter =
+        status.voters().contains(peer) && known.isNode(peer) && rights.accepts(peer);
     boolean took = true;
     while (took) {
       // A voter also passes on the warrants of its predecessors, which other nodes may need.
@@ -297,7 +301,8 @@ public final class VoterSearch {
   }
 
   private Set<NodeId> trusted(PolicyStatus status, Enrollments known) {
-    return warrants.trusted(status.voters(), known::isNode, id -> known.revoked(id).isPresent());
+    return warrants.trusted(
+        status.voters(), known::isNode, id -> known.revoked(id).isPresent(), rights::accepts);
   }
 
   private synchronized void onFound(NodeId voter) {

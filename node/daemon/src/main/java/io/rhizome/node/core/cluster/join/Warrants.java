@@ -81,19 +81,25 @@ public final class Warrants {
   }
 
   /**
-   * Returns the given voters, and all nodes that warrants lead to from them.
+   * Returns the given voters, and all nodes that warrants lead to from them. A node that may not
+   * vote is left out, and so is its warrant.
    *
    * <p>The warrant of a revoked key leads only to keys that the mesh is known to have admitted. An
    * honest voter has named no others, because whoever knows its revocation knows all earlier
    * admissions. A thief of the key could otherwise name a new key, which no revocation would reach.
    */
   synchronized Set<NodeId> trusted(
-      Collection<NodeId> voters, Predicate<NodeId> admitted, Predicate<NodeId> revoked) {
+      Collection<NodeId> voters,
+      Predicate<NodeId> admitted,
+      Predicate<NodeId> revoked,
+      Predicate<NodeId> mayVote) {
     Set<NodeId> trusted = new TreeSet<>(voters);
+    trusted.removeIf(mayVote.negate());
     for (Deque<NodeId> open = new ArrayDeque<>(trusted); !open.isEmpty(); ) {
       NodeId signer = open.remove();
       namedBy(signer).stream()
           .filter(named -> !revoked.test(signer) || admitted.test(named) || revoked.test(named))
+          .filter(mayVote)
           .filter(trusted::add)
           .forEach(open::add);
     }

@@ -4,6 +4,7 @@ package io.rhizome.node.core.identity.enrollment;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.EnrolledMembers;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -12,6 +13,8 @@ import io.rhizome.node.policy.ResourceKey;
 import java.security.PublicKey;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -29,6 +32,9 @@ public final class Enrollments implements EnrolledMembers {
   private final PolicySnapshot policy;
   private final SortedMap<NodeId, Roster.Entry> nodes = new TreeMap<>();
   private final SortedMap<NodeId, Roster.Entry> operators = new TreeMap<>();
+
+  /** The nodes that may not serve some tenant or model. */
+  private final Map<NodeId, Roster.Entry> limited = new LinkedHashMap<>();
 
   /** Null until it is first asked for. Each chat needs it, to hash its prompt. */
   private volatile @Nullable Bytes meshKey;
@@ -63,7 +69,11 @@ public final class Enrollments implements EnrolledMembers {
 
   private void add(ResourceKey key, Resource resource, Enrollments before) {
     if (key.kind().equals(EnrollmentKind.NODE.text())) {
-      nodes.put(NodeId.parse(key.name()), entry(key, resource, before, before.nodes));
+      Roster.Entry node = entry(key, resource, before, before.nodes);
+      nodes.put(node.id(), node);
+      if (node.rights().limitsRequests()) {
+        limited.put(node.id(), node);
+      }
     } else if (key.kind().equals(EnrollmentKind.OPERATOR.text())) {
       operators.put(NodeId.parse(key.name()), entry(key, resource, before, before.operators));
     }
@@ -205,6 +215,27 @@ public final class Enrollments implements EnrolledMembers {
   public SortedMap<String, String> labels(NodeId node) {
     Roster.Entry entry = nodes.get(node);
     return entry == null ? Collections.emptySortedMap() : entry.labels();
+  }
+
+  @Override
+  public NodeRights rights(NodeId node) {
+    Roster.Entry entry = nodes.get(node);
+    return entry == null ? NodeRights.ALL : entry.rights();
+  }
+
+  /** Returns whether any node may not serve some tenant or model. Allocates nothing. */
+  public boolean limitsRequests() {
+    return !limited.isEmpty();
+  }
+
+  /** Returns a node's entry if it may not serve some tenant or model, and otherwise null. */
+  public Roster.@Nullable Entry limited(NodeId node) {
+    return limited.isEmpty() ? null : limited.get(node);
+  }
+
+  /** The nodes that may not serve some tenant or model, ordered by id. */
+  public Collection<Roster.Entry> limited() {
+    return Collections.unmodifiableCollection(limited.values());
   }
 
   @Override

@@ -4,16 +4,27 @@ package io.rhizome.node.core.identity.enrollment;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.ResourceKey;
 import java.security.PublicKey;
 import java.util.List;
+import java.util.SortedMap;
 
-/** The body of {@code Node} and {@code Operator}: {@code {"key":..,"labels":{..},"name":..}}. */
+/**
+ * The body of {@code Node} and {@code Operator}: {@code {"key":..,"labels":{..},"name":..}}, and
+ * {@link RightsJson} if the node's rights are limited.
+ */
 public final class EntryBody {
   /** The labels that can be set only at enrollment. */
   public static final List<String> LABELS = List.of("region", "security", "site", "tier");
+
+  /**
+   * The value of the label {@code rights}, which marks a limited node. Release 0.4 ignores unknown
+   * fields, and would drop the rights at a key replacement. It refuses to write an unknown label.
+   */
+  private static final String LIMITED = "limited";
 
   private EntryBody() {}
 
@@ -34,6 +45,10 @@ public final class EntryBody {
               labels.put(label, EnrollmentJson.requireName("label " + label, value));
             });
     body.put("name", entry.name());
+    if (!entry.rights().equals(NodeRights.ALL)) {
+      labels.put(RightsJson.FIELD, LIMITED);
+      RightsJson.write(entry.rights(), body);
+    }
     return body.toString();
   }
 
@@ -49,8 +64,10 @@ public final class EntryBody {
       if (!id.toString().equals(key.name())) {
         throw new IllegalArgumentException("the id of that key is " + id);
       }
+      SortedMap<String, String> labels = EnrollmentJson.texts(json.path("labels"));
+      labels.remove(RightsJson.FIELD, LIMITED);
       return new Roster.Entry(
-          json.path("name").asText(), id, publicKey, EnrollmentJson.texts(json.path("labels")));
+          json.path("name").asText(), id, publicKey, labels, RightsJson.read(json));
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(key + ": " + e.getMessage(), e);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.identity.enrollment;
 
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyException;
@@ -10,7 +11,9 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.protocol.Reason;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Invariants of node and operator entries, for proposals from any author. */
@@ -58,6 +61,7 @@ final class EntryRules {
         requireDeleted(policy, proposal, change.key().name());
       }
     }
+    requireOneThatMayVote(policy, proposal);
     for (EnrollmentKind kind : List.of(EnrollmentKind.OPERATOR, EnrollmentKind.NODE)) {
       boolean deletes =
           proposal.changes().stream()
@@ -71,6 +75,31 @@ final class EntryRules {
                 .formatted(kind == EnrollmentKind.NODE ? "node" : "operator"));
       }
     }
+  }
+
+  /** Followers take policy only from a node that may vote, so the last one keeps that right. */
+  private static void requireOneThatMayVote(PolicySnapshot policy, Proposal proposal)
+      throws PolicyException {
+    String kind = EnrollmentKind.NODE.text();
+    List<Change> changes =
+        proposal.changes().stream().filter(change -> change.key().kind().equals(kind)).toList();
+    if (changes.stream().allMatch(change -> change.expected() == Change.ABSENT)) {
+      return;
+    }
+    Map<ResourceKey, String> bodies = new TreeMap<>();
+    policy.list(kind).forEach((key, node) -> bodies.put(key, node.body()));
+    boolean before = anyMayVote(bodies);
+    changes.forEach(change -> bodies.compute(change.key(), (key, old) -> change.body()));
+    if (before && !bodies.isEmpty() && !anyMayVote(bodies)) {
+      throw MeshRules.denied(
+          "no node that may vote would be left; first give another that right: rhizome node rights NODE --vote");
+    }
+  }
+
+  private static boolean anyMayVote(Map<ResourceKey, String> nodes) {
+    return nodes.entrySet().stream()
+        .map(node -> RightsJson.read(EnrollmentJson.read(node.getKey(), node.getValue())))
+        .anyMatch(rights -> rights.vote() == NodeRights.Vote.YES);
   }
 
   private static void requireDeleted(PolicySnapshot policy, Proposal proposal, String id)

@@ -231,7 +231,12 @@ public final class JoinHandler {
     JoinRules.requireUnused(body);
     NodeId id = NodeId.ofPublicKey(joiner.getEncoded());
     Roster.Entry entry =
-        new Roster.Entry(statement.getName(), id, joiner, new TreeMap<>(statement.getLabelsMap()));
+        new Roster.Entry(
+            statement.getName(),
+            id,
+            joiner,
+            new TreeMap<>(statement.getLabelsMap()),
+            body.rights());
     return new Proposal(
         ProposalId.random(runtime.entropy()),
         statement.getMesh(),

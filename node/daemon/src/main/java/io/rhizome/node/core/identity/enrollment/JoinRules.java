@@ -60,6 +60,8 @@ public final class JoinRules {
     Roster.Entry entry = EntryBody.parse(node.key(), String.valueOf(node.body()));
     requireAsStated(statement, entry);
     requireAllowed(token, entry);
+    // Another spelling could hide the rights from an earlier release.
+    EnrollmentJson.requireSame(node.key(), String.valueOf(node.body()), EntryBody.of(entry));
   }
 
   static TokenBody token(PolicySnapshot policy, ResourceKey key) throws PolicyException {
@@ -131,6 +133,11 @@ public final class JoinRules {
   }
 
   private static void requireAllowed(TokenBody token, Roster.Entry entry) throws PolicyException {
+    if (!entry.rights().equals(token.rights())) {
+      throw MeshRules.denied(
+          "the token gives a node the rights '%s', not '%s'"
+              .formatted(token.rights().text(), entry.rights().text()));
+    }
     for (Map.Entry<String, String> label : entry.labels().entrySet()) {
       List<String> choices = token.labels().getOrDefault(label.getKey(), List.of());
       if (!choices.contains(label.getValue())) {

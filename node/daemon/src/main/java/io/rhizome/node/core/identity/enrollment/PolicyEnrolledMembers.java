@@ -3,6 +3,7 @@ package io.rhizome.node.core.identity.enrollment;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.EnrolledMembers;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
@@ -69,6 +70,11 @@ public final class PolicyEnrolledMembers implements EnrolledMembers {
   @Override
   public SortedMap<String, String> labels(NodeId node) {
     return current.labels(node);
+  }
+
+  @Override
+  public NodeRights rights(NodeId node) {
+    return current.rights(node);
   }
 
   @Override

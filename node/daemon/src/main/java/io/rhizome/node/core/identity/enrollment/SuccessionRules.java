@@ -15,8 +15,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Validates node key rotation. The old key signs for its successor and is revoked. Name and labels
- * stay the same. A node may also leave without a successor: see {@link DepartureRules}.
+ * Validates node key rotation. The old key signs for its successor and is revoked. Name, labels and
+ * rights stay the same. A node may also leave without a successor: see {@link DepartureRules}.
  */
 public final class SuccessionRules {
   private static final String REASON = "replaced by the node itself";
@@ -43,7 +43,8 @@ public final class SuccessionRules {
 
   /** Returns the entry that replaces a node's entry. Only the key and the id differ. */
   public static Roster.Entry successor(Roster.Entry old, PublicKey key) {
-    return new Roster.Entry(old.name(), NodeId.ofPublicKey(key.getEncoded()), key, old.labels());
+    return new Roster.Entry(
+        old.name(), NodeId.ofPublicKey(key.getEncoded()), key, old.labels(), old.rights());
   }
 
   static void check(PolicySnapshot policy, Proposal proposal) throws PolicyException {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.Bytes;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.policy.ResourceKey;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -20,9 +21,14 @@ import java.util.TreeMap;
  * @param key the Ed25519 public key, 32 bytes
  * @param labels the values that a joiner may choose for each label
  * @param uses the number of remaining joins
+ * @param rights the rights of each node that joins
  */
 public record TokenBody(
-    long expiresMillis, Bytes key, SortedMap<String, List<String>> labels, int uses) {
+    long expiresMillis,
+    Bytes key,
+    SortedMap<String, List<String>> labels,
+    int uses,
+    NodeRights rights) {
   /** The maximum number of joins per token. */
   public static final int MAX_USES = 10_000;
 
@@ -48,6 +54,12 @@ public record TokenBody(
         });
   }
 
+  /** Creates a token that grants all rights. */
+  public TokenBody(
+      long expiresMillis, Bytes key, SortedMap<String, List<String>> labels, int uses) {
+    this(expiresMillis, key, labels, uses, NodeRights.ALL);
+  }
+
   /** Returns a copy with one use consumed. */
   TokenBody used() {
     return withUses(uses - 1);
@@ -55,7 +67,7 @@ public record TokenBody(
 
   /** Returns a copy with that many remaining joins. */
   public TokenBody withUses(int remaining) {
-    return new TokenBody(expiresMillis, key, labels, remaining);
+    return new TokenBody(expiresMillis, key, labels, remaining, rights);
   }
 
   /** Returns the resource body. */
@@ -69,7 +81,13 @@ public record TokenBody(
           ArrayNode choices = claims.putArray(label);
           values.forEach(choices::add);
         });
-    body.put("uses", uses);
+    if (rights.equals(NodeRights.ALL)) {
+      body.put("uses", uses);
+    } else {
+      // Release 0.4 would admit a node with all rights, so it must find the token used up.
+      RightsJson.write(rights, body).put("uses", uses);
+      body.put("uses", 0);
+    }
     return body.toString();
   }
 
@@ -92,7 +110,10 @@ public record TokenBody(
               json.path("expires").asLong(),
               Bytes.of(publicKey),
               labels,
-              json.path("uses").asInt(-1));
+              (json.has(RightsJson.FIELD) ? json.path(RightsJson.FIELD) : json)
+                  .path("uses")
+                  .asInt(-1),
+              RightsJson.read(json));
       if (!TokenKey.id(publicKey).equals(key.name())) {
         throw new IllegalArgumentException("the id of that key is " + TokenKey.id(publicKey));
       }

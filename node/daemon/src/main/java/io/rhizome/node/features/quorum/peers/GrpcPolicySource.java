@@ -16,6 +16,7 @@ import io.rhizome.mesh.v1.FollowPolicyResponse;
 import io.rhizome.mesh.v1.GetResourceRequest;
 import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
 import io.rhizome.mesh.v1.Voters;
+import io.rhizome.node.core.identity.enrollment.VotingRights;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.link.LinkProfile;
@@ -37,15 +38,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Reaches voters over {@link MeshChannels}. */
+/** Reaches voters over {@link MeshChannels}, and no node that lacks the right to vote. */
 public final class GrpcPolicySource implements PolicySource {
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
   private final Function<NodeId, @Nullable ManagedChannel> channels;
   private final Function<NodeId, LinkProfile> links;
   private final PeerCalls calls;
+  private final Predicate<NodeId> mayVote;
   private final Epochs epochs;
   private final PolicyVerifier verifier;
   private final Executor threads;
@@ -57,20 +60,22 @@ public final class GrpcPolicySource implements PolicySource {
    * @param threads processes responses, which may block
    */
   public GrpcPolicySource(
-      MeshChannels channels, Epochs epochs, PolicyVerifier verifier, Executor threads) {
-    this(channels::to, channels.links()::to, epochs, verifier, threads);
+      MeshChannels channels, Predicate<NodeId> mayVote, Epochs epochs, PolicyVerifier verifier, Executor threads) {
+    this(channels::to, channels.links()::to, mayVote, epochs, verifier, threads);
   }
 
   /** Creates a source whose {@code channels} function returns null for an unreachable node. */
   GrpcPolicySource(
       Function<NodeId, @Nullable ManagedChannel> channels,
       Function<NodeId, LinkProfile> links,
+      Predicate<NodeId> mayVote,
       Epochs epochs,
       PolicyVerifier verifier,
       Executor threads) {
+    this.mayVote = mayVote;
     this.channels = channels;
     this.links = links;
-    this.calls = new PeerCalls(channels);
+    this.calls = new PeerCalls(node -> mayVote.test(node) ? channels.apply(node) : null);
     this.epochs = epochs;
     this.verifier = verifier;
     this.threads = threads;
@@ -98,12 +103,16 @@ public final class GrpcPolicySource implements PolicySource {
   }
 
   private Runnable stream(NodeId voter, FollowPolicyRequest.Builder wanted, Listener listener) {
+    if (!mayVote.test(voter)) {
+      listener.onEnd(VotingRights.refusal(voter));
+      return () -> {};
+    }
     ManagedChannel channel = channels.apply(voter);
     if (channel == null) {
       listener.onEnd("the node is not a usable member");
       return () -> {};
     }
-    Receiver receiver = new Receiver(listener);
+    Receiver receiver = new Receiver(voter, listener);
     FollowPolicyRequest request =
         wanted
             .setTakesRareHeartbeats(true)
@@ -165,10 +174,12 @@ public final class GrpcPolicySource implements PolicySource {
   /** Receives one voter's policy feed. */
   private final class Receiver
       implements ClientResponseObserver<FollowPolicyRequest, FollowPolicyResponse> {
+    private final NodeId voter;
     private final Listener listener;
     private volatile @Nullable ClientCallStreamObserver<FollowPolicyRequest> call;
 
-    Receiver(Listener listener) {
+    Receiver(NodeId voter, Listener listener) {
+      this.voter = voter;
       this.listener = listener;
     }
 
@@ -186,6 +197,11 @@ public final class GrpcPolicySource implements PolicySource {
 
     @Override
     public void onNext(FollowPolicyResponse response) {
+      if (!mayVote.test(voter)) {
+        cancel();
+        listener.onEnd(VotingRights.refusal(voter));
+        return;
+      }
       try {
         switch (response.getNewsCase()) {
           case VOTERS -> onVoting(response.getVoters());

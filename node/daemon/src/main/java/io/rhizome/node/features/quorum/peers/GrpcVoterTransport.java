@@ -9,6 +9,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.InviteRequest;
 import io.rhizome.mesh.v1.RaftRequest;
 import io.rhizome.mesh.v1.RaftServiceGrpc;
+import io.rhizome.node.core.identity.enrollment.VotingRights;
 import io.rhizome.node.core.mesh.Lane;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerCalls;
@@ -21,26 +22,36 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sends Raft messages over {@link MeshChannels}, as the client of {@link RaftService}. */
+/**
+ * Sends Raft messages over {@link MeshChannels}, as the client of {@link RaftService}. No message
+ * passes to or from a node without the right to vote, even if a leader has made it a member.
+ */
 public final class GrpcVoterTransport implements VoterTransport {
   private static final Logger log = LoggerFactory.getLogger(GrpcVoterTransport.class);
   private static final Duration INVITE_TIMEOUT = Duration.ofSeconds(5);
 
   private final MeshChannels channels;
   private final PeerCalls calls;
+  private final Predicate<NodeId> mayVote;
   private volatile @Nullable Handler handler;
 
-  public GrpcVoterTransport(MeshChannels channels) {
+  /** Creates a transport among the nodes that pass {@code mayVote}. */
+  public GrpcVoterTransport(MeshChannels channels, Predicate<NodeId> mayVote) {
     this.channels = channels;
     this.calls = channels.calls(Lane.CONTROL);
+    this.mayVote = mayVote;
   }
 
   @Override
   public CompletionStage<byte[]> call(NodeId to, String subject, byte[] body, long timeoutNanos) {
+    if (!mayVote.test(to)) {
+      return refused(to);
+    }
     RaftRequest request =
         RaftRequest.newBuilder()
             .setSubject(subject)
@@ -54,6 +65,15 @@ public final class GrpcVoterTransport implements VoterTransport {
             PeerCalls.within(Duration.ofNanos(timeoutNanos))),
         response -> response.getBody().toByteArray(),
         GrpcVoterTransport::asRaftFailure);
+  }
+
+  private static CompletionStage<byte[]> refused(NodeId node) {
+    return CompletableFuture.failedFuture(new ConnectException(VotingRights.refusal(node)));
+  }
+
+  /** Returns whether a node has the right to vote. */
+  boolean mayVote(NodeId node) {
+    return mayVote.test(node);
   }
 
   private static Throwable asRaftFailure(Throwable error) {
@@ -100,6 +120,9 @@ public final class GrpcVoterTransport implements VoterTransport {
 
   /** Passes an inbound call to the handler. Fails if this node is not a voter. */
   CompletionStage<byte[]> received(NodeId from, String subject, byte[] body) {
+    if (!mayVote.test(from)) {
+      return refused(from);
+    }
     Handler serving = handler;
     if (serving == null) {
       return CompletableFuture.failedFuture(new ConnectException("this node has no vote"));

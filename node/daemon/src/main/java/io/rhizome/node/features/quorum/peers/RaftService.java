@@ -65,10 +65,13 @@ public final class RaftService extends RaftServiceGrpc.RaftServiceImplBase {
           Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException());
       return;
     }
-    if (!invited.test(from, voters)) {
+    if (!transport.mayVote(from) || !invited.test(from, voters)) {
       observer.onError(
           Status.PERMISSION_DENIED
-              .withDescription("node " + from.shortName() + " is not a known voter")
+              .withDescription(
+                  "node "
+                      + from.shortName()
+                      + " is not a known voter, or the invited node may not vote")
               .asRuntimeException());
       return;
     }

@@ -2,11 +2,13 @@
 package io.rhizome.node.request.serving.view;
 
 import io.rhizome.gossip.Member;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
 import io.rhizome.scheduler.Router;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The current routing policy. Thread-safe; does not block. */
 public interface Routing {
@@ -24,6 +26,14 @@ public interface Routing {
 
   /** Returns the rules that restrict which nodes may run or relay the request. */
   RouteRules rules(Request request);
+
+  /**
+   * Returns why a node that has passed the request on may not speak for its tenant and model, or
+   * null. A client's request has {@code self} as its only such node.
+   */
+  default @Nullable String objectionToSenders(Request request, NodeId self) {
+    return null;
+  }
 
   /** Returns the request's timeout and retry limits. */
   RouteLimits limits(Request request);

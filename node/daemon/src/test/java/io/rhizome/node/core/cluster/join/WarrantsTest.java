@@ -40,7 +40,7 @@ class WarrantsTest {
 
     assertThat(follower.merge(peer.all(), signer -> true)).isTrue();
 
-    assertThat(follower.trusted(List.of(id("a")), key -> true, key -> false))
+    assertThat(follower.trusted(List.of(id("a")), key -> true, key -> false, key -> true))
         .containsExactlyInAnyOrder(id("a"), id("b"), id("c"));
   }
 
@@ -54,7 +54,7 @@ class WarrantsTest {
     Set<NodeId> admitted = Set.of(id("a"), id("b"));
     Set<NodeId> revoked = Set.of(id("stolen"), id("retired"));
 
-    assertThat(stored.trusted(List.of(id("a")), admitted::contains, revoked::contains))
+    assertThat(stored.trusted(List.of(id("a")), admitted::contains, revoked::contains, key -> true))
         .contains(id("b"), id("newcomer"))
         .doesNotContain(id("thief"));
   }
@@ -74,6 +74,21 @@ class WarrantsTest {
     assertThat(peer.namedBy(id("a"))).containsExactly(id("c"));
     epoch = "recovered";
     assertThat(empty("m").merge(older, signer -> true)).isFalse();
-    assertThat(peer.trusted(List.of(id("a")), key -> true, key -> false)).containsExactly(id("a"));
+    assertThat(peer.trusted(List.of(id("a")), key -> true, key -> false, key -> true))
+        .containsExactly(id("a"));
+  }
+
+  /** A node with limited rights cannot "vote, lead or be followed without the right to vote". */
+  @Test
+  void neitherLeadToANodeThatMayNotVoteNorThroughIt() throws IOException {
+    NodeId ship = id("ship");
+    Warrants stored = empty("m");
+    stored.sign(node("a"), List.of(id("a"), ship));
+    stored.sign(node("ship"), List.of(ship, id("thief")));
+
+    assertThat(
+            stored.trusted(
+                List.of(id("a"), ship), key -> true, key -> false, key -> !key.equals(ship)))
+        .containsExactly(id("a"));
   }
 }

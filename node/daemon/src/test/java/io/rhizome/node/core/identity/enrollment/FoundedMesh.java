@@ -10,6 +10,7 @@ import io.rhizome.node.base.runtime.TestRuntimes;
 import io.rhizome.node.core.identity.MeshKey;
 import io.rhizome.node.core.identity.Proposals;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.InMemoryPolicyStore;
@@ -107,12 +108,17 @@ final class FoundedMesh {
 
   /** A new token in policy. */
   TokenKey token(int uses, String... claims) {
+    return token(NodeRights.ALL, uses, claims);
+  }
+
+  TokenKey token(NodeRights rights, int uses, String... claims) {
     TokenKey key = new TokenKey(TokenKey.newSeed());
     SortedMap<String, List<String>> labels = new TreeMap<>();
     for (int i = 0; i < claims.length; i += 2) {
       labels.put(claims[i], List.of(claims[i + 1].split(",", -1)));
     }
-    TokenBody body = new TokenBody(NOW_MILLIS + 60_000, Bytes.of(key.publicKey()), labels, uses);
+    TokenBody body =
+        new TokenBody(NOW_MILLIS + 60_000, Bytes.of(key.publicKey()), labels, uses, rights);
     propose(
         operator,
         Proof.By.OPERATOR,

@@ -270,7 +270,7 @@ class ModelFetcherTest {
             () -> exports.exchange(node(2), file, Holdings.NONE, true))) {
       assertThatExceptionOfType(ModelException.class)
           .isThrownBy(call)
-          .withMessageContaining("a Route keeps 'digits' from node " + node(2).shortName())
+          .withMessageContaining("policy keeps 'digits' from node " + node(2).shortName())
           .returns(Code.FORBIDDEN, ModelException::code);
     }
   }

@@ -132,7 +132,7 @@ final class LeafFeedTest {
         new FollowerPolicyStore(
             new GrpcPolicySource(
                 id -> channel,
-                id -> LinkProfile.UNKNOWN,
+                id -> LinkProfile.UNKNOWN, id -> true,
                 epochs,
                 PolicyVerifier.NONE,
                 Runnable::run),

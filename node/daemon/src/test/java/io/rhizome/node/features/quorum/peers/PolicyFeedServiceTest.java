@@ -19,9 +19,11 @@ import io.rhizome.node.policy.FollowerPolicyStore;
 import io.rhizome.node.policy.ImageFile;
 import io.rhizome.node.policy.InMemoryPolicyStore;
 import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicySource;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.PolicyWatcher;
@@ -40,6 +42,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -110,6 +113,7 @@ class PolicyFeedServiceTest {
         new GrpcPolicySource(
             id -> id.equals(VOTER) ? channel : null,
             id -> LinkProfile.UNKNOWN,
+            id -> true,
             NONE,
             PolicyVerifier.NONE,
             Runnable::run);
@@ -271,7 +275,7 @@ class PolicyFeedServiceTest {
     try {
       GrpcPolicySource source =
           new GrpcPolicySource(
-              id -> toOther, id -> LinkProfile.UNKNOWN, NONE, PolicyVerifier.NONE, Runnable::run);
+              id -> toOther, id -> LinkProfile.UNKNOWN, id -> true, NONE, PolicyVerifier.NONE, Runnable::run);
       FollowerPolicyStore second =
           new FollowerPolicyStore(source, new NoFile(), thread, System::nanoTime, random);
       second.onVoters(List.of(VOTER));
@@ -309,7 +313,7 @@ class PolicyFeedServiceTest {
           new FollowerPolicyStore(
               new GrpcPolicySource(
                   id -> toOld,
-                  id -> LinkProfile.UNKNOWN,
+                  id -> LinkProfile.UNKNOWN, id -> true,
                   newer,
                   PolicyVerifier.NONE,
                   Runnable::run),
@@ -354,7 +358,7 @@ class PolicyFeedServiceTest {
           new FollowerPolicyStore(
               new GrpcPolicySource(
                   id -> toIt,
-                  id -> LinkProfile.UNKNOWN,
+                  id -> LinkProfile.UNKNOWN, id -> true,
                   learning,
                   PolicyVerifier.NONE,
                   Runnable::run),
@@ -369,5 +373,50 @@ class PolicyFeedServiceTest {
       toIt.shutdownNow();
       current.shutdownNow();
     }
+  }
+
+  /** A node with limited rights cannot "vote, lead or be followed without the right to vote". */
+  @Test
+  void aVoterWithoutTheRightIsNotFollowedAndGetsNoProposal() throws IOException {
+    AtomicBoolean mayVote = new AtomicBoolean(true);
+    GrpcPolicySource source =
+        new GrpcPolicySource(
+            id -> channel, id -> LinkProfile.UNKNOWN, id -> mayVote.get(), NONE, PolicyVerifier.NONE, Runnable::run);
+    FollowerPolicyStore follower =
+        new FollowerPolicyStore(source, new NoFile(), thread, System::nanoTime, random);
+    follower.onVoters(List.of(VOTER));
+    write(1);
+    await().until(() -> follower.snapshot().version() == 1);
+    List<String> ends = new CopyOnWriteArrayList<>();
+    List<PolicyRecord> records = new CopyOnWriteArrayList<>();
+    PolicySource.Listener listener =
+        new PolicySource.Listener() {
+          @Override
+          public void onVoting(PolicySource.Voting voting) {}
+
+          @Override
+          public void onImage(PolicyImage image) {}
+
+          @Override
+          public void onRecord(PolicyRecord record) {
+            records.add(record);
+          }
+
+          @Override
+          public void onEnd(String why) {
+            ends.add(why);
+          }
+        };
+    Runnable unusedOpen = source.follow(VOTER, 1, listener);
+
+    mayVote.set(false);
+    write(1);
+    await().until(() -> !ends.isEmpty());
+    assertThat(ends.get(0)).contains("no right to vote");
+    Runnable unusedLater = source.follow(VOTER, 1, listener);
+    assertThat(records).isEmpty();
+    assertThat(follower.snapshot().version()).isEqualTo(1);
+    assertThat(source.propose(VOTER, proposal("anna")).toCompletableFuture())
+        .isCompletedExceptionally();
   }
 }
