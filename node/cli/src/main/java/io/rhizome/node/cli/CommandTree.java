@@ -8,6 +8,7 @@ import io.rhizome.node.cli.access.OperatorCommand;
 import io.rhizome.node.cli.access.ReplaceKeyCommand;
 import io.rhizome.node.cli.access.RetireCommand;
 import io.rhizome.node.cli.access.RevokeCommand;
+import io.rhizome.node.cli.access.RightsCommand;
 import io.rhizome.node.cli.access.RotateKeyCommand;
 import io.rhizome.node.cli.access.SiteCommand;
 import io.rhizome.node.cli.access.TokenCommand;
@@ -123,6 +124,7 @@ final class CommandTree {
           new Verb("node", "resume", ResumeCommand.class),
           new Verb("node", "retire", RetireCommand.class),
           new Verb("node", "revoke", RevokeCommand.class),
+          new Verb("node", "rights", RightsCommand.class),
           new Verb("node", "replace-key", ReplaceKeyCommand.class),
           new Verb("node", "certify", CertifyCommand.class),
           new Verb("node", "seal", SealCommand.class),
@@ -203,7 +205,10 @@ final class CommandTree {
 
   private static Stream<Verb> withEarlierSpelling() {
     return VERBS.stream()
-        .filter(verb -> verb.type() != KindRemoveCommand.class && verb.type() != LogsCommand.class)
+        .filter(
+            verb ->
+                !List.of(KindRemoveCommand.class, LogsCommand.class, RightsCommand.class)
+                    .contains(verb.type()))
         .filter(verb -> !TOP_LEVEL.contains(verb.type()));
   }
 

@@ -63,6 +63,14 @@ public final class OlderNodes {
             .anyMatch(warning -> warning.contains("rhizome node certify"));
   }
 
+  /** Returns whether a voter refused a token or an admission because it knows no rights. */
+  public static boolean lacksRights(Status status) {
+    String words = String.valueOf(status.getDescription());
+    return status.getCode() == Status.Code.INVALID_ARGUMENT
+        && (words.contains("label 'rights' is not one of")
+            || words.contains(": should be written as {"));
+  }
+
   /** Returns whether a voter refused a node's departure because only operators could remove one. */
   public static boolean lacksDepartures(Status status) {
     return status.getCode() == Status.Code.PERMISSION_DENIED

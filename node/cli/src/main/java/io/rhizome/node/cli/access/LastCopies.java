@@ -4,6 +4,7 @@ package io.rhizome.node.cli.access;
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.members.RightsLabels;
 import io.rhizome.v1.ModelHeld;
 import io.rhizome.v1.NodeInfo;
 import java.util.Comparator;
@@ -12,7 +13,8 @@ import java.util.stream.Stream;
 
 /**
  * The models of one node that no other node can replace. A node that is away or drained replaces
- * nothing, because another command may be retiring it.
+ * nothing, because another command may be retiring it. Neither does one that lacks the rights to a
+ * tenant of this node.
  */
 record LastCopies(NodeInfo node, List<NodeInfo> all) {
   /** The versions of which no other node has the files, and the models of no other engine. */
@@ -36,6 +38,7 @@ record LastCopies(NodeInfo node, List<NodeInfo> all) {
     String site = node.getLabelsOrDefault("site", "");
     return others()
         .filter(other -> !other.containsLabels("paused"))
+        .filter(other -> RightsLabels.read(other).allowsModel(held.getName()))
         .sorted(
             Comparator.comparing((NodeInfo other) -> !has(other, held))
                 .thenComparing(other -> !other.getLabelsOrDefault("site", "").equals(site))
@@ -72,6 +75,7 @@ record LastCopies(NodeInfo node, List<NodeInfo> all) {
             other ->
                 NodeChoice.isUp(other)
                     && !isDrained(other)
+                    && RightsLabels.read(other).coversTenants(RightsLabels.read(node))
                     && !other.getNodeId().equals(node.getNodeId()));
   }
 

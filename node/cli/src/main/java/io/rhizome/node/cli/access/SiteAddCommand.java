@@ -11,11 +11,15 @@ import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.enrollment.TokenBody;
 import io.rhizome.node.core.resources.CanonicalJson;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.NodeRights;
+import io.rhizome.node.keys.NodeRights.Vote;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -55,6 +59,7 @@ final class SiteAddCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
 
   @Mixin PolicyOption policy = new PolicyOption();
+  @Mixin RightsOptions limits = new RightsOptions();
 
   @Parameters(paramLabel = "SITE", description = "The site's name, such as ship-7.")
   String site = "";
@@ -117,6 +122,7 @@ final class SiteAddCommand implements Callable<Integer> {
   private Instant offerToken(PrintWriter err) throws IOException {
     TokenCreateCommand token = new TokenCreateCommand();
     try (PolicyView view = policy.open()) {
+      requireSameRights(view);
       token.uses = nodes - SiteCommand.nodesAt(site, view).size();
       for (Map.Entry<Resource, TokenBody> earlier : SiteCommand.tokensFor(site, view).entrySet()) {
         if (token.uses > 0 && !isSpent(earlier.getValue())) {
@@ -126,16 +132,54 @@ final class SiteAddCommand implements Callable<Integer> {
           token.uses -= earlier.getValue().uses();
         }
       }
+      token.usualRights = rightsOfSite(view);
       token.labels = labels(view.snapshot(), err);
     }
     if (token.uses > 0) {
       token.spec = spec;
       token.policy = policy;
       token.expires = expires;
+      token.limits = limits;
       token.call();
       spec.commandLine().getOut().flush();
     }
     return Instant.now().plus(Expiry.after(expires));
+  }
+
+  /**
+   * A second run goes on with the nodes and tokens of the first, which must not have other rights.
+   */
+  private void requireSameRights(PolicyView view) {
+    for (Map.Entry<Resource, TokenBody> token : SiteCommand.tokensFor(site, view).entrySet()) {
+      NodeRights rights = token.getValue().rights();
+      if (!isSpent(token.getValue()) && !limits.applyTo(rights).equals(rights)) {
+        throw new ConfigException(
+            "token %s admits nodes of site %s with other rights (%s); first run: rhizome token rm %1$s"
+                .formatted(token.getKey().key().name(), site, rights.text()));
+      }
+    }
+    for (NodeRights rights : rightsOfNodes(view)) {
+      if (!limits.applyTo(rights).equals(rights)) {
+        throw new ConfigException(
+            "site %s has a node with other rights (%s); first run `rhizome node rights --site %1$s` with the same options"
+                .formatted(site, rights.text()));
+      }
+    }
+  }
+
+  /** A further machine gets the rights of the site's first one, where no option names others. */
+  private NodeRights rightsOfSite(PolicyView view) {
+    return rightsOfNodes(view).stream()
+        .map(rights -> rights.vote() == Vote.YES ? rights : rights.withVote(Vote.NO))
+        .findFirst()
+        .orElse(NodeRights.ALL);
+  }
+
+  private List<NodeRights> rightsOfNodes(PolicyView view) {
+    return SiteCommand.nodesAt(site, view).stream()
+        .flatMap(id -> view.find(EnrollmentKind.NODE.key(id)).stream())
+        .map(node -> EntryBody.parse(node.key(), node.body()).rights())
+        .toList();
   }
 
   /** The site's name, and the region of the document that describes it. */

@@ -19,6 +19,7 @@ import io.rhizome.node.core.identity.enrollment.ProtectionBody;
 import io.rhizome.node.core.identity.enrollment.TokenBody;
 import io.rhizome.node.core.identity.enrollment.TokenKey;
 import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.policy.Change;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
@@ -45,6 +46,7 @@ final class TokenCreateCommand implements Callable<Integer> {
 
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
+  @Mixin RightsOptions limits = new RightsOptions();
 
   @Option(
       names = "--uses",
@@ -68,6 +70,9 @@ final class TokenCreateCommand implements Callable<Integer> {
               + "given, the node chooses one.")
   Map<String, String> labels = new TreeMap<>();
 
+  /** The rights that the options start from. */
+  NodeRights usualRights = NodeRights.ALL;
+
   @Override
   public Integer call() throws IOException {
     SortedMap<String, List<String>> claims = new TreeMap<>();
@@ -75,9 +80,10 @@ final class TokenCreateCommand implements Callable<Integer> {
     byte[] secret = TokenKey.newSeed();
     TokenKey key = new TokenKey(secret);
     Instant until = Instant.now().plus(Expiry.after(expires)).truncatedTo(ChronoUnit.SECONDS);
+    NodeRights rights = limits.applyTo(usualRights);
     TokenBody body;
     try {
-      body = new TokenBody(until.toEpochMilli(), Bytes.of(key.publicKey()), claims, uses);
+      body = new TokenBody(until.toEpochMilli(), Bytes.of(key.publicKey()), claims, uses, rights);
     } catch (IllegalArgumentException e) {
       throw new ConfigException(String.valueOf(e.getMessage()), e);
     }
@@ -98,9 +104,10 @@ final class TokenCreateCommand implements Callable<Integer> {
       claims.forEach(
           (label, values) ->
               token.putLabels(label, Claim.newBuilder().addAllValues(values).build()));
-      view.propose(
+      RightsOptions.propose(
+          view,
           List.of(Change.put(EnrollmentKind.TOKEN.key(key.id()), body.text(), Change.ABSENT)));
-      print(key.id(), until, JoinText.of(token.build()));
+      print(key.id(), until, rights, JoinText.of(token.build()));
       seeds.limit().ifPresent(limit -> spec.commandLine().getErr().println("note: " + limit));
     }
     return 0;
@@ -122,7 +129,7 @@ final class TokenCreateCommand implements Callable<Integer> {
     return sites.isEmpty() || useful.isEmpty() ? nodes : useful;
   }
 
-  private void print(String id, Instant until, String text) {
+  private void print(String id, Instant until, NodeRights rights, String text) {
     var out = spec.commandLine().getOut();
     if (policy.json) {
       out.println(
@@ -132,6 +139,7 @@ final class TokenCreateCommand implements Callable<Integer> {
                   .put("id", id)
                   .put("expires", until.toString())
                   .put("uses", uses)
+                  .put("rights", rights.text())
                   .put("token", text)));
       return;
     }
@@ -139,8 +147,13 @@ final class TokenCreateCommand implements Callable<Integer> {
     spec.commandLine()
         .getErr()
         .println(
-            "token %s admits %d node(s) until %s; on the new machine: rhizome join TOKEN DIR%s"
-                .formatted(id, uses, until, labelChoices()));
+            "token %s admits %d node(s) until %s%s; on the new machine: rhizome join TOKEN DIR%s"
+                .formatted(
+                    id,
+                    uses,
+                    until,
+                    rights.equals(NodeRights.ALL) ? "" : " (" + rights.text() + ")",
+                    labelChoices()));
     out.println(text);
   }
 

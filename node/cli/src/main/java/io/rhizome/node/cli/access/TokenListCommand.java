@@ -26,7 +26,7 @@ final class TokenListCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    Table table = new Table("TOKEN", "USES LEFT", "EXPIRES", "LABELS", "BY");
+    Table table = new Table("TOKEN", "USES LEFT", "EXPIRES", "LABELS", "BY", "RIGHTS");
     var root = Json.MAPPER.createArrayNode();
     try (PolicyView view = policy.open()) {
       PolicyNames names = new PolicyNames(view);
@@ -42,12 +42,14 @@ final class TokenListCommand implements Callable<Integer> {
             Integer.toString(token.uses()),
             until,
             labels,
-            names.author(resource.author()));
+            names.author(resource.author()),
+            token.rights().text());
         root.addObject()
             .put("id", resource.key().name())
             .put("uses", token.uses())
             .put("expires", until)
             .put("labels", labels)
+            .put("rights", token.rights().text())
             .put("author", resource.author());
       }
     }

@@ -8,6 +8,8 @@ import io.rhizome.node.cli.options.PageOption;
 import io.rhizome.node.cli.output.EngineModels;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.output.Table;
+import io.rhizome.node.core.members.RightsLabels;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.v1.GetOverviewRequest;
 import io.rhizome.v1.GetOverviewResponse;
 import io.rhizome.v1.ListNodesRequest;
@@ -45,6 +47,7 @@ import picocli.CommandLine.Spec;
       "RTT: round-trip time from that node. LOAD: requests in flight / workers.",
       "A node that can only dial out shows the relay on the way to it, or is marked dial-out.",
       "WAIT: expected queue delay. RUN: typical service time.",
+      "RIGHTS: shown if those of some node are limited; see `rhizome node rights`.",
       "GPUS: utilisation and memory of each GPU.",
       "PEAK: the most traffic in one second. MONTH, CAP and COST: the whole link in this month.",
       "BACKGROUND: the node's IP bytes that no client asked for; mean of half an hour.",
@@ -92,10 +95,14 @@ public final class NodesCommand implements Callable<Integer> {
         return 0;
       }
       boolean withGpus = nodes.getNodesList().stream().anyMatch(info -> info.getGpusCount() > 0);
+      boolean withRights =
+          nodes.getNodesList().stream()
+              .anyMatch(info -> !RightsLabels.read(info).equals(NodeRights.ALL));
       Table table =
           new Table(
               cells(
                   withGpus ? "GPUS" : null,
+                  withRights ? "RIGHTS" : null,
                   List.of(
                       "NAME", "ID", "STATUS", "SITE", "RTT", "API", "LOAD", "WAIT", "RUN",
                       "MODELS")));
@@ -108,6 +115,7 @@ public final class NodesCommand implements Callable<Integer> {
         table.row(
             cells(
                 withGpus ? gpus : null,
+                withRights ? RightsLabels.read(info).text() : null,
                 List.of(
                     NodeChoice.name(info) + (info.getSelf() ? " *" : ""),
                     NodeChoice.shortId(info.getNodeId()),
@@ -170,11 +178,15 @@ public final class NodesCommand implements Callable<Integer> {
     InventoryTables.gaps(nodes, links).forEach(spec.commandLine().getErr()::println);
   }
 
-  /** Builds a row, with {@code gpus} as the second to last cell unless it is null. */
-  private static String[] cells(@Nullable String gpus, List<String> others) {
+  /** Builds a row, with the optional cells before the last one unless they are null. */
+  private static String[] cells(
+      @Nullable String gpus, @Nullable String rights, List<String> others) {
     List<String> cells = new ArrayList<>(others);
     if (gpus != null) {
       cells.add(cells.size() - 1, gpus);
+    }
+    if (rights != null) {
+      cells.add(cells.size() - 1, rights);
     }
     return cells.toArray(String[]::new);
   }

@@ -3,6 +3,7 @@ package io.rhizome.node.cli.policy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
+import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.NodeClient;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
@@ -10,15 +11,24 @@ import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.cli.output.ErrorText;
 import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.core.members.RightsLabels;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.NodeRights.Vote;
+import io.rhizome.node.keys.Roster;
+import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PolicyStatusResponse;
 import io.rhizome.v1.RecoverRequest;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -36,7 +46,7 @@ import picocli.CommandLine.Spec;
             + "and changes that only they had are lost. Without an operator key, it asks for the recovery code, and makes one.")
 final class PolicyRecoverCommand implements Callable<Integer> {
   private static final long LIMIT_SECONDS = 90;
-  private static final int KEY_ATTEMPTS = 5;
+  private static final int WRITE_ATTEMPTS = 5;
 
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin NodeOption node = new NodeOption();
@@ -87,25 +97,57 @@ final class PolicyRecoverCommand implements Callable<Integer> {
       requireNewest(all, chosen, status);
       long version = recover(chosen, status.getMesh(), all.epoch() + 1, key);
       print(NodeChoice.name(chosen), all.epoch() + 1, version);
+      if (RightsLabels.read(chosen).vote() != Vote.YES) {
+        grantVote(chosen, key);
+      }
       if (restore != null) {
         (json ? spec.commandLine().getErr() : spec.commandLine().getOut())
-            .println(admitKey(restore).text());
+            .println(
+                repeat(restore::admitKey, "no operator key was made", "rhizome operator restore")
+                    .text());
       }
       return 0;
     }
   }
 
-  /** Repeats the attempt, because the called node may take seconds to follow the new voter. */
-  private static OperatorRestore.Restored admitKey(OperatorRestore restore)
+  /** The signed epoch lets others follow the node. This makes its admission say so too. */
+  private void grantVote(NodeInfo chosen, Identity key) throws IOException, InterruptedException {
+    String name = NodeChoice.name(chosen);
+    ResourceKey admission = EnrollmentKind.NODE.key(chosen.getNodeId());
+    long unused =
+        repeat(
+            () -> {
+              try (PolicyView view =
+                  PolicyView.read(node, key, CallRetries.sleeping(line -> {}), true)) {
+                Resource old = view.find(admission).orElseThrow();
+                Roster.Entry entry = EntryBody.parse(admission, old.body());
+                String body = EntryBody.of(entry.withRights(entry.rights().withVote(Vote.YES)));
+                return view.propose(List.of(Change.put(admission, body, old.version())));
+              }
+            },
+            "its node has no right to vote",
+            "rhizome node rights " + name + " --vote");
+    spec.commandLine()
+        .getErr()
+        .println(
+            "note: %s had no right to vote, and has it now. Once other nodes may vote, take it back: rhizome node rights %1$s --no-vote"
+                .formatted(name));
+  }
+
+  private interface Write<T> {
+    T run() throws IOException, InterruptedException;
+  }
+
+  /** Repeats a write, because the called node may take seconds to follow the new voter. */
+  private static <T> T repeat(Write<T> write, String lack, String remedy)
       throws IOException, InterruptedException {
     for (int attempt = 1; ; attempt++) {
       try {
-        return restore.admitKey();
+        return write.run();
       } catch (StatusRuntimeException e) {
-        if (attempt == KEY_ATTEMPTS) {
+        if (attempt == WRITE_ATTEMPTS) {
           throw new ConfigException(
-              "policy is recovered, but no operator key was made (%s); run `rhizome operator restore`"
-                  .formatted(ErrorText.of(e)),
+              "policy is recovered, but %s (%s); run `%s`".formatted(lack, ErrorText.of(e), remedy),
               e);
         }
         TimeUnit.SECONDS.sleep(attempt);

@@ -5,6 +5,8 @@ import io.rhizome.client.calls.NodeClient;
 import io.rhizome.node.cli.options.NodeAnswer;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.core.members.RightsLabels;
+import io.rhizome.node.keys.NodeRights.Vote;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PolicyStatusRequest;
 import io.rhizome.v1.PolicyStatusResponse;
@@ -178,7 +180,8 @@ record PolicyStatuses(
                 Comparator.comparingLong(
                         (Map.Entry<String, PolicyStatusResponse> entry) ->
                             entry.getValue().getVersion())
-                    .thenComparing(entry -> voters.contains(entry.getKey())))
+                    .thenComparing(entry -> voters.contains(entry.getKey()))
+                    .thenComparing(entry -> mayVote(entry.getKey())))
             .map(entry -> name(entry.getKey()))
             .orElse("NODE");
     return Optional.of(
@@ -190,5 +193,11 @@ record PolicyStatuses(
                 missing.stream().map(this::name).collect(Collectors.joining(", ")),
                 missing.size() == 1 ? "it" : "one",
                 from));
+  }
+
+  private boolean mayVote(String id) {
+    return nodes.stream()
+        .anyMatch(
+            node -> node.getNodeId().equals(id) && RightsLabels.read(node).vote() == Vote.YES);
   }
 }

@@ -33,4 +33,16 @@ class LastCopiesTest {
     assertThat(last.served()).containsExactly(DIGITS);
     assertThat(last.heirs(DIGITS)).isEmpty();
   }
+
+  @Test
+  void aNodeWithNarrowerRightsReplacesNoCopy() {
+    NodeInfo leaving = holder("a").build();
+    NodeInfo ofOneTenant = holder("b").putLabels("rhizome.tenants", "bridge").build();
+    NodeInfo ofOtherModels = holder("c").clearModels().putLabels("rhizome.models", "yolo").build();
+
+    LastCopies last = new LastCopies(leaving, List.of(leaving, ofOneTenant, ofOtherModels));
+    assertThat(last.served()).containsExactly(DIGITS);
+    assertThat(last.heirs(DIGITS)).isEmpty();
+    assertThat(new LastCopies(ofOneTenant, List.of(leaving, ofOneTenant)).held()).isEmpty();
+  }
 }
