@@ -18,10 +18,10 @@ import io.rhizome.node.core.discovery.ContainerNetworks;
 import io.rhizome.node.core.identity.enrollment.FirstPolicy;
 import io.rhizome.node.core.identity.enrollment.Founding;
 import io.rhizome.node.core.identity.enrollment.MeshRules;
+import io.rhizome.node.core.identity.enrollment.VotingRights;
 import io.rhizome.node.core.identity.origins.AdmissionExchange;
 import io.rhizome.node.core.identity.origins.MeshVerifier;
 import io.rhizome.node.core.identity.origins.RefusedPolicy;
-import io.rhizome.node.core.identity.enrollment.VotingRights;
 import io.rhizome.node.core.mesh.MeshServer;
 import io.rhizome.node.core.resources.KnownRules;
 import io.rhizome.node.core.resources.ResourceRules;
@@ -225,10 +225,7 @@ final class PolicyWiring {
           return AtomixPolicyStore.start(
               VoterConfig.of(directory, cluster.id, otherVoters, welcome, gone)
                   .sealedBy(NodeSealing.cipherIfSealed(cluster.seal, directory))
-                  .backedBy(
-                      this::keepCopy,
-                      this::countPossibleVoters,
-                      reserve::release)
+                  .backedBy(this::keepCopy, this::countPossibleVoters, reserve::release)
                   .verifiedBy(verifier, this::trustedPolicy),
               new FencedTransport(voters, epochs, label),
               rules,
@@ -248,7 +245,8 @@ final class PolicyWiring {
             cluster.config.policy().replaceVoterAfter(),
             cluster.seal),
         new QuorumDependencies(
-            new GrpcPolicySource(cluster.channels, votingRights::accepts, epochs, verifier, answers),
+            new GrpcPolicySource(
+                cluster.channels, votingRights::accepts, epochs, verifier, answers),
             opening,
             voters::invite,
             new GrpcEpochExchange(cluster.peers, epochs, answers)::ask,

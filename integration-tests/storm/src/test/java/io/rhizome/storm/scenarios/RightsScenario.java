@@ -11,8 +11,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A head office of one node has two ships, which get votes. The operator takes those away. A third
- * ship joins for one tenant and one model. In the end the head office is lost.
+ * A head office of one node has two ships, which get votes and the lead. The operator takes those
+ * away. A third ship joins for one tenant and one model. In the end the head office is lost.
  *
  * <p>A node with limited rights cannot "vote, lead or be followed without the right to vote",
  * "speak for another tenant or model", or "get a request, a job item or a model file beyond them".
@@ -39,6 +39,12 @@ final class RightsScenario implements Scenario {
   }
 
   private static void takeTheVotesOfTheShips(ScriptedMesh mesh) throws Exception {
+    if (mesh.leader() == OFFICE) {
+      mesh.stop(OFFICE);
+      mesh.eventually(mesh::leader);
+      mesh.restart(OFFICE);
+      mesh.awaitVoters(3);
+    }
     Program all = mesh.tryToOperate(OFFICE, "node", "rights", "--site", "*", "--no-vote");
     assertThat(all.err()).contains("no node that may vote would be left");
 

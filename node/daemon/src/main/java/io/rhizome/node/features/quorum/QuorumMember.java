@@ -207,6 +207,7 @@ public final class QuorumMember implements AutoCloseable {
     usable.values().removeIf(member -> !member.status().usable());
     PolicyStatus status = store().status();
     planner.observe(usable.keySet(), status.voters());
+    planner.requireVerification(store().snapshot().isProtected() ? usable.values() : List.of());
     planner.setLeaving(
         usable.values().stream().filter(NodeAdvertisement::isRetiring).map(Member::id).toList());
     VotingPolicyStore voter = stores.voter();

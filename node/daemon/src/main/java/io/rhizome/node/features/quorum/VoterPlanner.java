@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.quorum;
 
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.keys.NodeRights.Vote;
@@ -21,6 +22,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +54,7 @@ final class VoterPlanner {
   private volatile @Nullable NodeId surplus;
   private Set<NodeId> lastVoters = Set.of();
   private Set<NodeId> leaving = Set.of();
+  private Set<NodeId> outdated = Set.of();
   private @Nullable Move move;
   private long changedAtNanos;
   private long invitedAtNanos;
@@ -111,6 +114,19 @@ final class VoterPlanner {
     leaving = Set.copyOf(nodes);
   }
 
+  /**
+   * Notes the usable members of a protected mesh. Those of release 0.4 or earlier cannot verify
+   * policy, so they hand over their votes, and get none. Gossip names no release, but only later
+   * ones rank duties.
+   */
+  void requireVerification(Collection<Member> usable) {
+    outdated =
+        usable.stream()
+            .filter(member -> !member.relaying().ranksDuties())
+            .map(Member::id)
+            .collect(Collectors.toUnmodifiableSet());
+  }
+
   private void since(SortedMap<NodeId, Long> since, Set<NodeId> these) {
     long now = nanoTime.getAsLong();
     since.keySet().retainAll(these);
@@ -132,6 +148,10 @@ final class VoterPlanner {
     }
     Long since = goneSince.get(id);
     return since != null && nanoTime.getAsLong() - since >= goneNanos;
+  }
+
+  private boolean mayGetVote(NodeId id) {
+    return vote(id) == Vote.YES && !outdated.contains(id);
   }
 
   private Vote vote(NodeId id) {
@@ -218,9 +238,9 @@ final class VoterPlanner {
                 node ->
                     !atLeaf.test(node.getKey())
                         && !leaving.contains(node.getKey())
-                        && vote(node.getKey()) == Vote.YES
+                        && mayGetVote(node.getKey())
                         && now - node.getValue() >= STABLE_NANOS);
-    return id -> leaving.contains(id) || vote(id) != Vote.YES || (hasCore && atLeaf.test(id));
+    return id -> leaving.contains(id) || !mayGetVote(id) || (hasCore && atLeaf.test(id));
   }
 
   private List<Candidate> candidates(

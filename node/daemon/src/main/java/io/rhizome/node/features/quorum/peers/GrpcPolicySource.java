@@ -60,7 +60,11 @@ public final class GrpcPolicySource implements PolicySource {
    * @param threads processes responses, which may block
    */
   public GrpcPolicySource(
-      MeshChannels channels, Predicate<NodeId> mayVote, Epochs epochs, PolicyVerifier verifier, Executor threads) {
+      MeshChannels channels,
+      Predicate<NodeId> mayVote,
+      Epochs epochs,
+      PolicyVerifier verifier,
+      Executor threads) {
     this(channels::to, channels.links()::to, mayVote, epochs, verifier, threads);
   }
 

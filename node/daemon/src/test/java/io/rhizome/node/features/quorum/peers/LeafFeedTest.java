@@ -132,7 +132,8 @@ final class LeafFeedTest {
         new FollowerPolicyStore(
             new GrpcPolicySource(
                 id -> channel,
-                id -> LinkProfile.UNKNOWN, id -> true,
+                id -> LinkProfile.UNKNOWN,
+                id -> true,
                 epochs,
                 PolicyVerifier.NONE,
                 Runnable::run),

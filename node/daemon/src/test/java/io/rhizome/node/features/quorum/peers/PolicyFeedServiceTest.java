@@ -275,7 +275,12 @@ class PolicyFeedServiceTest {
     try {
       GrpcPolicySource source =
           new GrpcPolicySource(
-              id -> toOther, id -> LinkProfile.UNKNOWN, id -> true, NONE, PolicyVerifier.NONE, Runnable::run);
+              id -> toOther,
+              id -> LinkProfile.UNKNOWN,
+              id -> true,
+              NONE,
+              PolicyVerifier.NONE,
+              Runnable::run);
       FollowerPolicyStore second =
           new FollowerPolicyStore(source, new NoFile(), thread, System::nanoTime, random);
       second.onVoters(List.of(VOTER));
@@ -313,7 +318,8 @@ class PolicyFeedServiceTest {
           new FollowerPolicyStore(
               new GrpcPolicySource(
                   id -> toOld,
-                  id -> LinkProfile.UNKNOWN, id -> true,
+                  id -> LinkProfile.UNKNOWN,
+                  id -> true,
                   newer,
                   PolicyVerifier.NONE,
                   Runnable::run),
@@ -358,7 +364,8 @@ class PolicyFeedServiceTest {
           new FollowerPolicyStore(
               new GrpcPolicySource(
                   id -> toIt,
-                  id -> LinkProfile.UNKNOWN, id -> true,
+                  id -> LinkProfile.UNKNOWN,
+                  id -> true,
                   learning,
                   PolicyVerifier.NONE,
                   Runnable::run),
@@ -381,7 +388,12 @@ class PolicyFeedServiceTest {
     AtomicBoolean mayVote = new AtomicBoolean(true);
     GrpcPolicySource source =
         new GrpcPolicySource(
-            id -> channel, id -> LinkProfile.UNKNOWN, id -> mayVote.get(), NONE, PolicyVerifier.NONE, Runnable::run);
+            id -> channel,
+            id -> LinkProfile.UNKNOWN,
+            id -> mayVote.get(),
+            NONE,
+            PolicyVerifier.NONE,
+            Runnable::run);
     FollowerPolicyStore follower =
         new FollowerPolicyStore(source, new NoFile(), thread, System::nanoTime, random);
     follower.onVoters(List.of(VOTER));
