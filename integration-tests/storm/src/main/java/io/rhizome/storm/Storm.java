@@ -15,6 +15,7 @@ import io.rhizome.storm.activities.Pushes;
 import io.rhizome.storm.activities.Remedies;
 import io.rhizome.storm.activities.Serving;
 import io.rhizome.storm.activities.Views;
+import io.rhizome.storm.activities.dishonest.Dishonesty;
 import io.rhizome.storm.activities.operator.Operators;
 import io.rhizome.storm.faults.AddressFaults;
 import io.rhizome.storm.faults.ClockFaults;
@@ -67,6 +68,7 @@ public final class Storm implements Scenario {
     all.put("logs", Logs::new);
     all.put("operator", Operators::new);
     all.put("pairing", Pairing::new);
+    all.put("dishonesty", Dishonesty::new);
     return all;
   }
 

@@ -29,6 +29,7 @@ import io.rhizome.node.features.quorum.BootstrapDecision;
 import io.rhizome.node.features.quorum.BootstrapProposer;
 import io.rhizome.node.features.quorum.PolicyCopyFile;
 import io.rhizome.node.features.quorum.PolicyFeature;
+import io.rhizome.node.features.quorum.ProtectionAdvice;
 import io.rhizome.node.features.quorum.QuorumConfig;
 import io.rhizome.node.features.quorum.QuorumDependencies;
 import io.rhizome.node.features.quorum.QuorumMember;
@@ -332,6 +333,10 @@ final class PolicyWiring {
         node -> cluster.channels.links().prices().takesExcerpt(cluster.traffic.siteOf(node)),
         founder,
         cluster.members,
-        () -> refused.problem().stream().toList());
+        () ->
+            Stream.concat(
+                    refused.problem().stream(),
+                    ProtectionAdvice.of(store, cluster.membership.get()).stream())
+                .toList());
   }
 }

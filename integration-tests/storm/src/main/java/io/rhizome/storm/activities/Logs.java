@@ -5,6 +5,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import io.rhizome.simulator.invariants.Invariant;
+import io.rhizome.storm.activities.dishonest.Dishonesty;
 import io.rhizome.storm.jvm.Host;
 import io.rhizome.storm.stage.Activity;
 import io.rhizome.storm.stage.Stage;
@@ -63,6 +64,9 @@ public final class Logs implements Activity {
   }
 
   private boolean isExplained(MeshNode node, String text) {
+    if (text.startsWith("this node refused policy")) {
+      return Dishonesty.hasStruck(stage);
+    }
     if (OF_RECOVERY.matcher(text).find()) {
       return stage.outages().stream().anyMatch(outage -> outage.kind().equals("recovery"));
     }

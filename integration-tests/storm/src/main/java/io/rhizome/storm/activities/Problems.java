@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm.activities;
 
+import io.rhizome.storm.activities.dishonest.Dishonesty;
 import io.rhizome.storm.stage.Activity;
 import io.rhizome.storm.stage.Outage;
 import io.rhizome.storm.stage.Stage;
@@ -191,15 +192,18 @@ public final class Problems implements Activity {
       if (listed == null) {
         unmet.add(node + " lists no problems");
       } else if (!listed.missing().isEmpty()
-          || !listed.problems().stream().allMatch(Problems::awaitsOperator)) {
+          || !listed.problems().stream().allMatch(this::awaitsOperator)) {
         unmet.add(node + " still has " + listed);
       }
     }
     return unmet;
   }
 
-  /** Whether a problem stays by design until an operator acts: the verdict of a rollout. */
-  private static boolean awaitsOperator(ListedProblems.Entry problem) {
-    return problem.kind().startsWith("rollout-");
+  /**
+   * Whether a problem stays by design until an operator acts: a rollout's verdict, or a forgery.
+   */
+  private boolean awaitsOperator(ListedProblems.Entry problem) {
+    return problem.kind().startsWith("rollout-")
+        || (problem.kind().equals("policy-refused") && Dishonesty.hasStruck(stage));
   }
 }

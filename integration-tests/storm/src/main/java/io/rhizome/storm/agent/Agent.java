@@ -67,6 +67,7 @@ public final class Agent implements ClassFileTransformer {
           SeededRandom.class,
           DiskHooks.class,
           LibraryHooks.class,
+          TamperHooks.class,
           NetworkHooks.class,
           VirtualMulticast.class);
 

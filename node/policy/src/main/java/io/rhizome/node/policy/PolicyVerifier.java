@@ -42,6 +42,22 @@ public interface PolicyVerifier {
   /** Checks a later state that this node is about to act on. It may skip any number of versions. */
   void checkReceived(PolicyImage held, PolicyImage next) throws PolicyException;
 
+  /**
+   * Checks a whole state, and returns what the node may show of it. If only its records do not lead
+   * there from the held state, they are left out, so that watchers get a snapshot. That happens if
+   * a voter has withheld a change from this node.
+   */
+  default PolicyImage accept(PolicyImage held, PolicyImage next) throws PolicyException {
+    try {
+      checkReceived(held, next);
+      return next;
+    } catch (PolicyException e) {
+      PolicyImage withoutRecords = next.select(key -> true);
+      checkReceived(held, withoutRecords);
+      return withoutRecords;
+    }
+  }
+
   /** Takes note of policy that was refused, and of the voter that sent it if that is known. */
   void report(Optional<NodeId> sender, String why);
 }

@@ -63,10 +63,11 @@ final class VerifiedMachine {
     if (!next.replaces(image)) {
       return;
     }
+    PolicyImage accepted;
     try {
-      verifier.checkReceived(image, next);
+      accepted = verifier.accept(image, next);
       if (shown.snapshot().version() != version()) {
-        verifier.checkReceived(shown, next);
+        accepted = verifier.accept(shown, accepted);
       }
     } catch (PolicyException e) {
       refusedImages.add(voter);
@@ -74,7 +75,7 @@ final class VerifiedMachine {
       throw e;
     }
     refusedImages.clear();
-    machine.restore(next);
+    machine.restore(accepted);
     image = machine.image();
   }
 

@@ -86,6 +86,9 @@ public enum ProblemKind {
   POLICY_REFUSED(
       Severity.CRITICAL,
       "in the last half hour, a voter sent the node policy that [nobody signed, or that is older](protection.md#if-a-node-refuses-policy) than its own"),
+  POLICY_UNPROTECTED(
+      Severity.INFO,
+      "all members could verify policy, but the mesh is not [protected](protection.md) yet"),
   POLICY_INCOMPLETE(
       Severity.WARNING, "the node refuses requests, because it has no complete policy yet"),
   CLOCK_WRONG(

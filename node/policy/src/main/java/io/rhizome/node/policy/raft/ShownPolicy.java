@@ -64,8 +64,11 @@ final class ShownPolicy implements RaftInterceptor {
     PolicyImage image = applied.image();
     synchronized (this) {
       if (!catchUp.mayShow(index, Math.max(commitIndex, leaderCommit.get()))
-          || image.snapshot().version() <= shown.image().snapshot().version()
-          || !verify(image)) {
+          || image.snapshot().version() <= shown.image().snapshot().version()) {
+        return;
+      }
+      image = verify(image);
+      if (image == null) {
         return;
       }
       showing.accept(image, index);
@@ -78,27 +81,28 @@ final class ShownPolicy implements RaftInterceptor {
     return refused != null;
   }
 
+  /** Returns the state to show, or null if it is refused. */
   @SuppressWarnings("ReferenceEquality") // Entries that are no proposals leave the same image.
-  private boolean verify(PolicyImage image) {
+  private @Nullable PolicyImage verify(PolicyImage image) {
     PolicyImage trusted = verification.trusted().get();
     long version = image.snapshot().version();
     // Readers stay with the trusted state until this voter has caught up with it.
     if (version < trusted.snapshot().version()) {
-      return true;
+      return image;
     }
     if (image == refused) {
-      return false;
+      return null;
     }
     try {
-      verification.verifier().checkReceived(trusted, image);
+      PolicyImage accepted = verification.verifier().accept(trusted, image);
       refused = null;
-      return true;
+      return accepted;
     } catch (PolicyException e) {
       refused = image;
       verification
           .verifier()
           .report(Optional.empty(), "the log of its leader is false: " + e.getMessage());
-      return false;
+      return null;
     }
   }
 }

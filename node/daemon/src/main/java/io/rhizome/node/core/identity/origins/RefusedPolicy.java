@@ -25,7 +25,7 @@ public final class RefusedPolicy {
   private final LongSupplier nanoTime;
   private volatile @Nullable Refusal last;
 
-  private record Refusal(String text, long nanos) {}
+  private record Refusal(Optional<NodeId> sender, String text, long nanos) {}
 
   public RefusedPolicy(Function<NodeId, Optional<String>> names, LongSupplier nanoTime) {
     this.names = names;
@@ -41,15 +41,17 @@ public final class RefusedPolicy {
                 why.substring(0, Math.min(why.length(), MAX_REASON_CHARS))
                     .replaceAll("\\p{Cntrl}", " "));
     Refusal before = last;
-    last = new Refusal(text, nanoTime.getAsLong());
+    last = new Refusal(sender, text, nanoTime.getAsLong());
     if (before == null || !before.text().equals(text)) {
       log.error("{}", text);
     }
   }
 
+  /** Returns the problem, until it is old or its sender has been revoked. */
   public Optional<Problem> problem() {
     return Optional.ofNullable(last)
         .filter(refusal -> nanoTime.getAsLong() - refusal.nanos() < SHOWN_NANOS)
+        .filter(refusal -> refusal.sender().map(id -> names.apply(id).isPresent()).orElse(true))
         .map(
             refusal ->
                 ProblemKind.POLICY_REFUSED.ofThisNode(

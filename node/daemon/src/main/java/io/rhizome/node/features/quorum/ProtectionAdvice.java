@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.quorum;
+
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.policy.PolicyStore;
+import java.util.Optional;
+
+/** Names the command that protects an older mesh, once all its members can verify policy. */
+public final class ProtectionAdvice {
+
+  private ProtectionAdvice() {}
+
+  /** Only the leader gives the advice, so that the mesh has it once. */
+  public static Optional<Problem> of(PolicyStore policy, MembershipView members) {
+    boolean due =
+        policy.snapshot().version() > 0
+            && !policy.snapshot().isProtected()
+            && policy.status().role() == PolicyStatus.Role.LEADER
+            // Gossip names no release, but no member of 0.4 ranks duties.
+            && members.members().values().stream()
+                .allMatch(member -> member.relaying().ranksDuties());
+    return due
+        ? Optional.of(
+            ProblemKind.POLICY_UNPROTECTED.of(
+                "policy",
+                "",
+                "nodes take policy from the voters unverified, so a stolen voter could take over the mesh",
+                "review and sign policy: `rhizome policy protect`"))
+        : Optional.empty();
+  }
+}
