@@ -9,7 +9,7 @@ import java.util.zip.CRC32C;
 
 /**
  * Cheap, deterministic fake signatures: a hash of owner and record. They have the size of real
- * signatures but can be forged.
+ * signatures but can be forged. The secret of a pair is as easy to guess.
  */
 public final class SimAuthority implements RecordAuthority {
   private static final int SIGNATURE_BYTES = 64;
@@ -24,6 +24,11 @@ public final class SimAuthority implements RecordAuthority {
   @Override
   public boolean admits(NodeId sender) {
     return true;
+  }
+
+  @Override
+  public byte[] sharedSecret(NodeId other) {
+    return ByteBuffer.allocate(Long.BYTES).putLong(self.prefix() + other.prefix()).array();
   }
 
   @Override

@@ -422,8 +422,14 @@ public final class SimNode {
     }
 
     @Override
-    public void send(Endpoint to, List<Message> packet) {
-      post(() -> wire.send(SimNode.this, to, packet));
+    public void send(NodeId to, Endpoint at, List<Message> packet) {
+      sendToSeed(at, packet);
+    }
+
+    /** A host's name gives its node's id, so a seed needs no greeting here. */
+    @Override
+    public void sendToSeed(Endpoint at, List<Message> packet) {
+      post(() -> wire.send(SimNode.this, at, packet));
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.rhizome.gossip.transport.MalformedPacketException;
 import io.rhizome.gossip.transport.PacketSeal;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Objects;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +84,9 @@ final class SimWire {
     long ends = (long) from.host().hashCode() << 32 | (to.host().hashCode() & 0xffffffffL);
     hash = 31 * (31 * (31 * hash + checksum.getValue()) + ends) + simulation.nowNanos();
     PacketSeal seal = from.seal();
-    return seal == null ? content : seal.seal(content);
+    return seal == null
+        ? content
+        : Objects.requireNonNull(seal.seal(SimNode.idOf(to.host()), content));
   }
 
   /** Decrypts and decodes a packet. Returns null and counts a rejection if decryption fails. */
@@ -91,7 +94,7 @@ final class SimWire {
     ByteBuffer content = ByteBuffer.wrap(bytes);
     PacketSeal seal = to.seal();
     if (seal != null) {
-      PacketSeal.Opened opened = seal.open(bytes);
+      PacketSeal.Opened opened = seal.open(simulation.nowNanos(), bytes);
       if (opened == null) {
         to.countRefused();
         return null;

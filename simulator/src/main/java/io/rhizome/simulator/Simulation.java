@@ -324,7 +324,8 @@ public final class Simulation {
     }
     byte[] boot = new byte[PacketSeal.BOOT_BYTES];
     fork().nextBytes(boot);
-    return new PacketSeal(key, "simulated", SimNode.idOf(host), boot);
+    NodeId id = SimNode.idOf(host);
+    return new PacketSeal(key, "simulated", id, boot, new SimAuthority(id));
   }
 
   private Random fork() {

@@ -304,13 +304,13 @@ final class FailureDetector {
       Peer peer = probe.peer;
       if (!sender.isOpen(now, peer)) {
         if (sender.mayShareNetwork(peer)) {
-          out.send(peer.contact.mesh(), ping(peer, probe.pingNonce()));
+          out.send(peer.id, peer.contact.mesh(), ping(peer, probe.pingNonce()));
         }
         askOthers(probe);
         return;
       }
       List<Message> ping = ping(peer, probe.pingNonce());
-      sender.send(peer.id, packet -> out.send(peer.contact.mesh(), packet), ping);
+      sender.send(peer.id, packet -> out.send(peer.id, peer.contact.mesh(), packet), ping);
       if (sender.isStreamed(peer) || sender.usesRelays(peer)) {
         out.stream(peer.id, peer.contact.mesh(), ping);
       }
@@ -321,7 +321,7 @@ final class FailureDetector {
       Peer peer = probe.peer;
       boolean open = sender.isOpen(now, peer);
       if (peer.metered && open && probe.pings() != METERED_HELP_PING) {
-        out.send(peer.contact.mesh(), ping(peer, probe.pingNonce()));
+        out.send(peer.id, peer.contact.mesh(), ping(peer, probe.pingNonce()));
         return;
       }
       if (peer.metered && !open && probe.pings() % METERED_HELP_PING != 1) {
@@ -351,7 +351,7 @@ final class FailureDetector {
       }
       if (open) {
         List<Message> ping = ping(peer, probe.pingNonce());
-        out.send(peer.contact.mesh(), ping);
+        out.send(peer.id, peer.contact.mesh(), ping);
         if (!probe.isHelped()) {
           out.stream(peer.id, peer.contact.mesh(), ping);
         }

@@ -48,14 +48,14 @@ final class PacketSender {
     boolean stream = isStreamed(peer) || (usesRelays(peer) && peer.link.hasStream(now, OPEN_NANOS));
     return stream
         ? packet -> out.stream(peer.id, peer.contact.mesh(), packet)
-        : packet -> out.send(peer.contact.mesh(), packet);
+        : packet -> out.send(peer.id, peer.contact.mesh(), packet);
   }
 
   /** Returns a sink for replies to a packet. */
   static PacketSink replyTo(PacketSource from, SwimOutput out) {
     return from.link() == PacketSource.Link.STREAM
         ? packet -> out.stream(from.id(), from.address(), packet)
-        : packet -> out.send(from.address(), packet);
+        : packet -> out.send(from.id(), from.address(), packet);
   }
 
   /** True if datagrams are known not to reach the member. */

@@ -133,7 +133,7 @@ final class SeedContact {
     }
     List<Message> join = List.of(new Message.Join(own.alive()));
     for (Endpoint seed : chosen) {
-      out.send(seed, join);
+      out.sendToSeed(seed, join);
       if (attempt.streamed().contains(seed)) {
         out.streamToSeed(seed, join);
       }

@@ -85,6 +85,7 @@ public final class Swim {
   private FailureDetector detector;
   private GossipSchedule schedule;
   private Bridges bridges;
+  private OlderMembers older;
 
   private SiteLinks links = SiteLinks.ONE_SITE;
   private long reviewNanos = Long.MAX_VALUE;
@@ -142,6 +143,7 @@ public final class Swim {
   private void resetPeerState(long now) {
     dissemination = new Dissemination();
     table = new MemberTable(config, self, authority, verifier, dissemination, counters);
+    older = new OlderMembers(self, table, authority, verifier);
     sender = new PacketSender(config, own, table, dissemination);
     antiEntropy = new AntiEntropy(self, own, table, random);
     relaySelector = new RelaySelector(table, () -> relayAdvice, now);
@@ -273,6 +275,11 @@ public final class Swim {
     }
     Peer peer = table.get(prefix);
     return peer == null ? null : peer.id;
+  }
+
+  /** Tells the driver which members have no pair keys. Valid until the next call of this class. */
+  public OlderMembers older() {
+    return older;
   }
 
   /** Handles an authenticated packet and batches the replies to its sender. */

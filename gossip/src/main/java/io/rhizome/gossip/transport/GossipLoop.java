@@ -13,6 +13,7 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
+import io.rhizome.gossip.swim.OlderMembers;
 import io.rhizome.gossip.swim.Swim;
 import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.PacketSource;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -64,13 +66,14 @@ public final class GossipLoop implements AutoCloseable {
   private final EventLoop loop;
   private final UdpTransport transport;
   private final PacketSeal seal;
+  private final Greetings greetings;
   private final Swim swim;
   private final RecordAuthority authority;
   private final StreamTransport streams;
   private final Consumer<SwimEvent> observer;
   private final EventLog events = new EventLog(log);
   private final AtomicInteger streamedWaiting = new AtomicInteger();
-  private final SwimOutput out = new NetworkOutput();
+  private final SwimOutput out = new NetworkOutput(null);
   private final List<Consumer<MembershipView>> listeners = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Void> departure = new CompletableFuture<>();
   private volatile MembershipView view;
@@ -93,8 +96,9 @@ public final class GossipLoop implements AutoCloseable {
    * @param self the local node's id
    * @param bind the UDP listen address, on the mesh port
    * @param config protocol timing and limits
-   * @param meshKey {@link PacketSeal#KEY_BYTES} secret bytes shared by all members
-   * @param authority signs and verifies records, on the gossip thread
+   * @param meshKey {@link PacketSeal#KEY_BYTES} secret bytes shared by all members, for those
+   *     without pair keys
+   * @param authority signs and verifies records and gives the pairs' secrets, on the gossip thread
    * @param bootEpoch at least 1, higher than at any earlier start, and already persisted
    * @param initial the state to advertise
    * @param seeds the addresses to join through; empty for the first node of a mesh
@@ -138,9 +142,12 @@ public final class GossipLoop implements AutoCloseable {
     this.streams = settings.streams();
     this.observer = settings.observer();
     byte[] boot = new byte[PacketSeal.BOOT_BYTES];
-    new SecureRandom().nextBytes(boot);
+    SecureRandom random = new SecureRandom();
+    random.nextBytes(boot);
     this.seal =
-        new PacketSeal(settings.meshKey().toArray(), settings.mesh(), settings.self(), boot);
+        new PacketSeal(
+            settings.meshKey().toArray(), settings.mesh(), settings.self(), boot, authority);
+    this.greetings = new Greetings(seal, random);
     this.view = swim.view();
     this.stats = snapshot();
   }
@@ -222,7 +229,7 @@ public final class GossipLoop implements AutoCloseable {
 
   /** Tells a member by a few datagrams that this node cannot connect to it. */
   public void knock(NodeId member, Endpoint at) {
-    Runnable ping = () -> out.send(at, List.of(new Message.Ping(KNOCK, member)));
+    Runnable ping = () -> out.send(member, at, List.of(new Message.Ping(KNOCK, member)));
     run(
         () -> {
           for (int i = 0; i < PINGS; i++) {
@@ -269,7 +276,7 @@ public final class GossipLoop implements AutoCloseable {
         () -> {
           long nonce = ++lastPingNonce;
           awaitedAcks.put(new AwaitedAck(member, nonce), answered);
-          Runnable ping = () -> out.send(at, List.of(new Message.Ping(nonce, member)));
+          Runnable ping = () -> ping(member, at, nonce);
           for (int i = 0; i < PINGS; i++) {
             var unused =
                 loop.schedule(ping, i * limit.toNanos() / (PINGS + 1), TimeUnit.NANOSECONDS);
@@ -286,10 +293,22 @@ public final class GossipLoop implements AutoCloseable {
     return answered.minimalCompletionStage();
   }
 
-  private void noteAcks(NodeId sender, List<Message> packet) {
+  private void ping(NodeId member, Endpoint at, long nonce) {
+    List<Message> ping = List.of(new Message.Ping(nonce, member));
+    out.send(member, at, ping);
+    if (swim.older().mayContain(member)) {
+      send(new PacketSource(member, at, PacketSource.Link.DATAGRAM), PacketSeal.Key.MESH, ping);
+    }
+  }
+
+  private void noteAcks(PacketSource sender, List<Message> packet) {
+    if (awaitedAcks.isEmpty() || sender.link() != PacketSource.Link.DATAGRAM) {
+      return;
+    }
     for (Message message : packet) {
       if (message instanceof Message.Ack ack) {
-        CompletableFuture<Boolean> awaited = awaitedAcks.get(new AwaitedAck(sender, ack.nonce()));
+        CompletableFuture<Boolean> awaited =
+            awaitedAcks.get(new AwaitedAck(sender.id(), ack.nonce()));
         if (awaited != null) {
           awaited.complete(true);
         }
@@ -298,8 +317,8 @@ public final class GossipLoop implements AutoCloseable {
   }
 
   /**
-   * Switches to a new mesh key of {@link PacketSeal#KEY_BYTES} bytes. The previous key is accepted
-   * for another 10 s, since members do not switch simultaneously.
+   * Switches to a new mesh key of {@link PacketSeal#KEY_BYTES} bytes, which only older members use.
+   * The previous key is accepted for another 10 s, since members do not switch simultaneously.
    */
   public void rekey(Bytes meshKey) {
     run(
@@ -431,32 +450,101 @@ public final class GossipLoop implements AutoCloseable {
     run(
         () -> {
           streamedWaiting.decrementAndGet();
-          PacketSeal.Opened opened = seal.openStreamed(packet, peer);
+          PacketSeal.Opened opened = seal.openStreamed(System.nanoTime(), packet, peer);
           if (opened != null) {
-            deliver(new PacketSource(peer, from, PacketSource.Link.STREAM), opened.content());
+            onOpened(new PacketSource(peer, from, PacketSource.Link.STREAM), opened, packet.length);
           }
         });
   }
 
-  private void deliver(PacketSource sender, Bytes content) {
+  private void onOpened(PacketSource sender, PacketSeal.Opened opened, int bytes) {
     if (!authority.admits(sender.id())) {
       return;
     }
+    if (opened.key() == PacketSeal.Key.NONE) {
+      reply(sender, PacketSeal.Key.PAIR, Greetings.answer(opened.content()));
+      return;
+    }
+    List<Message> packet;
     try {
-      List<Message> packet = GossipCodec.decode(content.buffer(), swim.idResolver());
-      if (!awaitedAcks.isEmpty() && sender.link() == PacketSource.Link.DATAGRAM) {
-        noteAcks(sender.id(), packet);
-      }
-      Message.Ping ping = pingIn(packet);
-      if (ping != null && ping.nonce() == KNOCK) {
-        knocks.accept(sender.id());
-        return;
-      }
-      swim.onPacket(System.nanoTime(), sender, packet, out);
+      packet = GossipCodec.decode(opened.content().buffer(), swim.idResolver());
     } catch (MalformedPacketException e) {
       malformed++;
       log.debug(
           "malformed packet from {} at {}: {}", sender.id(), sender.address(), e.getMessage());
+      return;
+    }
+    if (opened.key() == PacketSeal.Key.MESH && !swim.older().accepts(sender.id(), packet)) {
+      onUnproven(sender, packet);
+      return;
+    }
+    if (sender.link() == PacketSource.Link.DATAGRAM) {
+      if (datagrams != null) {
+        datagrams.onReceived(sender.id(), sender.address(), bytes);
+      }
+      addresses.onDatagram(sender.id(), sender.address());
+    }
+    deliver(sender, opened.key(), packet);
+  }
+
+  /** Handles a packet that any holder of the mesh key may have made. */
+  private void onUnproven(PacketSource sender, List<Message> packet) {
+    if (swim.older().mayContain(sender.id())) {
+      noteAcks(sender, packet);
+    } else {
+      seal.drops().notAuthentic++;
+    }
+    greetings.onUnproven(sender.id(), packet);
+    reply(sender, PacketSeal.Key.MESH, swim.older().answerUnproven(sender.id(), packet));
+  }
+
+  private void deliver(PacketSource sender, PacketSeal.Key key, List<Message> packet) {
+    noteAcks(sender, packet);
+    Message.Ping ping = pingIn(packet);
+    if (ping != null && ping.nonce() == KNOCK) {
+      knocks.accept(sender.id());
+      return;
+    }
+    boolean upgraded = key == PacketSeal.Key.PAIR && swim.older().contains(sender.id());
+    if (upgraded && Greetings.isAnswer(packet)) {
+      // It took a packet under the mesh key for a greeting. Its new record ends that.
+      reply(sender, key, List.of(OlderMembers.aliveRequest(sender.id())));
+    }
+    swim.onPacket(
+        System.nanoTime(), sender, packet, upgraded ? new NetworkOutput(sender.id()) : out);
+    reply(sender, key, greetings.onProven(sender.id(), packet));
+  }
+
+  private void reply(PacketSource to, PacketSeal.Key key, List<Message> packet) {
+    if (!packet.isEmpty()) {
+      send(to, key, packet);
+    }
+  }
+
+  /** Seals and sends a packet. A node that is not admitted gets none. */
+  private void send(PacketSource to, PacketSeal.Key key, List<Message> packet) {
+    byte[] content = GossipCodec.encode(packet);
+    byte[] sealed =
+        key == PacketSeal.Key.MESH && authority.admits(to.id())
+            ? seal.sealWithMeshKey(content)
+            : seal.seal(to.id(), content);
+    if (sealed == null) {
+      return;
+    }
+    if (to.link() == PacketSource.Link.STREAM) {
+      streams.send(to.id(), addresses.forStream(to.id(), to.address()), sealed);
+    } else {
+      Message.Ping ping = pingIn(packet);
+      sendDatagram(to.address(), ping == null ? null : ping.target(), sealed);
+    }
+  }
+
+  private void sendDatagram(Endpoint to, @Nullable NodeId pinged, byte[] sealed) {
+    for (Endpoint address : addresses.forDatagram(to, pinged)) {
+      transport.send(address, sealed);
+      if (datagrams != null) {
+        datagrams.onSent(address, sealed.length);
+      }
     }
   }
 
@@ -472,14 +560,12 @@ public final class GossipLoop implements AutoCloseable {
   private final class Inbound implements UdpTransport.Receiver {
     @Override
     public void onDatagram(Endpoint from, byte[] content) {
-      PacketSeal.Opened opened = seal.open(content);
+      PacketSeal.Opened opened = seal.open(System.nanoTime(), content);
       if (opened != null) {
-        if (datagrams != null) {
-          datagrams.onReceived(opened.sender(), from, content.length);
-        }
-        addresses.onDatagram(opened.sender(), from);
-        deliver(
-            new PacketSource(opened.sender(), from, PacketSource.Link.DATAGRAM), opened.content());
+        onOpened(
+            new PacketSource(opened.sender(), from, PacketSource.Link.DATAGRAM),
+            opened,
+            content.length);
       }
     }
 
@@ -490,30 +576,45 @@ public final class GossipLoop implements AutoCloseable {
   }
 
   private final class NetworkOutput implements SwimOutput {
+    /** A node that has just used its pair key, although its last record says that it has none. */
+    private final @Nullable NodeId upgraded;
+
+    NetworkOutput(@Nullable NodeId upgraded) {
+      this.upgraded = upgraded;
+    }
+
+    private PacketSeal.Key keyFor(NodeId node) {
+      return swim.older().contains(node) && !Objects.equals(node, upgraded)
+          ? PacketSeal.Key.MESH
+          : PacketSeal.Key.PAIR;
+    }
+
     @Override
-    public void send(Endpoint to, List<Message> packet) {
-      byte[] sealed = seal.seal(GossipCodec.encode(packet));
-      Message.Ping ping = pingIn(packet);
-      for (Endpoint address : addresses.forDatagram(to, ping == null ? null : ping.target())) {
-        transport.send(address, sealed);
-        if (datagrams != null) {
-          datagrams.onSent(address, sealed.length);
-        }
-      }
+    public void send(NodeId to, Endpoint at, List<Message> packet) {
+      GossipLoop.this.send(
+          new PacketSource(to, at, PacketSource.Link.DATAGRAM), keyFor(to), packet);
+    }
+
+    @Override
+    public void sendToSeed(Endpoint at, List<Message> packet) {
+      sendDatagram(at, null, greetings.hold(packet));
     }
 
     @Override
     public void stream(NodeId to, Endpoint at, List<Message> packet) {
-      streams.send(to, addresses.forStream(to, at), seal.seal(GossipCodec.encode(packet)));
+      GossipLoop.this.send(new PacketSource(to, at, PacketSource.Link.STREAM), keyFor(to), packet);
     }
 
     @Override
     public void streamToSeed(Endpoint at, List<Message> packet) {
-      streams.sendToSeed(at, seal.seal(GossipCodec.encode(packet)));
+      streams.sendToSeed(at, greetings.hold(packet));
     }
 
     @Override
     public void onEvent(SwimEvent event) {
+      if (event instanceof SwimEvent.Joined joined) {
+        seal.prepare(joined.id());
+      }
       events.write(event);
       try {
         observer.accept(event);

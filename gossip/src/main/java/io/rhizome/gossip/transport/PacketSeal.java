@@ -4,11 +4,13 @@ package io.rhizome.gossip.transport;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.records.Message;
+import io.rhizome.gossip.swim.records.RecordAuthority;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.List;
+import java.util.function.BiFunction;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
@@ -16,24 +18,26 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Seals packets with AES-256-GCM so that only holders of the mesh key can make or read them.
+ * Seals packets with AES-256-GCM so that only the sender and the receiver can make or read them.
  *
  * <pre>
  * byte 0        magic and format, 0x51
- * bytes 1, 2    oldest and newest protocol version that the sender speaks
+ * byte 1        the version of this packet: 1 under the mesh key, 2 under a pair key
+ * byte 2        the newest version that the sender speaks
  * bytes 3-34    sender
  * bytes 35-50   random bytes drawn when the sender started
  * bytes 51-58   counter, from 0, never repeated under the same random bytes
  * bytes 59-     ciphertext and tag of 16 bytes; bytes 0-58 are authenticated with it
  * </pre>
  *
- * <p>The key is HKDF-SHA256 (RFC 5869) of the mesh key, with label and name of the mesh as salt and
- * the sender and its random bytes as info; the nonce is the counter: a restored disk cannot repeat
- * a nonce, since the random bytes differ. Invalid packets are counted by reason and never answered.
- * Not thread-safe.
+ * <p>The key is one of the {@link PairKeys}, and the nonce is the counter: a restored disk cannot
+ * repeat a nonce, since the random bytes differ. Invalid packets are counted by reason. Not
+ * thread-safe.
  *
- * <p>After {@link #rekey} packets are sealed with the new mesh key; those sealed with the one
- * before still open until {@link #forgetPrevious}, since not all members learn of it at once.
+ * <p>Older nodes speak only version 1. Its key is HKDF-SHA256 (RFC 5869) of the mesh key, with
+ * label and name of the mesh as salt and the sender and its random bytes as info. After {@link
+ * #rekey} such packets are sealed with the new mesh key; those sealed with the one before still
+ * open until {@link #forgetPrevious}, since not all members learn of it at once.
  */
 public final class PacketSeal {
   /** Largest packet in bytes. */
@@ -48,10 +52,11 @@ public final class PacketSeal {
   /** The bytes that sealing adds to a packet. */
   public static final int OVERHEAD_BYTES = 3 + NodeId.BYTES + BOOT_BYTES + 8 + 16;
 
-  static final int PROTOCOL = 1;
   static final int HEADER_BYTES = OVERHEAD_BYTES - 16;
   static final int TAG_BYTES = 16;
 
+  private static final int MESH_KEY_VERSION = 1;
+  private static final int PAIR_KEY_VERSION = 2;
   private static final byte MAGIC = 0x51;
   private static final String LABEL = "rhizome gossip 1 ";
 
@@ -64,6 +69,8 @@ public final class PacketSeal {
   private final Cipher sealing;
   private final Cipher opening;
   private final Drops drops = new Drops();
+  private final PairKeys pairs;
+  private final SenderSessions pairSessions = new SenderSessions();
   /*
    * The current key, followed by the previous key during a rotation.
    */
@@ -71,8 +78,21 @@ public final class PacketSeal {
   private SecretKeySpec sealKey;
   private long counter;
 
-  /** A decrypted packet and its sender. */
-  public record Opened(NodeId sender, Bytes content) {}
+  /** The key that opened a packet. */
+  public enum Key {
+    /** The sender made the packet, for this node. */
+    PAIR,
+    /** Some holder of the mesh key made the packet. */
+    MESH,
+    /**
+     * The packet is a {@linkplain Greetings greeting}, which anybody may have made. Its content is
+     * the whole packet, still sealed.
+     */
+    NONE
+  }
+
+  /** A decrypted packet and the sender that it names. */
+  public record Opened(NodeId sender, Key key, Bytes content) {}
 
   /** Packets refused so far, by reason. */
   static final class Drops {
@@ -82,8 +102,8 @@ public final class PacketSeal {
     long replayed;
   }
 
-  /** An authentic packet, not yet checked for replay. */
-  private record Genuine(Opened opened, long number, ReplayWindow window) {}
+  /** A packet that is not yet checked for replay. A greeting has no window. */
+  private record Genuine(Opened opened, long number, @Nullable ReplayWindow window) {}
 
   /** A mesh key and the sessions of the senders that use it. */
   private final class MeshKey {
@@ -117,8 +137,10 @@ public final class PacketSeal {
    * @param meshKey {@link #KEY_BYTES} bytes
    * @param mesh the mesh name; packets of another mesh are rejected even with the same key
    * @param boot {@link #BOOT_BYTES} random bytes, never used before
+   * @param authority gives the secrets of the pairs
    */
-  public PacketSeal(byte[] meshKey, String mesh, NodeId self, byte[] boot) {
+  public PacketSeal(
+      byte[] meshKey, String mesh, NodeId self, byte[] boot, RecordAuthority authority) {
     this.label = (LABEL + mesh).getBytes(StandardCharsets.UTF_8);
     this.keys = List.of(new MeshKey(meshKey));
     if (boot.length != BOOT_BYTES) {
@@ -127,6 +149,7 @@ public final class PacketSeal {
     this.self = self;
     this.boot = boot.clone();
     this.sealKey = keys.get(0).subkey(self, boot);
+    this.pairs = new PairKeys(authority, mesh, self, boot);
     this.sealing = newCipher();
     this.opening = newCipher();
   }
@@ -139,18 +162,36 @@ public final class PacketSeal {
     }
   }
 
-  /** Seals at most {@link Message#PACKET_BYTES} bytes. */
-  public byte[] seal(byte[] content) {
+  /**
+   * Seals at most {@link Message#PACKET_BYTES} bytes for one node. Returns null if that is not
+   * admitted.
+   */
+  public byte @Nullable [] seal(NodeId to, byte[] content) {
+    SecretKeySpec key = pairs.to(to);
+    return key == null ? null : seal(PAIR_KEY_VERSION, key, content);
+  }
+
+  /** Seals a packet that all holders of the mesh key can read, and that only older nodes open. */
+  byte[] sealWithMeshKey(byte[] content) {
+    return seal(MESH_KEY_VERSION, sealKey, content);
+  }
+
+  /** Derives the key for a node now, so that this does not lengthen the first round trip. */
+  void prepare(NodeId node) {
+    var unused = pairs.to(node);
+  }
+
+  private byte[] seal(int version, SecretKeySpec key, byte[] content) {
     ByteBuffer packet = ByteBuffer.allocate(HEADER_BYTES + content.length + TAG_BYTES);
     if (packet.capacity() > MAX_PACKET_BYTES) {
       throw new IllegalArgumentException(
           "a packet has at most 1200 bytes, not " + packet.capacity());
     }
     long number = counter++;
-    packet.put(MAGIC).put((byte) PROTOCOL).put((byte) PROTOCOL);
+    packet.put(MAGIC).put((byte) version).put((byte) PAIR_KEY_VERSION);
     packet.put(self.bytes()).put(boot).putLong(number);
     try {
-      sealing.init(Cipher.ENCRYPT_MODE, sealKey, nonce(number));
+      sealing.init(Cipher.ENCRYPT_MODE, key, nonce(number));
       sealing.updateAAD(packet.array(), 0, HEADER_BYTES);
       sealing.doFinal(content, 0, content.length, packet.array(), HEADER_BYTES);
       return packet.array();
@@ -160,12 +201,13 @@ public final class PacketSeal {
   }
 
   /** Decrypts a datagram. Counts a drop and returns null if it is not authentic or is a replay. */
-  public @Nullable Opened open(byte[] packet) {
-    Genuine genuine = genuine(packet);
+  public @Nullable Opened open(long nowNanos, byte[] packet) {
+    Genuine genuine = genuine(nowNanos, packet);
     if (genuine == null) {
       return null;
     }
-    if (!genuine.window().accept(genuine.number())) {
+    ReplayWindow window = genuine.window();
+    if (window != null && !window.accept(genuine.number())) {
       drops.replayed++;
       return null;
     }
@@ -177,8 +219,8 @@ public final class PacketSeal {
    * authentic or was not sealed by {@code peer}. Skips the replay check, since a stream packet may
    * arrive long after datagrams that were sealed later.
    */
-  @Nullable Opened openStreamed(byte[] packet, NodeId peer) {
-    Genuine genuine = genuine(packet);
+  @Nullable Opened openStreamed(long nowNanos, byte[] packet, NodeId peer) {
+    Genuine genuine = genuine(nowNanos, packet);
     if (genuine == null) {
       return null;
     }
@@ -189,7 +231,7 @@ public final class PacketSeal {
     return genuine.opened();
   }
 
-  private @Nullable Genuine genuine(byte[] packet) {
+  private @Nullable Genuine genuine(long nowNanos, byte[] packet) {
     if (packet.length < HEADER_BYTES + TAG_BYTES
         || packet.length > MAX_PACKET_BYTES
         || packet[0] != MAGIC) {
@@ -197,16 +239,29 @@ public final class PacketSeal {
       return null;
     }
     ByteBuffer header = ByteBuffer.wrap(packet, 1, HEADER_BYTES - 1);
-    int oldest = header.get() & 0xff;
+    int version = header.get() & 0xff;
     int newest = header.get() & 0xff;
-    if (oldest > PROTOCOL || newest < PROTOCOL) {
+    if (version < MESH_KEY_VERSION || version > PAIR_KEY_VERSION || newest < version) {
       drops.incompatible++;
       return null;
     }
     byte[] id = new byte[NodeId.BYTES];
     byte[] senderBoot = new byte[BOOT_BYTES];
     header.get(id).get(senderBoot);
-    return genuine(packet, NodeId.of(id), senderBoot, header.getLong());
+    NodeId sender = NodeId.of(id);
+    long number = header.getLong();
+    Genuine genuine;
+    if (newest == MESH_KEY_VERSION) {
+      genuine = openWithMeshKey(packet, sender, senderBoot, number);
+    } else if (!pairs.isAvailable(nowNanos, sender)) {
+      genuine = null;
+    } else if (version == PAIR_KEY_VERSION) {
+      genuine = open(packet, Key.PAIR, pairSessions, sender, senderBoot, number, pairs::from);
+    } else {
+      genuine = new Genuine(new Opened(sender, Key.NONE, Bytes.of(packet)), number, null);
+    }
+    drops.notAuthentic += genuine == null ? 1 : 0;
+    return genuine;
   }
 
   Drops drops() {
@@ -228,24 +283,37 @@ public final class PacketSeal {
     keys = List.of(keys.get(0));
   }
 
-  private @Nullable Genuine genuine(byte[] packet, NodeId sender, byte[] senderBoot, long number) {
+  private @Nullable Genuine openWithMeshKey(
+      byte[] packet, NodeId sender, byte[] senderBoot, long number) {
     for (MeshKey key : keys) {
-      SenderSessions.Source known = key.senders.find(sender, senderBoot);
-      SenderSessions.Source source =
-          known == null
-              ? new SenderSessions.Source(sender, senderBoot, key.subkey(sender, senderBoot))
-              : known;
-      byte[] content = decrypted(packet, source.key, number);
-      if (content == null) {
-        continue;
+      Genuine genuine =
+          open(packet, Key.MESH, key.senders, sender, senderBoot, number, key::subkey);
+      if (genuine != null) {
+        return genuine;
       }
-      if (known == null) {
-        key.senders.remember(source);
-      }
-      return new Genuine(new Opened(source.sender, Bytes.of(content)), number, source.window);
     }
-    drops.notAuthentic++;
     return null;
+  }
+
+  private @Nullable Genuine open(
+      byte[] packet,
+      Key kind,
+      SenderSessions sessions,
+      NodeId sender,
+      byte[] senderBoot,
+      long number,
+      BiFunction<NodeId, byte[], @Nullable SecretKeySpec> derive) {
+    SenderSessions.Source source = sessions.find(sender, senderBoot);
+    SecretKeySpec key = source == null ? derive.apply(sender, senderBoot) : source.key;
+    byte[] content = key == null ? null : decrypted(packet, key, number);
+    if (key == null || content == null) {
+      return null;
+    }
+    if (source == null) {
+      source = new SenderSessions.Source(sender, senderBoot, key);
+      sessions.remember(source);
+    }
+    return new Genuine(new Opened(source.sender, kind, Bytes.of(content)), number, source.window);
   }
 
   private byte @Nullable [] decrypted(byte[] packet, SecretKeySpec key, long number) {

@@ -8,9 +8,15 @@ import java.util.Arrays;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/** The sessions under one mesh key, one per sender process. Evicts the least recently used. */
+/**
+ * The sessions under one mesh key or under pair keys, one per sender process. Evicts the least
+ * recently used.
+ */
 final class SenderSessions {
   private static final int MAX_SENDERS = 8_192;
+
+  /** Keeps one member from evicting the replay windows of all others. */
+  static final int MAX_PER_SENDER = 8;
 
   private final LongObjectMap<Source> byPrefix = new LongObjectHashMap<>();
   private int count;
@@ -48,7 +54,17 @@ final class SenderSessions {
   void remember(Source source) {
     source.lastUsed = clock++;
     source.other = byPrefix.put(source.sender.prefix(), source);
-    if (++count > MAX_SENDERS) {
+    count++;
+    int own = 0;
+    Source oldest = source;
+    for (Source next = source; next != null; next = next.other) {
+      own++;
+      oldest = next.lastUsed < oldest.lastUsed ? next : oldest;
+    }
+    if (own > MAX_PER_SENDER) {
+      remove(oldest);
+      count--;
+    } else if (count > MAX_SENDERS) {
       forgetOldest();
     }
   }

@@ -61,6 +61,11 @@ public final class Fixtures {
       }
 
       @Override
+      public byte[] sharedSecret(NodeId other) {
+        return Long.toString(id(node).prefix() + other.prefix()).getBytes(StandardCharsets.UTF_8);
+      }
+
+      @Override
       public byte[] sign(byte[] record) {
         return signature(id(node), record);
       }
@@ -105,8 +110,13 @@ public final class Fixtures {
     record Packet(Endpoint to, List<Message> messages) {}
 
     @Override
-    public void send(Endpoint to, List<Message> packet) {
-      packets.add(new Packet(to, packet));
+    public void send(NodeId to, Endpoint at, List<Message> packet) {
+      sendToSeed(at, packet);
+    }
+
+    @Override
+    public void sendToSeed(Endpoint at, List<Message> packet) {
+      packets.add(new Packet(at, packet));
     }
 
     @Override

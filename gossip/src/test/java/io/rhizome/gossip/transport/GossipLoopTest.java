@@ -23,6 +23,7 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -135,15 +136,15 @@ class GossipLoopTest {
         .hasMessageContaining("models has 600 entries");
   }
 
+  /** An admitted node cannot "isolate another with a false mesh key". */
   @Test
-  void aNodeWithAnotherKeyIsRejectedAndCounted() throws Exception {
+  void membersMeetWhateverMeshKeysTheyHave() throws Exception {
     int port = freePort();
     GossipLoop one = start(1, port, KEY, List.of());
     Bytes other = Bytes.of(new byte[32]);
-    GossipLoop stranger = start(2, freePort(), other, List.of(new Endpoint("127.0.0.1", port)));
-    await(() -> one.stats().droppedNotAuthentic() > 0, one);
-    assertThat(one.view().members()).hasSize(1);
-    assertThat(stranger.view().members()).hasSize(1);
+    GossipLoop two = start(2, freePort(), other, List.of(new Endpoint("127.0.0.1", port)));
+    await(one, 2, Status.ALIVE);
+    await(two, 1, Status.ALIVE);
   }
 
   @Test
@@ -190,14 +191,16 @@ class GossipLoopTest {
   void rejectsANodeOfAnotherMeshWithTheSameKey() throws Exception {
     int port = freePort();
     GossipLoop one = start(1, port, KEY, List.of());
-    start(
-        2,
-        freePort(),
-        KEY,
-        List.of(new Endpoint("127.0.0.1", port)),
-        "other",
-        new NoStreamTransport());
-    await(() -> one.stats().droppedNotAuthentic() > 0, one);
+    GossipLoop two =
+        start(
+            2,
+            freePort(),
+            KEY,
+            List.of(new Endpoint("127.0.0.1", port)),
+            "other",
+            new NoStreamTransport());
+    await(() -> two.stats().droppedNotAuthentic() > 0, two);
+    assertThat(two.view().members()).hasSize(1);
     assertThat(one.view().members()).hasSize(1);
   }
 
@@ -251,8 +254,9 @@ class GossipLoopTest {
 
   private static byte[] sealed(int node, String mesh, List<Message> packet) {
     byte[] boot = new byte[PacketSeal.BOOT_BYTES];
-    return new PacketSeal(KEY.toArray(), mesh, Fixtures.id(node), boot)
-        .seal(GossipCodec.encode(packet));
+    return Objects.requireNonNull(
+        new PacketSeal(KEY.toArray(), mesh, Fixtures.id(node), boot, Fixtures.authority(node))
+            .seal(Fixtures.id(1), GossipCodec.encode(packet)));
   }
 
   private GossipLoop start(int node, int port, Bytes key, List<Endpoint> seeds) throws IOException {
@@ -336,7 +340,12 @@ class GossipLoopTest {
   /** Keeps the first packet. */
   private record FirstPacket(List<Message> said) implements SwimOutput {
     @Override
-    public void send(Endpoint to, List<Message> packet) {
+    public void send(NodeId to, Endpoint at, List<Message> packet) {
+      sendToSeed(at, packet);
+    }
+
+    @Override
+    public void sendToSeed(Endpoint to, List<Message> packet) {
       if (said.isEmpty()) {
         said.addAll(packet);
       }

@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -55,7 +56,7 @@ class PacketFuzzTest {
     byte[] key = new byte[PacketSeal.KEY_BYTES];
     byte[] boot = new byte[PacketSeal.BOOT_BYTES];
     boot[0] = (byte) node;
-    return new PacketSeal(key, MESH, Fixtures.id(node), boot);
+    return new PacketSeal(key, MESH, Fixtures.id(node), boot, Fixtures.authority(node));
   }
 
   @Test
@@ -91,22 +92,29 @@ class PacketFuzzTest {
       victim.onTick(now, answers);
     }
     switch (random.nextInt(10)) {
-      case 0 -> assertThat(victimSeal.open(content)).as("never sealed").isNull();
+      case 0 -> assertThat(victimSeal.open(now, content)).as("never sealed").isNull();
       case 1 -> {
-        byte[] genuine = memberSeal.seal(mutator.original());
+        byte[] genuine = sealed(mutator.original());
         byte[] changed = mutator.mutated(genuine);
         if (!Arrays.equals(genuine, changed)) {
-          assertThat(victimSeal.open(changed)).as("changed after it was sealed").isNull();
+          PacketSeal.Opened opened = victimSeal.open(now, changed);
+          assertThat(opened == null || opened.key() == PacketSeal.Key.NONE)
+              .as("changed after it was sealed")
+              .isTrue();
         }
       }
       case 2 -> {
         byte[] fits = Arrays.copyOf(content, Math.min(content.length, Message.PACKET_BYTES));
-        PacketSeal.Opened opened = victimSeal.open(memberSeal.seal(fits));
+        PacketSeal.Opened opened = victimSeal.open(now, sealed(fits));
         assertThat(opened).isNotNull();
         take(opened.content().toArray());
       }
       default -> take(content);
     }
+  }
+
+  private byte[] sealed(byte[] content) {
+    return Objects.requireNonNull(memberSeal.seal(Fixtures.id(1), content));
   }
 
   private void take(byte[] content) throws MalformedPacketException {
@@ -137,19 +145,24 @@ class PacketFuzzTest {
     long count;
 
     @Override
-    public void send(Endpoint to, List<Message> packet) {
+    public void send(NodeId to, Endpoint at, List<Message> packet) {
+      sendToSeed(at, packet);
+    }
+
+    @Override
+    public void sendToSeed(Endpoint to, List<Message> packet) {
       assertThat(GossipCodec.encode(packet)).isNotEmpty();
       count++;
     }
 
     @Override
     public void stream(NodeId to, Endpoint at, List<Message> packet) {
-      send(at, packet);
+      sendToSeed(at, packet);
     }
 
     @Override
     public void streamToSeed(Endpoint at, List<Message> packet) {
-      send(at, packet);
+      sendToSeed(at, packet);
     }
 
     @Override

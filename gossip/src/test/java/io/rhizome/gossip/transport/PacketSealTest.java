@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.Bytes;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.Fixtures;
 import io.rhizome.gossip.swim.records.Message;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -16,128 +19,129 @@ class PacketSealTest {
   private static final byte[] KEY = filled(32, 1);
   private static final byte[] CONTENT = {1, 2, 3};
 
-  private final PacketSeal sender = new PacketSeal(KEY, "", Fixtures.id(1), filled(16, 1));
-  private final PacketSeal receiver = new PacketSeal(KEY, "", Fixtures.id(2), filled(16, 2));
+  private final PacketSeal sender =
+      new PacketSeal(KEY, "", Fixtures.id(1), filled(16, 1), Fixtures.authority(1));
+  private final PacketSeal receiver =
+      new PacketSeal(KEY, "", Fixtures.id(2), filled(16, 2), Fixtures.authority(2));
+
+  private final OlderSeal older = new OlderSeal(KEY, "");
 
   @Test
   void opensASealedPacketAndIdentifiesTheSender() {
-    PacketSeal.Opened opened = requireNonNull(receiver.open(sender.seal(CONTENT)));
+    PacketSeal.Opened opened = requireNonNull(receiver.open(0, seal(sender, CONTENT)));
     assertThat(opened.sender()).isEqualTo(Fixtures.id(1));
     assertThat(opened.content()).isEqualTo(Bytes.of(CONTENT));
   }
 
   @Test
   void theLargestPacketHasTwelveHundredBytes() {
-    assertThat(sender.seal(new byte[Message.PACKET_BYTES])).hasSize(1_200);
-    assertThatThrownBy(() -> sender.seal(new byte[Message.PACKET_BYTES + 1]))
+    assertThat(seal(sender, new byte[Message.PACKET_BYTES])).hasSize(1_200);
+    assertThatThrownBy(() -> seal(sender, new byte[Message.PACKET_BYTES + 1]))
         .hasMessageContaining("at most 1200 bytes");
   }
 
   @Test
-  void dropsAPacketSealedWithAnotherKey() {
-    PacketSeal stranger = new PacketSeal(filled(32, 9), "", Fixtures.id(1), filled(16, 1));
-    assertThat(receiver.open(stranger.seal(CONTENT))).isNull();
-    assertThat(receiver.drops().notAuthentic).isEqualTo(1);
-  }
-
-  @Test
   void dropsAPacketOfWhichAnyByteWasChanged() {
-    byte[] packet = sender.seal(CONTENT);
+    byte[] packet = seal(sender, CONTENT);
     for (int i = 0; i < packet.length; i++) {
       byte[] changed = packet.clone();
       changed[i] ^= 0x40;
-      assertThat(receiver.open(changed)).as("byte %d", i).isNull();
+      assertThat(receiver.open(0, changed)).as("byte %d", i).isNull();
     }
-    assertThat(receiver.open(packet)).isNotNull();
+    assertThat(receiver.open(0, packet)).isNotNull();
   }
 
   @Test
   void dropsReplaysAndPacketsOlderThanTheReplayWindow() {
-    byte[] first = sender.seal(CONTENT);
-    assertThat(receiver.open(first)).isNotNull();
-    assertThat(receiver.open(first)).isNull();
-    byte[] late = sender.seal(CONTENT);
+    byte[] first = seal(sender, CONTENT);
+    assertThat(receiver.open(0, first)).isNotNull();
+    assertThat(receiver.open(0, first)).isNull();
+    byte[] late = seal(sender, CONTENT);
     for (int i = 0; i < 1_024; i++) {
-      receiver.open(sender.seal(CONTENT));
+      receiver.open(0, seal(sender, CONTENT));
     }
-    assertThat(receiver.open(late)).isNull();
+    assertThat(receiver.open(0, late)).isNull();
     assertThat(receiver.drops().replayed).isEqualTo(2);
   }
 
   @Test
   void acceptsPacketsOutOfOrder() {
-    byte[] first = sender.seal(CONTENT);
-    byte[] second = sender.seal(CONTENT);
-    assertThat(receiver.open(second)).isNotNull();
-    assertThat(receiver.open(first)).isNotNull();
+    byte[] first = seal(sender, CONTENT);
+    byte[] second = seal(sender, CONTENT);
+    assertThat(receiver.open(0, second)).isNotNull();
+    assertThat(receiver.open(0, first)).isNotNull();
   }
 
   @Test
   void streamPacketsBypassTheReplayWindow() {
-    byte[] streamed = sender.seal(CONTENT);
+    byte[] streamed = seal(sender, CONTENT);
     for (int i = 0; i < 2_000; i++) {
-      receiver.open(sender.seal(CONTENT));
+      receiver.open(0, seal(sender, CONTENT));
     }
-    PacketSeal.Opened opened = requireNonNull(receiver.openStreamed(streamed, Fixtures.id(1)));
+    PacketSeal.Opened opened = requireNonNull(receiver.openStreamed(0, streamed, Fixtures.id(1)));
     assertThat(opened.sender()).isEqualTo(Fixtures.id(1));
-    assertThat(receiver.open(sender.seal(CONTENT))).isNotNull();
+    assertThat(receiver.open(0, seal(sender, CONTENT))).isNotNull();
     assertThat(receiver.drops().replayed).isZero();
   }
 
   @Test
   void dropsAStreamPacketNotSealedByTheStreamsPeer() {
-    assertThat(receiver.openStreamed(sender.seal(CONTENT), Fixtures.id(3))).isNull();
+    assertThat(receiver.openStreamed(0, seal(sender, CONTENT), Fixtures.id(3))).isNull();
     assertThat(receiver.drops().notAuthentic).isEqualTo(1);
   }
 
   @Test
   void dropsAPacketSealedInAnotherMesh() {
-    PacketSeal named = new PacketSeal(KEY, "mesh", Fixtures.id(1), filled(16, 1));
-    assertThat(receiver.open(named.seal(CONTENT))).isNull();
-    PacketSeal same = new PacketSeal(KEY, "mesh", Fixtures.id(2), filled(16, 2));
-    assertThat(same.open(named.seal(CONTENT))).isNotNull();
+    PacketSeal named =
+        new PacketSeal(KEY, "mesh", Fixtures.id(1), filled(16, 1), Fixtures.authority(1));
+    assertThat(receiver.open(0, seal(named, CONTENT))).isNull();
+    PacketSeal same =
+        new PacketSeal(KEY, "mesh", Fixtures.id(2), filled(16, 2), Fixtures.authority(2));
+    assertThat(same.open(0, seal(named, CONTENT))).isNotNull();
   }
 
   @Test
   void theLargestPacketFitsAnMtuOf1280OverIpv6() {
     int ipv6AndUdp = 40 + 8;
-    assertThat(sender.seal(new byte[Message.PACKET_BYTES]).length + ipv6AndUdp)
+    assertThat(seal(sender, new byte[Message.PACKET_BYTES]).length + ipv6AndUdp)
         .isLessThanOrEqualTo(1_280);
   }
 
   @Test
   void acceptsPacketsOfARestartedSender() {
-    receiver.open(sender.seal(CONTENT));
-    PacketSeal again = new PacketSeal(KEY, "", Fixtures.id(1), filled(16, 3));
-    assertThat(receiver.open(again.seal(CONTENT))).isNotNull();
+    receiver.open(0, seal(sender, CONTENT));
+    PacketSeal again =
+        new PacketSeal(KEY, "", Fixtures.id(1), filled(16, 3), Fixtures.authority(1));
+    assertThat(receiver.open(0, seal(again, CONTENT))).isNotNull();
   }
 
   @Test
   void sealingTheSameContentTwiceGivesDifferentCiphertexts() {
-    byte[] one = sender.seal(CONTENT);
-    byte[] two = sender.seal(CONTENT);
+    byte[] one = seal(sender, CONTENT);
+    byte[] two = seal(sender, CONTENT);
     assertThat(Arrays.copyOfRange(one, PacketSeal.HEADER_BYTES, one.length))
         .isNotEqualTo(Arrays.copyOfRange(two, PacketSeal.HEADER_BYTES, two.length));
   }
 
   @Test
   void dropsUnsealedPackets() {
-    assertThat(receiver.open(new byte[0])).isNull();
+    assertThat(receiver.open(0, new byte[0])).isNull();
     assertThat(
             receiver.open(
+                0,
                 "plain text, and rather long for a header of its kind, 75 bytes of it"
                     .getBytes(java.nio.charset.StandardCharsets.US_ASCII)))
         .isNull();
-    assertThat(receiver.open(new byte[1_300])).isNull();
+    assertThat(receiver.open(0, new byte[1_300])).isNull();
     assertThat(receiver.drops().notSealed).isEqualTo(3);
   }
 
   @Test
   void dropsAPacketWithAnIncompatibleProtocolVersion() {
-    byte[] packet = sender.seal(CONTENT);
-    packet[1] = 2;
+    byte[] packet = seal(sender, CONTENT);
+    packet[1] = 3;
     packet[2] = 5;
-    assertThat(receiver.open(packet)).isNull();
+    assertThat(receiver.open(0, packet)).isNull();
     assertThat(receiver.drops().incompatible).isEqualTo(1);
   }
 
@@ -147,39 +151,145 @@ class PacketSealTest {
     for (int i = 0; i < 1_000; i++) {
       byte[] junk = new byte[random.nextInt(1_300)];
       random.nextBytes(junk);
-      assertThat(receiver.open(junk)).isNull();
+      assertThat(receiver.open(0, junk)).isNull();
+    }
+  }
+
+  /** An admitted node cannot "speak as another, in gossip either". */
+  @Test
+  void aThirdMemberCannotSealInTheSendersName() {
+    PacketSeal forger =
+        new PacketSeal(KEY, "", Fixtures.id(1), filled(16, 1), Fixtures.authority(3));
+    assertThat(receiver.open(0, seal(forger, CONTENT))).isNull();
+    assertThat(receiver.drops().notAuthentic).isEqualTo(1);
+  }
+
+  /** An admitted node cannot "read the gossip between two others". */
+  @Test
+  void aThirdMemberCannotOpenAPacketAsItselfOrAsTheReceiver() {
+    byte[] packet = seal(sender, CONTENT);
+    for (int posed : List.of(2, 3)) {
+      PacketSeal third =
+          new PacketSeal(KEY, "", Fixtures.id(posed), filled(16, 3), Fixtures.authority(3));
+      assertThat(third.open(0, packet)).isNull();
     }
   }
 
   @Test
-  void acceptsThePreviousKeyUntilItIsForgotten() {
-    byte[] before = sender.seal(CONTENT);
-    byte[] late = sender.seal(CONTENT);
-    receiver.rekey(filled(32, 5));
-    assertThat(receiver.open(before)).isNotNull();
-    receiver.forgetPrevious();
-    assertThat(receiver.open(late)).isNull();
+  void aPacketCannotBeReflectedToItsSender() {
+    byte[] packet = seal(sender, CONTENT);
+    assertThat(sender.open(0, packet)).isNull();
+    byte[] boot = filled(16, 1);
+    PairKeys keys = new PairKeys(Fixtures.authority(1), "", Fixtures.id(1), boot);
+    assertThat(keys.to(Fixtures.id(2))).isNotNull().isNotEqualTo(keys.from(Fixtures.id(2), boot));
+  }
+
+  @Test
+  void aNodeThatIsNoLongerAdmittedHasNoKeyInEitherDirection() {
+    Admissions admissions = new Admissions(2);
+    PacketSeal seal = new PacketSeal(KEY, "", Fixtures.id(2), filled(16, 2), admissions);
+    assertThat(seal.open(0, seal(sender, CONTENT))).isNotNull();
+    assertThat(seal.seal(Fixtures.id(1), CONTENT)).isNotNull();
+    admissions.revoked.add(Fixtures.id(1));
+    assertThat(seal.open(0, seal(sender, CONTENT))).isNull();
+    assertThat(seal.seal(Fixtures.id(1), CONTENT)).isNull();
+  }
+
+  @Test
+  void forgedPacketsCostOneAgreementForEachAdmittedNodeAtALimitedRate() {
+    Admissions admissions = new Admissions(2);
+    PacketSeal seal = new PacketSeal(KEY, "", Fixtures.id(2), filled(16, 2), admissions);
+    assertThat(seal.open(0, seal(sender, CONTENT))).isNotNull();
+    admissions.revoked.add(Fixtures.id(3));
+    int nodes = PairKeys.MAX_ASKED_PER_SECOND + 50;
+    byte[] forged = seal(sender, CONTENT);
+    for (int second = 0; second < 3; second++) {
+      for (int node = 3; node <= 3 + nodes; node++) {
+        System.arraycopy(Fixtures.id(node).bytes(), 0, forged, 3, NodeId.BYTES);
+        assertThat(seal.open(second * 1_000_000_000L, forged)).isNull();
+      }
+      assertThat(admissions.agreements)
+          .hasValue(second == 0 ? PairKeys.MAX_ASKED_PER_SECOND : 1 + nodes);
+      assertThat(seal.open(second * 1_000_000_000L, seal(sender, CONTENT))).isNotNull();
+    }
+  }
+
+  @Test
+  void keepsABoundedNumberOfSecrets() {
+    Admissions admissions = new Admissions(0);
+    PairKeys keys = new PairKeys(admissions, "", Fixtures.id(0), filled(16, 0));
+    for (int node = 1; node <= PairKeys.MAX_PAIRS + 1; node++) {
+      assertThat(keys.to(Fixtures.id(node))).isNotNull();
+    }
+    assertThat(keys.to(Fixtures.id(2))).isNotNull();
+    assertThat(admissions.agreements).hasValue(PairKeys.MAX_PAIRS + 1);
+    assertThat(keys.to(Fixtures.id(1))).isNotNull();
+    assertThat(admissions.agreements).hasValue(PairKeys.MAX_PAIRS + 2);
+  }
+
+  @Test
+  void aMemberCannotEvictTheReplayWindowOfAnother() {
+    byte[] packet = seal(sender, CONTENT);
+    assertThat(receiver.open(0, packet)).isNotNull();
+    for (int start = 0; start < 8_200; start++) {
+      byte[] boot = ByteBuffer.allocate(16).putInt(start).array();
+      PacketSeal third = new PacketSeal(KEY, "", Fixtures.id(3), boot, Fixtures.authority(3));
+      assertThat(receiver.open(0, seal(third, CONTENT))).isNotNull();
+    }
+    assertThat(receiver.open(0, packet)).isNull();
+  }
+
+  @Test
+  void anOlderNodeOpensWhatIsSealedWithTheMeshKeyAndANewerOneDoesNot() {
+    byte[] packet = sender.sealWithMeshKey(CONTENT);
+    assertThat(older.open(packet)).contains(CONTENT);
+    assertThat(older.open(seal(sender, CONTENT))).isEmpty();
+    assertThat(receiver.open(0, packet))
+        .isEqualTo(new PacketSeal.Opened(Fixtures.id(1), PacketSeal.Key.NONE, Bytes.of(packet)));
+  }
+
+  @Test
+  void opensAnOlderNodesPacketOnceAndOnlyWithTheSameMeshKey() {
+    byte[] packet = older.seal(Fixtures.id(1), CONTENT);
+    assertThat(receiver.open(0, packet))
+        .isEqualTo(new PacketSeal.Opened(Fixtures.id(1), PacketSeal.Key.MESH, Bytes.of(CONTENT)));
+    assertThat(receiver.open(0, packet)).isNull();
+    assertThat(receiver.open(0, new OlderSeal(filled(32, 9), "").seal(Fixtures.id(1), CONTENT)))
+        .isNull();
     assertThat(receiver.drops().notAuthentic).isEqualTo(1);
   }
 
   @Test
-  void sealsWithTheNewKeyAtOnce() {
-    sender.rekey(filled(32, 5));
-    assertThat(receiver.open(sender.seal(CONTENT))).isNull();
+  void acceptsThePreviousMeshKeyUntilItIsForgotten() {
+    byte[] before = older.seal(Fixtures.id(1), CONTENT);
+    byte[] late = older.seal(Fixtures.id(1), CONTENT);
     receiver.rekey(filled(32, 5));
-    assertThat(receiver.open(sender.seal(CONTENT))).isNotNull();
+    assertThat(receiver.open(0, before)).isNotNull();
+    receiver.forgetPrevious();
+    assertThat(receiver.open(0, late)).isNull();
+    assertThat(receiver.drops().notAuthentic).isEqualTo(1);
+  }
+
+  @Test
+  void sealsWithTheNewMeshKeyAtOnce() {
+    sender.rekey(filled(32, 5));
+    assertThat(older.open(sender.sealWithMeshKey(CONTENT))).isEmpty();
+    assertThat(new OlderSeal(filled(32, 5), "").open(sender.sealWithMeshKey(CONTENT))).isPresent();
   }
 
   @Test
   void rekeyingWithTheSameKeyKeepsThePreviousKey() {
     receiver.rekey(filled(32, 5));
     receiver.rekey(filled(32, 5));
-    assertThat(receiver.open(sender.seal(CONTENT))).isNotNull();
+    assertThat(receiver.open(0, older.seal(Fixtures.id(1), CONTENT))).isNotNull();
   }
 
   @Test
   void aKeyOfAnotherLengthIsRefusedByName() {
-    assertThatThrownBy(() -> new PacketSeal(new byte[16], "", Fixtures.id(1), filled(16, 1)))
+    assertThatThrownBy(
+            () ->
+                new PacketSeal(
+                    new byte[16], "", Fixtures.id(1), filled(16, 1), Fixtures.authority(1)))
         .hasMessageContaining("meshKey must have 32 bytes, not 16");
   }
 
@@ -195,6 +305,10 @@ class PacketSealTest {
     assertThat(window.accept(3_977)).isFalse();
     assertThat(window.accept(-1)).isFalse();
     assertThat(window.accept(Long.MAX_VALUE)).isTrue();
+  }
+
+  private static byte[] seal(PacketSeal from, byte[] content) {
+    return requireNonNull(from.seal(Fixtures.id(2), content));
   }
 
   private static byte[] filled(int length, int value) {

@@ -95,7 +95,12 @@ final class SmallMesh {
     }
 
     @Override
-    public void send(Endpoint to, List<Message> packet) {
+    public void send(NodeId to, Endpoint at, List<Message> packet) {
+      sendToSeed(at, packet);
+    }
+
+    @Override
+    public void sendToSeed(Endpoint to, List<Message> packet) {
       pass(to, packet, PacketSource.Link.DATAGRAM);
     }
 

@@ -193,7 +193,8 @@ public final class MemberTable {
    * open challenge. For an older one it is the owner's latest record, if the owner is unusable or
    * has a later boot epoch. Only such a signed record can make a node raise a lost boot epoch.
    */
-  private @Nullable Message correctionFor(SignedRecord stale, @Nullable Peer peer) {
+  public @Nullable Message correctionFor(SignedRecord stale) {
+    Peer peer = get(stale.owner());
     SignedRecord last = peer == null ? tombstones.get(stale.owner()) : peer.latestRecord();
     if (last == null || stale.version() == last.version()) {
       return correctionFor(stale.owner());
@@ -202,23 +203,31 @@ public final class MemberTable {
     return unusable || stale.epoch() < last.epoch() ? new Message.Statement(last) : null;
   }
 
+  /** True if this incarnation of an alive record's owner, or a later one, is known already. */
+  public boolean isStale(SignedRecord alive) {
+    Peer peer = get(alive.owner());
+    return alive.version()
+        <= (peer == null ? tombstoneIncarnation(alive.owner().prefix()) : peer.incarnation());
+  }
+
+  /** True if a node is no member, and its alive record would not make it one. */
+  public boolean ignores(NodeId node) {
+    return get(node) == null && sites.isAtOtherLeaf(node) && sites.ignoresLeaves();
+  }
+
   /**
    * Applies another member's alive record.
    *
    * @return a reply for the sender, or null
    */
   public @Nullable Message onAlive(long now, SignedRecord record, SwimOutput out) {
+    if (isStale(record)) {
+      return correctionFor(record);
+    }
+    if (ignores(record.owner()) || !verifier.isGenuine(record)) {
+      return null;
+    }
     Peer peer = get(record.owner());
-    long known = peer == null ? tombstoneIncarnation(record.owner().prefix()) : peer.incarnation();
-    if (record.version() <= known) {
-      return correctionFor(record, peer);
-    }
-    if (peer == null && sites.isAtOtherLeaf(record.owner()) && sites.ignoresLeaves()) {
-      return null;
-    }
-    if (!verifier.isGenuine(record)) {
-      return null;
-    }
     Contact contact;
     try {
       contact = RecordFormat.readAlive(record.value());

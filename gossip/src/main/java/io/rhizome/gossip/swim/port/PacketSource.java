@@ -7,8 +7,7 @@ import io.rhizome.gossip.NodeId;
 /**
  * The origin of a packet.
  *
- * @param id the claimed sender; any holder of the mesh key can forge it, so two ids do not prove
- *     two members
+ * @param id the sender; any holder of the mesh key can forge the id of one that has no pair keys
  * @param address the source address, used for replies
  * @param link the transport, used for replies
  */

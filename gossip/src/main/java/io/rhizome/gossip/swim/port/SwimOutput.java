@@ -11,10 +11,14 @@ public interface SwimOutput {
   /**
    * Sends one datagram: may lose, delay, reorder or duplicate it.
    *
-   * @param to a name or address, unresolved
+   * @param to the only node that may read it
+   * @param at a name or address, unresolved
    * @param packet messages of at most {@link Message#PACKET_BYTES} together
    */
-  void send(Endpoint to, List<Message> packet);
+  void send(NodeId to, Endpoint at, List<Message> packet);
+
+  /** As {@link #send}, to whichever admitted node is at an address. */
+  void sendToSeed(Endpoint at, List<Message> packet);
 
   /**
    * Sends a packet over a stream opened by either side, dialling one if necessary. Packets arrive

@@ -33,6 +33,9 @@ public record Contact(
   /** The first protocol whose members keep leaves apart. */
   static final int LEAF_PROTOCOL = 3;
 
+  /** The first protocol whose members seal their packets with a key for each pair. */
+  static final int PAIR_KEY_PROTOCOL = 4;
+
   public Contact {
     relays = List.copyOf(relays);
     if (relays.size() > MAX_RELAYS) {
@@ -50,6 +53,10 @@ public record Contact(
 
   public boolean knowsLeaves() {
     return protocolMax >= LEAF_PROTOCOL;
+  }
+
+  public boolean hasPairKeys() {
+    return protocolMax >= PAIR_KEY_PROTOCOL;
   }
 
   public Relaying relaying() {

@@ -92,7 +92,12 @@ public final class OwnRecords {
 
   Contact contact() {
     return new Contact(
-        state.mesh(), state.api(), state.cell(), relays, OLDEST_PROTOCOL, Contact.LEAF_PROTOCOL);
+        state.mesh(),
+        state.api(),
+        state.cell(),
+        relays,
+        OLDEST_PROTOCOL,
+        Contact.PAIR_KEY_PROTOCOL);
   }
 
   /** The site of this node; empty if it has none. */

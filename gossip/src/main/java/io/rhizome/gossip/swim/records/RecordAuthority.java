@@ -2,14 +2,27 @@
 package io.rhizome.gossip.swim.records;
 
 import io.rhizome.gossip.NodeId;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Checks admission, signs local records and verifies remote ones. Must not block, do IO or read a
- * clock. Called only on the gossip thread; {@link #verify} is called only for new records.
+ * Checks admission, signs local records, verifies remote ones, and agrees on secrets. Must not
+ * block, do IO or read a clock. Called only on the gossip thread; {@link #verify} is called only
+ * for new records.
  */
 public interface RecordAuthority {
   /** True if packets from the node are accepted. */
   boolean admits(NodeId sender);
+
+  /** True if the node may run a release that has no pair keys. Its alive record then decides. */
+  default boolean mayLackPairKeys(NodeId node) {
+    return true;
+  }
+
+  /**
+   * Returns the secret that only this node and the other can compute, or null if the other is not
+   * admitted. It never changes, and takes about a millisecond, so callers keep it.
+   */
+  byte @Nullable [] sharedSecret(NodeId other);
 
   /** Signs the bytes with this node's key. The signature has at most 80 bytes. */
   byte[] sign(byte[] record);

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
+import java.security.InvalidKeyException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -27,6 +28,7 @@ import java.security.spec.ECPrivateKeySpec;
 import java.security.spec.ECPublicKeySpec;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Optional;
+import javax.crypto.KeyAgreement;
 import org.bouncycastle.crypto.ec.CustomNamedCurves;
 import org.bouncycastle.math.ec.FixedPointCombMultiplier;
 
@@ -193,6 +195,23 @@ public final class Identity {
       return signature.sign();
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("cannot sign with this node's key", e);
+    }
+  }
+
+  /**
+   * Returns the ECDH secret of this key and another, from which keys must be derived before use.
+   * Empty if the other is not a point of P-256.
+   */
+  public Optional<byte[]> sharedSecret(PublicKey other) {
+    try {
+      KeyAgreement agreement = KeyAgreement.getInstance("ECDH");
+      agreement.init(privateKey);
+      agreement.doPhase(other, true);
+      return Optional.of(agreement.generateSecret());
+    } catch (InvalidKeyException e) {
+      return Optional.empty();
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every JDK has ECDH", e);
     }
   }
 

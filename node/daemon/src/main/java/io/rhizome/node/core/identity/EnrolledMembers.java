@@ -3,6 +3,7 @@ package io.rhizome.node.core.identity;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.keys.NodeRights;
+import java.security.PublicKey;
 import java.util.Optional;
 import java.util.SortedMap;
 
@@ -19,6 +20,9 @@ public interface EnrolledMembers {
 
   /** Returns a node's name; empty if it is not admitted. */
   Optional<String> name(NodeId node);
+
+  /** Returns a node's public key; empty if it is not admitted. */
+  Optional<PublicKey> publicKey(NodeId node);
 
   /** The labels that were given with enrollment ({@code region}, {@code site}, {@code tier}). */
   SortedMap<String, String> labels(NodeId node);

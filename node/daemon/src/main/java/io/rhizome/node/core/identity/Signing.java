@@ -9,11 +9,13 @@ import io.rhizome.store.SignedManifest;
 import io.rhizome.store.Signers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Signs and verifies gossip records, and verifies manifests. Each message type has a domain prefix,
- * so a signature is never valid for another type. Gossip signatures use the compact 64-byte form
- * because every member receives them; all others use DER. Thread-safe and non-blocking.
+ * Signs and verifies gossip records, agrees on the secrets of gossip's pair keys, and verifies
+ * manifests. Each message type has a domain prefix, so a signature is never valid for another type.
+ * Gossip signatures use the compact 64-byte form because every member receives them; all others use
+ * DER. Thread-safe and non-blocking.
  */
 public final class Signing implements RecordAuthority, Signers {
   private static final byte[] RECORD = domain("rhizome-record-v1");
@@ -30,6 +32,11 @@ public final class Signing implements RecordAuthority, Signers {
   @Override
   public boolean admits(NodeId sender) {
     return enrolled.isNode(sender);
+  }
+
+  @Override
+  public byte @Nullable [] sharedSecret(NodeId other) {
+    return enrolled.publicKey(other).flatMap(self::sharedSecret).orElse(null);
   }
 
   @Override

@@ -22,6 +22,7 @@ import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.file.Path;
+import java.security.PublicKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -207,6 +208,11 @@ final class VirtualMember {
 
     @Override
     public Optional<String> name(NodeId node) {
+      return Optional.empty();
+    }
+
+    @Override
+    public Optional<PublicKey> publicKey(NodeId node) {
       return Optional.empty();
     }
 

@@ -148,7 +148,7 @@ public final class Enrollments implements EnrolledMembers {
         .map(resource -> FoundingBody.parse(key, resource.body()));
   }
 
-  /** The key that seals gossip, 32 bytes. */
+  /** The secret of all members, 32 bytes. It seals the gossip of nodes without pair keys. */
   public Optional<Bytes> meshKey() {
     if (meshKey == null) {
       ResourceKey key = EnrollmentKind.MESH_KEY.only();
@@ -209,6 +209,11 @@ public final class Enrollments implements EnrolledMembers {
   @Override
   public Optional<String> name(NodeId node) {
     return Optional.ofNullable(nodes.get(node)).map(Roster.Entry::name);
+  }
+
+  @Override
+  public Optional<PublicKey> publicKey(NodeId node) {
+    return Optional.ofNullable(nodes.get(node)).map(Roster.Entry::key);
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
+import java.security.PublicKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -65,6 +66,11 @@ public final class PolicyEnrolledMembers implements EnrolledMembers {
   @Override
   public Optional<String> name(NodeId node) {
     return current.name(node);
+  }
+
+  @Override
+  public Optional<PublicKey> publicKey(NodeId node) {
+    return current.publicKey(node);
   }
 
   @Override

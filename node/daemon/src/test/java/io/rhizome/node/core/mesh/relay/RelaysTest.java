@@ -50,6 +50,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.security.PublicKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -117,6 +118,11 @@ class RelaysTest {
     @Override
     public Optional<String> name(NodeId node) {
       return all.name(node);
+    }
+
+    @Override
+    public Optional<PublicKey> publicKey(NodeId node) {
+      return all.publicKey(node);
     }
 
     @Override

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.gossip.transport;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.swim.Fixtures;
+import io.rhizome.gossip.swim.records.RecordAuthority;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** The authority of one node, whose policy a test changes. */
+final class Admissions implements RecordAuthority {
+  final Set<NodeId> revoked = ConcurrentHashMap.newKeySet();
+  final Set<NodeId> upgraded = ConcurrentHashMap.newKeySet();
+  final AtomicInteger agreements = new AtomicInteger();
+  private final RecordAuthority keys;
+
+  Admissions(int node) {
+    keys = Fixtures.authority(node);
+  }
+
+  @Override
+  public boolean admits(NodeId sender) {
+    return !revoked.contains(sender);
+  }
+
+  @Override
+  public boolean mayLackPairKeys(NodeId node) {
+    return !upgraded.contains(node);
+  }
+
+  @Override
+  public byte @Nullable [] sharedSecret(NodeId other) {
+    agreements.incrementAndGet();
+    return admits(other) ? keys.sharedSecret(other) : null;
+  }
+
+  @Override
+  public byte[] sign(byte[] record) {
+    return keys.sign(record);
+  }
+
+  @Override
+  public boolean verify(NodeId owner, byte[] record, byte[] signature) {
+    return admits(owner) && keys.verify(owner, record, signature);
+  }
+}
