@@ -32,7 +32,7 @@ public final class LinkUsageExchange extends LinkUsageServiceGrpc.LinkUsageServi
 
   @Override
   public void exchangeUsage(UsageCounts counts, StreamObserver<UsageCounts> observer) {
-    accounts.merge(counts);
+    accounts.merge(CallingPeer.KEY.get(), counts);
     observer.onNext(accounts.countsFor(CallingPeer.KEY.get()));
     observer.onCompleted();
   }
@@ -50,7 +50,7 @@ public final class LinkUsageExchange extends LinkUsageServiceGrpc.LinkUsageServi
     return calls
         .call(
             peer, LinkUsageServiceGrpc.getExchangeUsageMethod(), counts, PeerCalls.within(TIMEOUT))
-        .thenAccept(accounts::merge)
+        .thenAccept(answer -> accounts.merge(peer, answer))
         .whenComplete(
             (done, error) -> {
               if (error != null) {

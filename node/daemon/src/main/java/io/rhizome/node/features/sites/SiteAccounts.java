@@ -207,10 +207,26 @@ public final class SiteAccounts implements SitePrices {
         .toList();
   }
 
-  /** Merges the counts of a peer. */
-  public void merge(UsageCounts counts) {
-    usage.merge(counts);
-    counts.getBackgroundList().forEach(budget::merge);
+  /**
+   * Merges the counts that a peer may report. Only a node of this site reports those of single
+   * nodes, and a leaf only those of its own links, so that it cannot spend the caps of others.
+   */
+  public void merge(NodeId peer, UsageCounts counts) {
+    if (isInSite(peer)) {
+      usage.merge(counts);
+      counts.getBackgroundList().stream()
+          .filter(rate -> rate.getNode().equals(peer.toString()))
+          .forEach(budget::merge);
+      return;
+    }
+    String there = traffic.siteOf(peer);
+    boolean leaf = isLeaf(there);
+    UsageCounts.Builder allowed = UsageCounts.newBuilder().setMonth(counts.getMonth());
+    counts.getCountsList().stream()
+        .filter(count -> count.getNode().isEmpty())
+        .filter(count -> !leaf || count.getSite().equals(there) || count.getTo().equals(there))
+        .forEach(allowed::addCounts);
+    usage.merge(allowed.build());
   }
 
   boolean isOwnSiteLeaf() {

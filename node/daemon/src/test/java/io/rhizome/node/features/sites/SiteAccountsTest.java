@@ -82,7 +82,7 @@ final class SiteAccountsTest {
     }
 
     void tell(Host other) {
-      other.accounts.merge(accounts.countsFor(other.id));
+      other.accounts.merge(id, accounts.countsFor(other.id));
     }
 
     SiteFacts.Link link() {
@@ -130,7 +130,7 @@ final class SiteAccountsTest {
     UsageCounts december = ship.accounts.countsFor(IDS.get(1));
     now = Instant.parse("2027-01-01T00:00:00Z");
     ship.send(2, 1);
-    ship.accounts.merge(december);
+    ship.accounts.merge(IDS.get(1), december);
     assertThat(ship.remainingGb()).isEqualTo(9);
     assertThat(ship.accounts.avoidedLinks()).isEmpty();
   }
@@ -187,7 +187,7 @@ final class SiteAccountsTest {
           .setBytes(Long.MAX_VALUE);
     }
     Host ship = new Host(0);
-    ship.accounts.merge(many.build());
+    ship.accounts.merge(IDS.get(1), many.build());
     assertThat(ship.accounts.countsFor(IDS.get(1)).getCountsCount())
         .isEqualTo(MonthlyUsage.MAX_COUNTS);
     assertThat(ship.remainingGb()).isZero();
@@ -274,13 +274,36 @@ final class SiteAccountsTest {
       fleet.addCountsBuilder().setSite(leaf).setTo("office").setBytes(GB);
     }
     Host office = new Host(3);
-    office.accounts.merge(fleet.build());
+    office.accounts.merge(IDS.get(2), fleet.build());
 
     assertThat(office.accounts.countsFor(IDS.get(0)).getCountsList())
         .extracting(count -> count.getSite())
         .containsExactly("ship");
     assertThat(office.accounts.countsFor(IDS.get(2)).getCountsList()).hasSize(4);
     assertThat(office.accounts.mayCall(IDS.get(0))).isFalse();
+  }
+
+  /** A node at a leaf cannot "report traffic on a link that does not end at its site". */
+  @Test
+  void aLeafSpendsOnlyTheCapsOfItsOwnLinks() {
+    UsageCounts.Builder claimed = UsageCounts.newBuilder().setMonth("2026-12");
+    for (String leaf : List.of("ship", "ship2", "ship3", "ship4")) {
+      policy.put("Site", leaf, "{\"links\": [{\"to\": \"office\", \"monthlyCapGb\": 10}]}");
+      claimed.addCountsBuilder().setSite(leaf).setTo("office").setBytes(10 * GB);
+      claimed
+          .addCountsBuilder()
+          .setSite("office")
+          .setTo(leaf)
+          .setNode(IDS.get(3).toString())
+          .setBytes(10 * GB);
+    }
+    Host office = new Host(3);
+
+    office.accounts.merge(IDS.get(0), claimed.build());
+
+    assertThat(office.accounts.countsFor(IDS.get(2)).getCountsList())
+        .extracting(count -> count.getSite() + " " + count.getTo())
+        .containsExactly("ship office");
   }
 
   @Test
