@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Collects the open minute and the activity of nodes while somebody watches, along the path that
@@ -186,7 +187,7 @@ final class LiveReports {
 
   /**
    * The last answers of this site and the shown ones, with the ages of their nodes' reports as of
-   * now.
+   * now. A site's answer counts only for that site and its nodes.
    */
   LiveReport latest(Predicate<String> shown) {
     ReportOwners now = owners.get();
@@ -195,9 +196,15 @@ final class LiveReports {
       Answer<LiveReport> last = sites.last(site);
       LiveReport answer = last.value();
       if (answer != null && shown.test(site)) {
-        mesh.addAllReports(answer.getReportsList());
-        answer
-            .getNodesList()
+        Set<ByteString> ids =
+            now.nodesAt(site).stream()
+                .map(node -> ByteString.copyFrom(node.id().bytes()))
+                .collect(Collectors.toSet());
+        answer.getReportsList().stream()
+            .filter(report -> report.getSite().equals(site))
+            .forEach(mesh::addReports);
+        answer.getNodesList().stream()
+            .filter(node -> ids.contains(node.getId()))
             .forEach(
                 node ->
                     mesh.addNodes(

@@ -92,6 +92,27 @@ class LiveReportsTest implements LiveReports.Source {
     assertThat(live.latest(site -> true).getReports(0).getNodeMinutes()).isEqualTo(2);
   }
 
+  /** An admitted node cannot "add events or live reports to its feeds in another site's name". */
+  @Test
+  void aSiteAnswersOnlyForItselfAndItsNodes() {
+    add("rome", 1, true);
+    add("oslo", 1, true);
+    refreshAfter(0, false);
+    LiveReport.Builder answer = LiveReport.newBuilder();
+    for (ReportingNode node : nodes) {
+      answer.addAllNodes(
+          LiveCalls.withActivity(node.id(), NodeActivity.getDefaultInstance()).getNodesList());
+      answer.addReportsBuilder().setSite(node.site());
+    }
+    Objects.requireNonNull(calls.remove("rome")).complete(answer.build());
+
+    LiveReport latest = live.latest(site -> true);
+    assertThat(latest.getNodesList())
+        .extracting(LiveNode::getId)
+        .containsExactly(answer.getNodes(0).getId());
+    assertThat(latest.getReportsList()).extracting(Report::getSite).containsExactly("rome");
+  }
+
   @Test
   void asksTheNodesOfASiteWhoseOwnerFails() {
     add("rome", 2, true);

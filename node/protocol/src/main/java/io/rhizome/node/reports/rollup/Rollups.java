@@ -224,7 +224,7 @@ public final class Rollups {
     return first == Long.MAX_VALUE ? OptionalLong.empty() : OptionalLong.of(first);
   }
 
-  /** Takes the answer to a pull. */
+  /** Takes the answer to a pull. Ignores the records in the name of another site. */
   public void onPage(Pull pull, FeedPage page, long nowMillis) {
     FeedPlan.Key key = pull.feed.key();
     pull.feed.onPage(page, nowMillis);
@@ -239,7 +239,9 @@ public final class Rollups {
         continue;
       }
       if (record.hasEvent()) {
-        history.put(record);
+        if (record.getEvent().getObserverSite().equals(key.site())) {
+          history.put(record);
+        }
       } else if (key.source() instanceof FeedSource.OfNode node) {
         await(node, record.getReport(), nowMillis);
       } else if (!record.getOfNode() && record.getReport().getSite().equals(key.site())) {

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.overview;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.FeedPage;
+import io.rhizome.node.reports.Minutes;
+import io.rhizome.node.reports.ReportOwners;
+import io.rhizome.node.reports.ReportingNode;
+import io.rhizome.node.reports.history.History;
+import io.rhizome.node.reports.rollup.Rollups;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ForeignEventsTest {
+  private static final long HOUR = 500_000;
+  private static final long NOW = HOUR * Minutes.PER_HOUR * Minutes.MILLIS;
+
+  /** An admitted node cannot "add events or live reports to its feeds in another site's name". */
+  @Test
+  void aFeedBringsOnlyTheEventsThatItsSiteRecorded(@TempDir Path directory) throws IOException {
+    ReportingNode owner =
+        new ReportingNode(NodeId.ofPublicKey(new byte[1]), "n1", "rome", "eu", true, true, false);
+    ReportOwners owners = new ReportOwners(List.of(owner), (site, other) -> false);
+    FeedPage.Builder page = FeedPage.newBuilder();
+    for (String site : List.of("oslo", "rome")) {
+      page.addRecordsBuilder()
+          .getEventBuilder()
+          .setId(site.hashCode())
+          .setTimeMillis(NOW)
+          .setObserverSite(site);
+    }
+    try (HistoryDirectory disk = new HistoryDirectory(directory)) {
+      History history = History.open(disk, History.MAX_BYTES);
+      Rollups rollups = new Rollups(owner, history, 1, NOW);
+      for (long now = NOW; now < NOW + Minutes.MILLIS; now += 1_000) {
+        for (Rollups.Pull pull : rollups.tick(now, owners)) {
+          rollups.onPage(pull, page.build(), now);
+        }
+      }
+
+      assertThat(history.events(HOUR))
+          .extracting(event -> event.getObserverSite())
+          .containsExactly("rome");
+    }
+  }
+}
