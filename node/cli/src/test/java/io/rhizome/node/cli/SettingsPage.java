@@ -93,9 +93,7 @@ final class SettingsPage {
               "plain text in place of TLS; the default is false off loopback, or with a"
                   + " certificate"),
           Map.entry("http.port", "the port for REST"),
-          Map.entry(
-              "identity.meshKey",
-              "the first mesh key, which encrypts gossip; only for initial nodes"),
+          Map.entry("identity.meshKey", "the first mesh key; only for initial nodes"),
           Map.entry(
               "identity.authority",
               "the CA's key, which may be absent; if set, the node [gets its certificate by itself](operating.md#certificates)"),

@@ -15,8 +15,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome mesh rotate-key}: rotates the gossip key. */
-@Command(name = "rotate-key", description = "Rotate the mesh key, which encrypts gossip.")
+/** {@code rhizome mesh rotate-key}: rotates the mesh key. */
+@Command(
+    name = "rotate-key",
+    description =
+        "Rotate the mesh key, which protects the ids of responses and the gossip of nodes before 0.5.")
 public final class RotateKeyCommand implements Callable<Integer> {
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();

@@ -60,7 +60,7 @@ record NodeYaml(
                 # The founding nodes and their labels. All founders need the same file, which is copied
                 # into policy at the first start.
                 roster: %s
-                # The key that encrypts gossip until policy replaces it. Keep it secret.
+                # The secret of all members, until policy replaces it. Keep it secret.
                 meshKey: %s
               """
                 .formatted(roster, meshKey);

@@ -19,11 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Selects the mesh key that seals gossip. The policy's key takes precedence.
+ * Selects the mesh key that seals the gossip with nodes that have no pair keys. The policy's key
+ * takes precedence.
  *
- * <p>A node that missed a key rotation cannot read gossip and so cannot reach a voter. Only while
- * its policy is stale, it tries a newer key offered by another admitted node. The offer may be
- * false, so the key is discarded if the node stays isolated. A bad link has the same effect on a
+ * <p>A node that missed a key rotation cannot read their gossip, and so may not reach a voter. Only
+ * while its policy is stale, it tries a newer key offered by another admitted node. The offer may
+ * be false, so the key is discarded if the node stays isolated. A bad link has the same effect on a
  * true key, so all are tried again if no other is offered for as long. Thread-safe.
  */
 public final class MeshKeys {

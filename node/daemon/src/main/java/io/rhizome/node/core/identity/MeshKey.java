@@ -13,7 +13,7 @@ import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 
-/** The secret shared by all nodes of a mesh, which encrypts and authenticates gossip. */
+/** The secret shared by all nodes of a mesh, which seals the gossip of nodes without pair keys. */
 public final class MeshKey {
   /** Length in bytes. */
   public static final int BYTES = 32;

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.Signature;
+import java.util.Base64;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,28 @@ class IdentityTest {
     assertThat(second.nodeId()).isEqualTo(first.nodeId());
     assertThat(second.publicKey()).isEqualTo(first.publicKey());
     assertThat(first.nodeId()).isEqualTo(NodeId.ofPublicKey(first.publicKey().getEncoded()));
+  }
+
+  @Test
+  void twoKeysShareASecretThatAThirdLacks() {
+    Identity one = Identity.generate();
+    Identity two = Identity.generate();
+
+    byte[] secret = one.sharedSecret(two.publicKey()).orElseThrow();
+
+    assertThat(two.sharedSecret(one.publicKey()).orElseThrow()).hasSize(32).isEqualTo(secret);
+    assertThat(Identity.generate().sharedSecret(two.publicKey()).orElseThrow())
+        .isNotEqualTo(secret);
+  }
+
+  @Test
+  void sharesNoSecretWithAPointOffTheCurve() {
+    Identity one = Identity.generate();
+    byte[] der = Identity.generate().publicKey().getEncoded();
+    der[der.length - 1] ^= 1;
+
+    assertThat(one.sharedSecret(PublicKeys.parse(Base64.getEncoder().encodeToString(der))))
+        .isEmpty();
   }
 
   @Test

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Requests the mesh key from any admitted node at given addresses. A node that missed a key
- * rotation cannot read gossip, so it does not know which node has which address. Thread-safe; does
- * not block.
+ * rotation cannot read the gossip of older nodes, so it may not know which node has which address.
+ * Thread-safe; does not block.
  */
 public final class MeshKeySeeker {
   private static final Logger log = LoggerFactory.getLogger(MeshKeySeeker.class);
