@@ -5,6 +5,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.members.MemberTable;
 import io.rhizome.gossip.swim.members.Peer;
 import io.rhizome.gossip.swim.members.RecordVerifier;
+import io.rhizome.gossip.swim.port.PacketSource;
 import io.rhizome.gossip.swim.records.Message;
 import io.rhizome.gossip.swim.records.RecordAuthority;
 import io.rhizome.gossip.swim.records.RecordFormat;
@@ -20,6 +21,10 @@ import org.jspecify.annotations.Nullable;
  * with the mesh key. Every member and former member may know that key, so such a packet proves no
  * sender. It counts only if the newest alive record that the sender has signed says that it has no
  * pair keys. A node that never signed such a record can therefore not be impersonated.
+ *
+ * <p>A record from before an upgrade can be replayed to a node that lacks a later one. In a
+ * protected mesh, datagrams therefore use the mesh key only after the member has used it on a
+ * stream, where TLS names the sender. Unanswered probes and joins lead to such a stream.
  */
 public final class OlderMembers {
   private final NodeId self;
@@ -34,24 +39,48 @@ public final class OlderMembers {
     this.verifier = verifier;
   }
 
-  /** True if packets to and from the node are sealed with the mesh key. */
+  /** True if the newest known record of a node says that it has no pair keys. */
   public boolean contains(NodeId node) {
     Peer peer = table.get(node);
-    return peer != null && !peer.contact.hasPairKeys() && authority.mayLackPairKeys(node);
+    return peer != null && !peer.contact.hasPairKeys();
   }
 
-  /** True if nothing says whether the node is an older member. */
+  /** True if a node that this one does not follow may use the mesh key for datagrams. */
   public boolean mayContain(NodeId node) {
-    return table.get(node) == null && authority.mayLackPairKeys(node);
+    return table.get(node) == null && !authority.isProtected();
+  }
+
+  /** True if packets to and from a node are sealed with the mesh key on this link. */
+  public boolean usesMeshKey(NodeId node, PacketSource.Link link) {
+    Peer peer = table.get(node);
+    return peer != null
+        && !peer.contact.hasPairKeys()
+        && (peer.provedOlder || recordSuffices(link));
+  }
+
+  private boolean recordSuffices(PacketSource.Link link) {
+    return link == PacketSource.Link.STREAM || !authority.isProtected();
   }
 
   /** True if a packet under the mesh key counts as its sender's. */
-  public boolean accepts(NodeId sender, List<Message> packet) {
-    if (contains(sender)) {
+  public boolean accepts(PacketSource sender, List<Message> packet) {
+    if (usesMeshKey(sender.id(), sender.link())) {
       return true;
     }
-    SignedRecord alive = aliveRecord(sender, packet);
-    return alive != null && !table.isStale(alive) && !table.ignores(sender) && provesOlder(alive);
+    SignedRecord alive = aliveRecord(sender.id(), packet);
+    return alive != null
+        && recordSuffices(sender.link())
+        && !table.isStale(alive)
+        && !table.ignores(sender.id())
+        && provesOlder(alive);
+  }
+
+  /** Notes a packet under the mesh key that was accepted and handled. */
+  public void onAccepted(PacketSource sender) {
+    Peer peer = table.get(sender.id());
+    if (peer != null && sender.link() == PacketSource.Link.STREAM) {
+      peer.provedOlder = !peer.contact.hasPairKeys();
+    }
   }
 
   /**
@@ -59,9 +88,10 @@ public final class OlderMembers {
    * member prove that it is one. Any holder of the mesh key may have asked, so it names no other
    * node, and tells of the sender only if that has once been an older member.
    */
-  public List<Message> answerUnproven(NodeId sender, List<Message> packet) {
+  public List<Message> answerUnproven(PacketSource from, List<Message> packet) {
+    NodeId sender = from.id();
     List<Message> answer = new ArrayList<>();
-    if (!authority.mayLackPairKeys(sender)) {
+    if (!recordSuffices(from.link())) {
       return answer;
     }
     SignedRecord alive = aliveRecord(sender, packet);
@@ -77,7 +107,7 @@ public final class OlderMembers {
     // An older member probes every node, also a leaf that does not follow it.
     packet.stream()
         .flatMap(message -> message instanceof Message.Ping ping ? Stream.of(ping) : Stream.empty())
-        .filter(ping -> ping.target().equals(self) && mayContain(sender))
+        .filter(ping -> ping.target().equals(self) && table.get(sender) == null)
         .findFirst()
         .ifPresent(ping -> answer.add(new Message.Ack(ping.nonce())));
     return answer;
@@ -90,9 +120,7 @@ public final class OlderMembers {
 
   private boolean provesOlder(SignedRecord alive) {
     try {
-      return authority.mayLackPairKeys(alive.owner())
-          && !RecordFormat.readAlive(alive.value()).hasPairKeys()
-          && verifier.isGenuine(alive);
+      return !RecordFormat.readAlive(alive.value()).hasPairKeys() && verifier.isGenuine(alive);
     } catch (IllegalArgumentException e) {
       return false;
     }

@@ -474,7 +474,7 @@ public final class GossipLoop implements AutoCloseable {
           "malformed packet from {} at {}: {}", sender.id(), sender.address(), e.getMessage());
       return;
     }
-    if (opened.key() == PacketSeal.Key.MESH && !swim.older().accepts(sender.id(), packet)) {
+    if (opened.key() == PacketSeal.Key.MESH && !swim.older().accepts(sender, packet)) {
       onUnproven(sender, packet);
       return;
     }
@@ -485,6 +485,9 @@ public final class GossipLoop implements AutoCloseable {
       addresses.onDatagram(sender.id(), sender.address());
     }
     deliver(sender, opened.key(), packet);
+    if (opened.key() == PacketSeal.Key.MESH) {
+      swim.older().onAccepted(sender);
+    }
   }
 
   /** Handles a packet that any holder of the mesh key may have made. */
@@ -495,7 +498,7 @@ public final class GossipLoop implements AutoCloseable {
       seal.drops().notAuthentic++;
     }
     greetings.onUnproven(sender.id(), packet);
-    reply(sender, PacketSeal.Key.MESH, swim.older().answerUnproven(sender.id(), packet));
+    reply(sender, PacketSeal.Key.MESH, swim.older().answerUnproven(sender, packet));
   }
 
   private void deliver(PacketSource sender, PacketSeal.Key key, List<Message> packet) {
@@ -583,16 +586,15 @@ public final class GossipLoop implements AutoCloseable {
       this.upgraded = upgraded;
     }
 
-    private PacketSeal.Key keyFor(NodeId node) {
-      return swim.older().contains(node) && !Objects.equals(node, upgraded)
-          ? PacketSeal.Key.MESH
-          : PacketSeal.Key.PAIR;
+    private void sendTo(PacketSource to, List<Message> packet) {
+      boolean older =
+          swim.older().usesMeshKey(to.id(), to.link()) && !Objects.equals(to.id(), upgraded);
+      GossipLoop.this.send(to, older ? PacketSeal.Key.MESH : PacketSeal.Key.PAIR, packet);
     }
 
     @Override
     public void send(NodeId to, Endpoint at, List<Message> packet) {
-      GossipLoop.this.send(
-          new PacketSource(to, at, PacketSource.Link.DATAGRAM), keyFor(to), packet);
+      sendTo(new PacketSource(to, at, PacketSource.Link.DATAGRAM), packet);
     }
 
     @Override
@@ -602,7 +604,7 @@ public final class GossipLoop implements AutoCloseable {
 
     @Override
     public void stream(NodeId to, Endpoint at, List<Message> packet) {
-      GossipLoop.this.send(new PacketSource(to, at, PacketSource.Link.STREAM), keyFor(to), packet);
+      sendTo(new PacketSource(to, at, PacketSource.Link.STREAM), packet);
     }
 
     @Override

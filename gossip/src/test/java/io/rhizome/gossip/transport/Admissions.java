@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** The authority of one node, whose policy a test changes. */
 final class Admissions implements RecordAuthority {
   final Set<NodeId> revoked = ConcurrentHashMap.newKeySet();
-  final Set<NodeId> upgraded = ConcurrentHashMap.newKeySet();
+  volatile boolean protectedMesh;
   final AtomicInteger agreements = new AtomicInteger();
   private final RecordAuthority keys;
 
@@ -26,8 +26,8 @@ final class Admissions implements RecordAuthority {
   }
 
   @Override
-  public boolean mayLackPairKeys(NodeId node) {
-    return !upgraded.contains(node);
+  public boolean isProtected() {
+    return protectedMesh;
   }
 
   @Override

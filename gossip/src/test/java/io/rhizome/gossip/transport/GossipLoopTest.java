@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -315,26 +314,6 @@ class GossipLoopTest {
     Patience.await()
         .untilAsserted(
             () -> assertThat(condition.getAsBoolean()).as("seen from %s", loop.view()).isTrue());
-  }
-
-  /** A stream transport into which the test injects packets. */
-  private static final class HeldStreams implements StreamTransport {
-    private final CompletableFuture<Receiver> receiver = new CompletableFuture<>();
-
-    void deliver(NodeId peer, byte[] packet) {
-      receiver.join().onPacket(peer, new Endpoint("127.0.0.1", 50_000), packet);
-    }
-
-    @Override
-    public void receive(Receiver taker) {
-      receiver.complete(taker);
-    }
-
-    @Override
-    public void send(NodeId to, Endpoint at, byte[] packet) {}
-
-    @Override
-    public void sendToSeed(Endpoint at, byte[] packet) {}
   }
 
   /** Keeps the first packet. */

@@ -69,6 +69,7 @@ class MeshKeyHolderTest {
   private final OlderSeal meshKey = new OlderSeal(KEY, MESH);
   private final Map<Integer, PacketSeal> seals = new HashMap<>();
   private final List<NodeId> knocks = new CopyOnWriteArrayList<>();
+  private final HeldStreams streams = new HeldStreams();
   private DatagramSocket socket;
 
   /** The address in the records of all other nodes, where nothing is read. */
@@ -99,7 +100,7 @@ class MeshKeyHolderTest {
                 List.of(),
                 new Random(1),
                 MESH,
-                new NoStreamTransport(),
+                streams,
                 event -> {}));
     node.onKnock(knocks::add);
   }
@@ -236,20 +237,38 @@ class MeshKeyHolderTest {
   }
 
   /**
-   * The holder of the mesh key cannot speak as a node "that was a member when the mesh was
-   * protected".
+   * The holder of the mesh key cannot, "in a protected mesh, speak as a node that was upgraded".
    */
   @Test
-  void aRecordFromBeforeAnUpgradeProvesNothingOnceTheMeshIsProtected() throws Exception {
-    forge(2, new Message.Join(olderAlive(2, 1)));
-    drain();
-    admissions.upgraded.addAll(List.of(id(2), id(3)));
+  void aRecordFromBeforeAnUpgradeProvesNothingInAProtectedMesh() throws Exception {
+    admissions.protectedMesh = true;
+    sendAs(4, new Message.Statement(olderAlive(2, 1)));
 
     forge(2, PING);
     forge(3, new Message.Join(olderAlive(3, 1)), PING);
+    streams.deliver(id(4), meshKey.seal(id(2), GossipCodec.encode(List.of(PING))));
+    Patience.await().until(() -> node.view().member(id(2)).isPresent());
+    forge(2, PING);
 
     assertThat(drain()).isEmpty();
     assertThat(node.view().members()).containsOnlyKeys(id(1), id(2));
+  }
+
+  @Test
+  void anOlderMemberOfAProtectedMeshIsAnsweredOnceItHasUsedAStream() throws Exception {
+    admissions.protectedMesh = true;
+
+    streams.deliver(
+        id(2),
+        meshKey.seal(id(2), GossipCodec.encode(List.of(new Message.Join(olderAlive(2, 1))))));
+    Patience.await().until(() -> node.view().member(id(2)).isPresent());
+    forge(2, new Message.Statement(olderAlive(2, 2)));
+    forge(2, PING);
+    assertThat(readable()).hasAtLeastOneElementOfType(Message.Ack.class);
+
+    sendAs(2, new Message.Statement(alive(2, 3)));
+    forge(2, new Message.Statement(olderAlive(2, 2)), PING);
+    assertThat(drain()).isEmpty();
   }
 
   /** Makes the socket a lead of node 1, and returns what arrives there. */

@@ -41,6 +41,9 @@ public final class Peer {
   /** True if the member's site is a leaf, and not this node's. Only {@link SiteMap} changes it. */
   public boolean leaf;
 
+  /** True if the member has shown over TLS that it has no pair keys. */
+  public boolean provedOlder;
+
   /** The time at which this node last began a probe of the member. */
   public long probedNanos = Long.MIN_VALUE / 2;
 
@@ -103,6 +106,7 @@ public final class Peer {
 
   /** Stores an alive record with a higher incarnation. */
   void setAlive(SignedRecord record, Contact newContact) {
+    provedOlder &= !newContact.hasPairKeys();
     alive = record;
     leave = null;
     incarnation = record.version();

@@ -13,9 +13,9 @@ public interface RecordAuthority {
   /** True if packets from the node are accepted. */
   boolean admits(NodeId sender);
 
-  /** True if the node may run a release that has no pair keys. Its alive record then decides. */
-  default boolean mayLackPairKeys(NodeId node) {
-    return true;
+  /** True if the mesh is protected, so that only TLS can prove that a node has no pair keys. */
+  default boolean isProtected() {
+    return false;
   }
 
   /**

@@ -35,6 +35,11 @@ public final class Signing implements RecordAuthority, Signers {
   }
 
   @Override
+  public boolean isProtected() {
+    return enrolled.isProtected();
+  }
+
+  @Override
   public byte @Nullable [] sharedSecret(NodeId other) {
     return enrolled.publicKey(other).flatMap(self::sharedSecret).orElse(null);
   }

@@ -132,6 +132,7 @@ public final class Enrollments implements EnrolledMembers {
   }
 
   /** Returns whether every node of the mesh verifies policy, or is too old to vote. */
+  @Override
   public boolean isProtected() {
     return policy.isProtected();
   }

@@ -69,6 +69,11 @@ public final class PolicyEnrolledMembers implements EnrolledMembers {
   }
 
   @Override
+  public boolean isProtected() {
+    return current.isProtected();
+  }
+
+  @Override
   public Optional<PublicKey> publicKey(NodeId node) {
     return current.publicKey(node);
   }
