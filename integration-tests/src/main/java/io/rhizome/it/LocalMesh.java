@@ -136,7 +136,13 @@ public final class LocalMesh extends RealMesh {
 
   /** Starts an additional node that joins with the token, on the plan's next ports. */
   public NodeProcess join(String token, String... options) throws IOException {
+    return join(launcher, token, options);
+  }
+
+  /** Starts such a node with the program of any release. */
+  public NodeProcess join(Path program, String token, String... options) throws IOException {
     NodeProcess node = addNode();
+    node.useLauncher(program);
     List<String> words = new ArrayList<>(joinPorts(nodes.size()));
     words.addAll(List.of(options));
     node.join(token, words.toArray(String[]::new));

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -73,6 +74,38 @@ final class RollingUpgradeIT {
   @Test
   void losesNothingFromTheFourthRelease() throws Throwable {
     upgradeWithQueuedResults(new Release(checkout, Release.FOURTH));
+  }
+
+  /** Such a node has no pair keys, and must prove that to each peer of a protected mesh. */
+  @Test
+  @EnabledIfSystemProperty(
+      named = "rhizome.nightly",
+      matches = "true",
+      disabledReason = "takes a minute: mvn -Pnightly verify")
+  void aNodeOfTheLastReleaseJoinsANewMeshAndIsUpgradedAndRolledBack() throws Exception {
+    try (LocalMesh mesh = LocalMesh.create(checkout, 2)) {
+      mesh.useQuickJit();
+      mesh.startAll();
+      mesh.pushDigits(2);
+      Path earlier =
+          new Release(checkout, Release.FOURTH)
+              .distribution()
+              .unpackInto(mesh.directory().resolve("earlier"));
+      mesh.join(earlier, mesh.token(1)).awaitReady(Duration.ofMinutes(2));
+      assertServesDigits(mesh, 3);
+      for (Path launcher : List.of(checkout.launcher(), earlier)) {
+        mesh.node(3).kill();
+        mesh.node(3).useLauncher(launcher);
+        mesh.restart(3);
+        assertServesDigits(mesh, 3);
+      }
+    }
+  }
+
+  private void assertServesDigits(LocalMesh mesh, int i) throws IOException, InterruptedException {
+    mesh.awaitMembers();
+    mesh.awaitHolder("digits", 2);
+    assertThat(rest(mesh, i).infer("digits", Files.readAllBytes(checkout.seven()))).isNotEmpty();
   }
 
   private void upgradeWithQueuedResults(Release release) throws Throwable {
