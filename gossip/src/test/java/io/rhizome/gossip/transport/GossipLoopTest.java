@@ -203,6 +203,7 @@ class GossipLoopTest {
     assertThat(one.view().members()).hasSize(1);
   }
 
+  /** Anyone who reaches the mesh port cannot "read or forge gossip". */
   @Test
   void noUnsealedPacketIsEverAnswered() throws Exception {
     int port = freePort();
