@@ -289,6 +289,11 @@ final class PolicyWiring {
     cluster.enrolled.onChange(now -> writer.update());
     cluster.enrolled.watchPolicy(store);
     quorum.repeat(RECONCILE_MILLIS, writer::update);
+    quorum.repeat(
+        RECONCILE_MILLIS,
+        () ->
+            refused.checkMembers(
+                cluster.enrolled.current().policy().version(), quorum.store().status()));
     BackgroundTask saving =
         new BackgroundTask(
             blocking,

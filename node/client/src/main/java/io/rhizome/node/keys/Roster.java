@@ -31,6 +31,9 @@ public final class Roster {
   /** The default file name. */
   public static final String FILE = "roster.yaml";
 
+  /** Marks a protected mesh. It is a comment, because clients of 0.4 refuse an unknown field. */
+  private static final String PROTECT = "# protect: true";
+
   private static final List<String> LABELS = List.of("region", "site", "tier");
 
   private final SortedMap<NodeId, Entry> nodes = new TreeMap<>();
@@ -80,9 +83,8 @@ public final class Roster {
   }
 
   /** The form of the file. */
-  record Lists(List<Item> nodes, List<Item> operators, Boolean protect) {
-    Lists(@Nullable List<Item> nodes, @Nullable List<Item> operators, @Nullable Boolean protect) {
-      this.protect = Boolean.TRUE.equals(protect);
+  record Lists(List<Item> nodes, List<Item> operators) {
+    Lists(@Nullable List<Item> nodes, @Nullable List<Item> operators) {
       this.nodes = entries("nodes", nodes);
       this.operators = entries("operators", operators);
       if (this.nodes.isEmpty()) {
@@ -145,13 +147,14 @@ public final class Roster {
 
   /** Reads a roster file; {@link InputException} names the line of what is wrong. */
   public static Roster load(Path file) throws IOException {
-    YamlDocument yaml = YamlDocument.parse(file.toString(), TextFiles.read(file));
+    String text = TextFiles.read(file);
+    YamlDocument yaml = YamlDocument.parse(file.toString(), text);
     Lists lists = YamlRecords.bind(yaml, new ObjectMapper(), Lists.class);
     SortedSet<String> seen = new TreeSet<>();
     return new Roster(
         unique(yaml, "/nodes", lists.nodes(), seen),
         unique(yaml, "/operators", lists.operators(), seen),
-        lists.protect());
+        text.lines().anyMatch(line -> line.strip().equals(PROTECT)));
   }
 
   private static List<Entry> unique(
@@ -175,9 +178,7 @@ public final class Roster {
         "# The mesh's initial members. All initial nodes need the same file. After their\n");
     text.append("# first start, policy holds the list. An id is the SHA-256 of the public key.\n");
     if (isProtected) {
-      text.append(
-          "# Every node verifies policy. Release 0.4 cannot be an initial node of such a mesh.\n");
-      text.append("protect: true\n");
+      text.append("# The next line makes every node verify policy.\n" + PROTECT + "\n");
     }
     text.append("nodes:\n");
     nodes.values().stream().sorted(Roster::byName).forEach(entry -> append(text, entry));

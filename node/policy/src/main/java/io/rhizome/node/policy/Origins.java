@@ -54,10 +54,8 @@ public final class Origins {
   }
 
   /** Returns the tombstones of a kind. */
-  public static List<Origin> tombstones(PolicyImage image, String kind) {
-    return tombstones(image.origins(), image.snapshot().resources(), kind).stream()
-        .map(Map.Entry::getValue)
-        .toList();
+  public static List<Map.Entry<ResourceKey, Origin>> tombstones(PolicyImage image, String kind) {
+    return tombstones(image.origins(), image.snapshot().resources(), kind);
   }
 
   private static List<Map.Entry<ResourceKey, Origin>> tombstones(

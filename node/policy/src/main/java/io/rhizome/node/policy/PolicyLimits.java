@@ -37,7 +37,7 @@ public final class PolicyLimits {
   public static final int MAX_IMAGE_BYTES = 64 << 20;
 
   /** The proposals of one {@link Origin}. Each replacement of a key adds one. */
-  static final int MAX_ORIGIN_LINKS = 64;
+  public static final int MAX_ORIGIN_LINKS = 256;
 
   static final int MAX_PROOF_BYTES = 512;
   static final int MAX_SUBJECT_CHARS = 128;

@@ -10,6 +10,7 @@ import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.MeshKeyBody;
 import io.rhizome.node.core.identity.enrollment.ProtectionBody;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
@@ -37,8 +38,11 @@ import picocli.CommandLine.Spec;
             + " New meshes start like this. Safe to rerun.")
 final class PolicyProtectCommand implements Callable<Integer> {
 
-  /** Each pass signs what has changed during the one before. */
-  private static final int MAX_PASSES = 5;
+  /** Voters refuse a proposal whose basis has left their history, so a pass reads policy again. */
+  private static final int PROPOSALS_PER_PASS = PolicyLimits.MAX_RECORDS / 2;
+
+  /** Enough for the largest policy, and for a few passes that sign what has changed meanwhile. */
+  private static final int MAX_PASSES = PolicyLimits.MAX_RESOURCES / PROPOSALS_PER_PASS + 6;
 
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
@@ -49,13 +53,16 @@ final class PolicyProtectCommand implements Callable<Integer> {
   /** The version of each resource that has been signed. */
   private final Map<ResourceKey, Long> signed = new TreeMap<>();
 
+  /** The version of each resource that the operator has agreed to sign. */
+  private final Map<ResourceKey, Long> reviewed = new TreeMap<>();
+
   @Override
   public Integer call() throws IOException {
     requireUpgradedVoters();
     for (int pass = 0; pass < MAX_PASSES; pass++) {
       try (PolicyView view = policy.open()) {
-        List<Resource> open = unsigned(view.snapshot());
-        review(view, open);
+        List<Resource> open = missingIn(signed, view.snapshot());
+        review(view, missingIn(reviewed, view.snapshot()));
         OptionalLong version = endorse(view, open) ? finish(view) : OptionalLong.empty();
         if (version.isPresent()) {
           CommittedLine.print(
@@ -70,7 +77,7 @@ final class PolicyProtectCommand implements Callable<Integer> {
       }
     }
     throw new ConfigException(
-        "policy kept changing while it was signed, and is as it was; run this again while nobody changes it");
+        "policy kept changing while it was signed; run this again while nobody changes it");
   }
 
   private void requireUpgradedVoters() {
@@ -94,11 +101,10 @@ final class PolicyProtectCommand implements Callable<Integer> {
   }
 
   /** Leaves out the mesh key, which no operator can read. The last commit replaces it. */
-  private List<Resource> unsigned(PolicySnapshot now) {
+  private static List<Resource> missingIn(Map<ResourceKey, Long> done, PolicySnapshot now) {
     return now.resources().values().stream()
         .filter(resource -> !resource.key().equals(EnrollmentKind.MESH_KEY.only()))
-        .filter(
-            resource -> signed.getOrDefault(resource.key(), Change.ABSENT) != resource.version())
+        .filter(resource -> done.getOrDefault(resource.key(), Change.ABSENT) != resource.version())
         .toList();
   }
 
@@ -109,9 +115,10 @@ final class PolicyProtectCommand implements Callable<Integer> {
     }
     PolicyNames names = new PolicyNames(view);
     out.println(
-        signed.isEmpty() ? "your signature will vouch for:" : "these have changed meanwhile:");
+        reviewed.isEmpty() ? "your signature will vouch for:" : "these have changed meanwhile:");
     for (Resource resource : resources) {
       ResourceKey key = resource.key();
+      reviewed.put(key, resource.version());
       String name = names.name(key);
       out.println("  " + key + (name.equals(key.name()) ? "" : " (" + name + ")"));
     }
@@ -122,13 +129,14 @@ final class PolicyProtectCommand implements Callable<Integer> {
     }
   }
 
-  /** Returns false if a resource has changed meanwhile. */
+  /** Returns false if some are left for the next pass. */
   private boolean endorse(PolicyView view, List<Resource> resources) {
-    List<List<Change>> proposals = Endorsements.of(resources);
+    List<List<Change>> needed = Endorsements.of(resources);
+    List<List<Change>> proposals = needed.stream().limit(PROPOSALS_PER_PASS).toList();
     ProgressBar progress = ProgressBar.on(spec.commandLine().getErr());
     long total = proposals.stream().mapToLong(RestorePlan::bytes).sum();
     long done = 0;
-    boolean all = true;
+    boolean all = proposals.size() == needed.size();
     for (List<Change> changes : proposals) {
       if (commit(view, changes).isPresent()) {
         changes.forEach(change -> signed.put(change.key(), change.expected()));

@@ -14,6 +14,7 @@ import io.rhizome.node.core.identity.Proposals;
 import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyLimits;
@@ -40,7 +41,9 @@ import java.io.ByteArrayOutputStream;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -54,8 +57,8 @@ public final class PolicyView implements AutoCloseable {
   private final PolicyImage image;
   private final CallRetries founding;
 
-  /** The newest version that this view has seen or written. */
-  private long basis;
+  /** The version in which this view has last written each resource. */
+  private final Map<ResourceKey, Long> written = new TreeMap<>();
 
   private PolicyView(
       NodeClient client,
@@ -68,7 +71,6 @@ public final class PolicyView implements AutoCloseable {
     this.status = status;
     this.image = image;
     this.founding = founding;
-    this.basis = image.snapshot().version();
   }
 
   /**
@@ -217,41 +219,44 @@ public final class PolicyView implements AutoCloseable {
           "%d resources would change; at most %d are committed at once: apply them in parts"
               .formatted(changes.size(), PolicyLimits.MAX_CHANGES));
     }
+    long basis = snapshot().version();
+    for (Change change : changes) {
+      basis = Math.max(basis, written.getOrDefault(change.key(), basis));
+    }
     for (int attempt = 1; ; attempt++) {
       try {
         ProposalId id = ProposalId.random(new SecureRandom());
         long version =
             send(Proposals.sign(operator, Proof.By.OPERATOR, id, mesh(), basis, changes), force);
-        basis = Math.max(basis, version);
+        changes.stream()
+            .filter(change -> !change.key().equals(Origin.ENDORSEMENT))
+            .forEach(change -> written.put(change.key(), version));
         return version;
       } catch (StatusRuntimeException e) {
-        if (attempt == ATTEMPTS || !isOvertaken(e, changes) || !advanceBasis()) {
+        long newest = attempt < ATTEMPTS && isOvertaken(e, changes) ? newestVersion() : basis;
+        if (newest <= basis) {
           throw e;
         }
+        basis = newest;
       }
     }
   }
 
   /**
-   * A protected mesh refuses a change that was made before the resource's last one, even if it
-   * expects any version.
+   * A protected mesh refuses a change that was made before the resource's last one. Only changes
+   * that expect any version may be signed again unseen, because a voter can use each signature.
    */
   private boolean isOvertaken(StatusRuntimeException failure, List<Change> changes) {
     return snapshot().isProtected()
         && failure.getStatus().getCode() == Status.Code.ABORTED
-        && changes.stream().anyMatch(change -> change.expected() == Change.ANY);
+        && changes.stream().allMatch(change -> change.expected() == Change.ANY);
   }
 
-  private boolean advanceBasis() {
-    long before = basis;
-    basis =
-        Math.max(
-            basis,
-            client
-                .policyWithProof(operator)
-                .policyStatus(PolicyStatusRequest.getDefaultInstance())
-                .getVersion());
-    return basis > before;
+  private long newestVersion() {
+    return client
+        .policyWithProof(operator)
+        .policyStatus(PolicyStatusRequest.getDefaultInstance())
+        .getVersion();
   }
 
   private long send(Proposal proposal, boolean force) {

@@ -141,7 +141,8 @@ public final class Access implements AutoCloseable {
         return;
       }
       PolicySnapshot newest = store.snapshot();
-      if (newest.version() > record.version()) {
+      // The records before a node's first snapshot are not verified.
+      if (newest.version() > record.version() || version == 0) {
         onSnapshot(newest);
       } else {
         updateIndex(index.with(record), record.version());

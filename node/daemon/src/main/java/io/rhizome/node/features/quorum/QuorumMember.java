@@ -98,7 +98,7 @@ public final class QuorumMember implements AutoCloseable {
     repeat(TICK_MILLIS, driver::tick);
     repeat(TICK_MILLIS, snapshots::tick);
     repeat(TICK_MILLIS, this::checkVoters);
-    repeat(TICK_MILLIS, () -> standIn.tick(stores.voter()));
+    repeat(TICK_MILLIS, () -> standIn.tick(stores.voter(), store().image()));
   }
 
   /**
@@ -207,7 +207,9 @@ public final class QuorumMember implements AutoCloseable {
     usable.values().removeIf(member -> !member.status().usable());
     PolicyStatus status = store().status();
     planner.observe(usable.keySet(), status.voters());
-    planner.requireVerification(store().snapshot().isProtected() ? usable.values() : List.of());
+    // Origins exist from the first endorsement on, and release 0.4 cannot read them.
+    boolean signed = store().snapshot().isProtected() || !store().image().origins().isEmpty();
+    planner.requireVerification(signed ? usable.values() : List.of());
     planner.setLeaving(
         usable.values().stream().filter(NodeAdvertisement::isRetiring).map(Member::id).toList());
     VotingPolicyStore voter = stores.voter();

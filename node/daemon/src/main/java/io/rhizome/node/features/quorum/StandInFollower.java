@@ -3,6 +3,7 @@ package io.rhizome.node.features.quorum;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.FollowerPolicyStore;
+import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySource;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.VotingPolicyStore;
@@ -41,8 +42,12 @@ final class StandInFollower {
     this.randoms = randoms;
   }
 
-  /** Starts or stops following, to suit the open voter, which is null if there is none. */
-  synchronized void tick(@Nullable VotingPolicyStore voter) {
+  /**
+   * Starts or stops following, to suit the open voter, which is null if there is none.
+   *
+   * @param trusted the policy that the node acts on. An older state of the voter is not verified.
+   */
+  synchronized void tick(@Nullable VotingPolicyStore voter, PolicyImage trusted) {
     VotingPolicyStore stopped = voter != null && voter.hasStopped() ? voter : null;
     if (following != null && following.voter() != stopped) {
       following.voter().takeAgeFrom(null);
@@ -50,20 +55,25 @@ final class StandInFollower {
       following = null;
     }
     if (following == null && stopped != null) {
-      following = new Following(stopped, follow(stopped));
+      following = new Following(stopped, follow(stopped, trusted));
     }
   }
 
   /** Stops following. Call it after the voter has closed, and before the thread ends. */
   void close() {
-    tick(null);
+    tick(null, PolicyImage.EMPTY);
   }
 
-  private FollowerPolicyStore follow(VotingPolicyStore voter) {
+  private FollowerPolicyStore follow(VotingPolicyStore voter, PolicyImage trusted) {
     List<NodeId> others = voter.status().voters().stream().filter(id -> !id.equals(self)).toList();
     FollowerPolicyStore follower =
         FollowerPolicyStore.inMemory(
-            source, others, voter.image(), thread, elapsedNanos, randoms.get());
+            source,
+            others,
+            PolicyStores.newer(trusted, voter.image()),
+            thread,
+            elapsedNanos,
+            randoms.get());
     var unused =
         PolicyWatcher.ofKinds(follower, kind -> true, policy -> voter.show(follower.image()));
     voter.takeAgeFrom(follower);

@@ -49,19 +49,19 @@ class StandInFollowerTest {
   @Test
   void followsOnlyWhileTheVoterIsStopped(@TempDir Path directory) throws IOException {
     VirtualVoter voter = new VirtualVoter(directory, "", node(1), new TreeSet<>(List.of(node(2))));
-    standIn.tick(voter);
+    standIn.tick(voter, PolicyImage.EMPTY);
     time.pass(SOON);
     assertThat(openStreams).isZero();
 
     voter.stopped = true;
-    standIn.tick(voter);
+    standIn.tick(voter, PolicyImage.EMPTY);
     time.pass(SOON);
     assertThat(voter.image().snapshot().version()).isEqualTo(7);
     assertThat(Objects.requireNonNull(voter.standIn).status().ageNanos())
         .isLessThan(SOON.toNanos());
 
     voter.stopped = false;
-    standIn.tick(voter);
+    standIn.tick(voter, PolicyImage.EMPTY);
     time.pass(SOON);
     assertThat(openStreams).isZero();
     assertThat(voter.standIn).isNull();

@@ -76,6 +76,12 @@ final class ShownPolicy implements RaftInterceptor {
     shown.publish(image);
   }
 
+  /** Returns the applied state if it passes verification, and otherwise the shown one. */
+  synchronized PolicyImage newestValid() {
+    PolicyImage valid = verify(applied.image());
+    return valid == null ? shown.image() : valid;
+  }
+
   /** Returns whether the newest applied state failed verification. */
   boolean isRefusing() {
     return refused != null;
@@ -94,6 +100,9 @@ final class ShownPolicy implements RaftInterceptor {
       return null;
     }
     try {
+      if (image.snapshot().isExcerpt()) {
+        throw new PolicyException(PolicyException.Code.DENIED, "it is only an excerpt");
+      }
       PolicyImage accepted = verification.verifier().accept(trusted, image);
       refused = null;
       return accepted;

@@ -521,7 +521,7 @@ final class Voter implements AutoCloseable {
             });
     return applied
         .completeOnTimeout(null, CLOSE_SECONDS, TimeUnit.SECONDS)
-        .thenApply(done -> replica.feed().image());
+        .thenApply(done -> shown.newestValid());
   }
 
   @Override

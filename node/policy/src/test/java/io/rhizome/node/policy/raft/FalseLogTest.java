@@ -46,6 +46,7 @@ class FalseLogTest implements PolicyVerifier {
     assertThat(readers.image().snapshot().version()).isEqualTo(5);
     assertThat(saved).containsExactly(5L);
     assertThat(shown.isRefusing()).isTrue();
+    assertThat(shown.newestValid().snapshot().version()).as("a recovery begins with").isEqualTo(5);
     assertThat(reports).containsExactly("the log of its leader is false: 7 cannot follow 5");
   }
 

@@ -14,6 +14,7 @@ import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.Proof;
@@ -39,6 +40,9 @@ public final class MeshVerifier implements PolicyVerifier {
 
   /** Keeps a false version below the start of a later epoch, so that a recovery mends it. */
   private static final long MAX_UNSIGNED_VERSIONS = EpochStatement.VERSIONS / 2;
+
+  /** The links that the last operator of a chain needs for itself, a token, and nodes' keys. */
+  private static final int RESERVED_LINKS = 16;
 
   private final String mesh;
   private final Supplier<Enrollments> known;
@@ -117,7 +121,19 @@ public final class MeshVerifier implements PolicyVerifier {
       throw new IllegalArgumentException(
           "its signer, %s, has been deleted".formatted(proof.author()));
     }
-    return Optional.of(new Origin(proposal, grant));
+    Origin origin = new Origin(proposal, grant);
+    if (origin.chain().size() > PolicyLimits.MAX_ORIGIN_LINKS - RESERVED_LINKS
+        && proposal.changes().stream().anyMatch(MeshVerifier::admitsOperator)
+        && !proposal.isEndorsement()) {
+      throw new IllegalArgumentException(
+          "this key is at the end of a chain of %d operators; add the new one with an earlier operator's key or the recovery code"
+              .formatted(origin.chain().size()));
+    }
+    return Optional.of(origin);
+  }
+
+  private static boolean admitsOperator(Change change) {
+    return change.body() != null && change.key().kind().equals(EnrollmentKind.OPERATOR.text());
   }
 
   @Override
@@ -187,6 +203,7 @@ public final class MeshVerifier implements PolicyVerifier {
     }
     boolean continues = offered.equals(own) && !recovered && !held.image().origins().isEmpty();
     check(null, offered, continues ? held : Side.NOTHING, next);
+    new PolicyTransition(signatures(offered), held, next).checkRecords();
     if (next.version() - epochStart > MAX_UNSIGNED_VERSIONS
         && next.version() - newestSignedBasis(next.image()) > MAX_UNSIGNED_VERSIONS) {
       throw denied("version %d is far beyond what any operator has seen".formatted(next.version()));

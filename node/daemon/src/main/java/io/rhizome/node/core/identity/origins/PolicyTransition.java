@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +52,7 @@ final class PolicyTransition {
   private final Side held;
   private final Side next;
   private final Map<Use, Origin> joins = new HashMap<>();
-  private final Map<String, List<Origin>> tombstones = new HashMap<>();
+  private final Map<String, List<Map.Entry<ResourceKey, Origin>>> tombstones = new HashMap<>();
 
   /**
    * A state of policy.
@@ -103,9 +102,6 @@ final class PolicyTransition {
       } catch (PolicyException e) {
         throw new PolicyException(e.code(), key + ": " + e.getMessage(), e);
       }
-    }
-    if (held.version() > 0 && next.image().recordAfter(held.version()).isPresent()) {
-      checkRecords(changed);
     }
   }
 
@@ -256,16 +252,20 @@ final class PolicyTransition {
   }
 
   private void checkDisappearance(ResourceKey key) throws PolicyException {
-    if (next.omits(key) || isRevoked(key)) {
+    if (next.omits(key) || isRevoked(key) || succeedsRevokedKey(key)) {
       return;
     }
     // Half of the limit, because a resource that is made again takes the place of its tombstone.
-    long least = held.has(key) ? oldestBasis() : Long.MIN_VALUE;
+    Origin was = held.origin(key);
+    long least = held.has(key) || was == null ? oldestBasis() : was.proposal().basis();
     long missed =
         tombstones
             .computeIfAbsent(key.kind(), kind -> Origins.tombstones(next.image(), kind))
             .stream()
-            .filter(tombstone -> tombstone.proposal().basis() >= least)
+            .filter(tombstone -> tombstone.getValue().proposal().basis() >= least)
+            .filter(
+                tombstone ->
+                    !held.has(key) || !tombstone.getValue().equals(held.origin(tombstone.getKey())))
             .count();
     boolean member = MEMBERS.stream().anyMatch(kind -> kind.text().equals(key.kind()));
     if (member || missed < PolicyLimits.MAX_TOMBSTONES / 2) {
@@ -284,14 +284,38 @@ final class PolicyTransition {
         : key.kind().equals(EnrollmentKind.NODE.text()) || key.kind().equals(NodeCertificate.KIND);
   }
 
+  /** A stolen voter may have shown a replacement of its key that was never committed. */
+  private boolean succeedsRevokedKey(ResourceKey key) {
+    Origin was = held.origin(key);
+    for (Origin link : was == null ? List.<Origin>of() : was.chain()) {
+      Proof proof = link.proposal().proof();
+      if (proof.by() != Proof.By.NODE || OriginSignatures.isFounding(link)) {
+        return false;
+      }
+      Origin revocation = next.origin(EnrollmentKind.REVOKED.key(proof.subject()));
+      if (revocation != null
+          && revocation.proposal().proof().by() == Proof.By.OPERATOR
+          && !revocation.proposal().isEndorsement()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Watchers get the records in place of the state, so the records must lead to that state. */
-  private void checkRecords(SortedSet<ResourceKey> changed) throws PolicyException {
+  void checkRecords() throws PolicyException {
+    List<PolicyRecord> records = next.image().records();
+    for (int i = 0; i < records.size(); i++) {
+      if (records.get(i).version() != next.version() - (records.size() - 1 - i)) {
+        throw denied("the history has a gap at version " + records.get(i).version());
+      }
+    }
+    if (held.version() == 0 || next.image().recordAfter(held.version()).isEmpty()) {
+      return; // Readers begin with a snapshot.
+    }
     Map<ResourceKey, @Nullable String> written = new HashMap<>();
     for (long version = held.version(); version < next.version(); version++) {
-      PolicyRecord record = next.image().recordAfter(version).orElse(null);
-      if (record == null || record.version() != version + 1) {
-        throw denied("the history has a gap after version " + version);
-      }
+      PolicyRecord record = next.image().recordAfter(version).orElseThrow();
       for (Change change : record.changes()) {
         if (!change.key().equals(PolicySnapshot.EXCERPT)) {
           requireSigned(record, change);
@@ -299,7 +323,8 @@ final class PolicyTransition {
         }
       }
     }
-    SortedSet<ResourceKey> keys = new TreeSet<>(changed);
+    SortedSet<ResourceKey> keys = ChangedKeys.between(held.image(), next.image());
+    keys.remove(PolicySnapshot.EXCERPT);
     keys.addAll(written.keySet());
     for (ResourceKey key : keys) {
       String expected = written.containsKey(key) ? written.get(key) : held.body(key);

@@ -4,6 +4,7 @@ package io.rhizome.node.core.identity.origins;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.policy.PolicyStatus;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -19,17 +20,20 @@ public final class RefusedPolicy {
   /** Longer than a follower waits before it tries again, so a lasting refusal is one problem. */
   private static final long SHOWN_NANOS = TimeUnit.MINUTES.toNanos(30);
 
+  private static final long AHEAD_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final int MAX_REASON_CHARS = 300;
 
   private final Function<NodeId, Optional<String>> names;
   private final LongSupplier nanoTime;
   private volatile @Nullable Refusal last;
+  private long plausibleNanos;
 
   private record Refusal(Optional<NodeId> sender, String text, long nanos) {}
 
   public RefusedPolicy(Function<NodeId, Optional<String>> names, LongSupplier nanoTime) {
     this.names = names;
     this.nanoTime = nanoTime;
+    this.plausibleNanos = nanoTime.getAsLong();
   }
 
   /** Takes a refusal. The reason may quote the sender. */
@@ -44,6 +48,22 @@ public final class RefusedPolicy {
     last = new Refusal(sender, text, nanoTime.getAsLong());
     if (before == null || !before.text().equals(text)) {
       log.error("{}", text);
+    }
+  }
+
+  /**
+   * Reports members that are ahead of the voters' policy for long. They keep the node from adopting
+   * any later member or mesh key. Call it every few seconds, on one thread.
+   */
+  public void checkMembers(long membersVersion, PolicyStatus policy) {
+    long now = nanoTime.getAsLong();
+    if (membersVersion <= policy.version() || policy.overdueNanos() >= AHEAD_NANOS) {
+      plausibleNanos = now;
+    } else if (now - plausibleNanos >= 2 * AHEAD_NANOS) {
+      add(
+          Optional.empty(),
+          "the voters have version %d, but a peer gave this node the members of version %d"
+              .formatted(policy.version(), membersVersion));
     }
   }
 

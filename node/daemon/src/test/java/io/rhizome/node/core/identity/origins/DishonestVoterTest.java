@@ -32,6 +32,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -179,6 +180,60 @@ class DishonestVoterTest {
       assertRefused(
           held, new PolicyImage(next.snapshot(), List.of(lie), next.origins()), "ApiKey/shop");
     }
+  }
+
+  @Test
+  void cannotHideAFalseRecordBehindAHistoryThatIsOutOfOrder() {
+    PolicyImage held = mesh.store.image();
+    PolicyImage next = mesh.put(ROUTE, "{}");
+    PolicyRecord last = next.records().get(1);
+    PolicyRecord padding = new PolicyRecord(99, last.id(), last.author(), 0, List.of());
+    PolicyRecord lie =
+        new PolicyRecord(2, last.id(), last.author(), 0, List.of(Change.put(KEY, "{}", 0)));
+
+    assertRefused(
+        held, new PolicyImage(next.snapshot(), List.of(padding, lie), next.origins()), "has a gap");
+    assertRefused(
+        held.withoutOrigins(),
+        new PolicyImage(next.snapshot(), List.of(lie), next.origins()),
+        "nobody has signed its change");
+  }
+
+  @Test
+  void cannotUseDeletionsThatANodeHasSeenToDropAnotherRecord() {
+    mesh.put(ROUTE, "{}");
+    for (int batch = 0; batch < 9; batch++) {
+      String prefix = "r" + batch + "-";
+      List<ResourceKey> keys =
+          IntStream.range(0, 64).mapToObj(i -> new ResourceKey("Route", prefix + i)).toList();
+      mesh.commit(
+          mesh.byOperator(
+              keys.stream().map(key -> Change.put(key, "{}", 0)).toArray(Change[]::new)));
+      mesh.commit(
+          mesh.byOperator(
+              keys.stream().map(key -> Change.delete(key, Change.ANY)).toArray(Change[]::new)));
+    }
+    ResourceKey last = new ResourceKey("Route", "last");
+    mesh.put(last, "{}");
+    PolicyImage held = mesh.delete(last);
+
+    for (String name : List.of("private", "last")) {
+      assertRefused(
+          held, snapshotAt(99, held.select(key -> !key.name().equals(name))), "it is missing");
+    }
+  }
+
+  @Test
+  void cannotOutliveItsRevocationByAKeyReplacementThatWasNeverCommitted() {
+    PolicyImage misled = forced(mesh.store.image(), mesh.succession(mesh.first, thief));
+    mesh.revoke(mesh.operator, NODE, mesh.first);
+    PolicyImage honest = mesh.put(ROUTE, "{}");
+
+    assertThatCode(
+            () ->
+                assertThat(mesh.verifier.accept(misled, honest).snapshot())
+                    .isEqualTo(honest.snapshot()))
+        .doesNotThrowAnyException();
   }
 
   @Test

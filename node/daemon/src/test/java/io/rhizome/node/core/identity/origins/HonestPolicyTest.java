@@ -173,7 +173,7 @@ class HonestPolicyTest {
     protect();
 
     assertThat(mesh.store.snapshot().isProtected()).isTrue();
-    assertThatCode(() -> mesh.verifier.checkReceived(before, mesh.store.image()))
+    assertThatCode(() -> mesh.verifier.accept(before, mesh.store.image()))
         .doesNotThrowAnyException();
     assertThatThrownBy(this::protect).hasMessageContaining("protected once");
   }
