@@ -52,6 +52,7 @@
     <jna.version>5.17.0</jna.version>
     <onnxruntime.version>1.29.0</onnxruntime.version>
     <!-- Libraries. -->
+    <commons-compress.version>1.27.1</commons-compress.version>
     <atomix.version>3.1.12</atomix.version>
     <armeria.version>1.36.0</armeria.version>
     <bouncycastle.version>1.87</bouncycastle.version>

@@ -21,6 +21,7 @@ ENV DJL_CACHE_DIR=/opt/rhizome/engines
 RUN /opt/rhizome/bin/rhizome prepare \
   && ln "$DJL_CACHE_DIR"/tokenizers/*/libtokenizers.so "$DJL_CACHE_DIR" \
   && chmod -R a+rX,go-w "$DJL_CACHE_DIR" \
+  && echo "A new image upgrades this node, not rhizome upgrade." >/opt/rhizome/CONTAINER \
   && ln -s /opt/rhizome/bin/rhizome /usr/local/bin/rhizome
 # With a GPU, DJL would unpack the tokenizer again, into a directory for that GPU.
 ENV RUST_LIBRARY_PATH=/opt/rhizome/engines/libtokenizers.so

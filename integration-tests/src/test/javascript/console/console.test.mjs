@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { after, afterEach, test } from "node:test";
 import { promisify } from "node:util";
 import { LAN_HOST, launchBrowser } from "./browser.mjs";
@@ -23,6 +23,7 @@ const VIEWS = [
   "Mesh",
   "Models",
   "Rollouts",
+  "Upgrade",
   "Pipelines",
   "Events",
   "Alerts",
@@ -435,6 +436,22 @@ test("an operator starts and reverts a rollout, and finds it among the events", 
   await follow("Events");
   await page.getByLabel("Search events").fill("node-started");
   await sees("node-1", page.getByRole("table", { name: "Events" }));
+});
+
+test("an operator stops and resumes an upgrade", async () => {
+  const spec = { release: "9.9.9", releases: [{ platform: "other", manifest: "ab".repeat(32) }] };
+  const file = `${scratch}/upgrade.yaml`;
+  writeFileSync(file, JSON.stringify({ kind: "Upgrade", name: "mesh", spec }));
+  await operate("apply", "-f", file);
+  await openAsOperator();
+  await follow("Upgrade");
+  await sees("no package for its platform", region("Upgrade"));
+  await click("Stop");
+  await signAndApply();
+  await sees("stopped, wave 1 of 1", region("Upgrade"));
+  await click("Resume");
+  await signAndApply();
+  await sees("completed, wave 1 of 1", region("Upgrade"));
 });
 
 test("an operator creates a key that works, and revokes it", async () => {

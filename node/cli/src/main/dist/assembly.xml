@@ -19,6 +19,11 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
+      <source>src/main/dist/bin/loader.sh</source>
+      <outputDirectory>bin</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
       <source>${project.build.directory}/bouncycastle-${bouncycastle.version}-unsigned.jar</source>
       <outputDirectory>lib</outputDirectory>
     </file>

@@ -26,6 +26,7 @@ import { MEDIUM_POLL_MILLIS, usePoll } from "./ui/requests.js";
 import { link, useRoute } from "./ui/route.js";
 import { ThemeButton } from "./ui/theme.js";
 import { Notices, Problem } from "./ui/widgets.js";
+import { UpgradeView } from "./upgrade/view.js";
 import { WhyView } from "./why/view.js";
 
 /** Listing jobs may ask other nodes, and the set of views rarely changes. */
@@ -45,6 +46,7 @@ const VIEWS = [
   { name: "why", title: "Why", View: WhyView, needs: ["sites", "Route"] },
   { name: "policy", title: "Policy", View: PolicyView, needs: ["sites", "Route", "Model"] },
   { name: "rollouts", title: "Rollouts", View: RolloutsView, needs: ["Rollout"] },
+  { name: "upgrade", title: "Upgrade", View: UpgradeView, needs: ["Upgrade"] },
   { name: "pipelines", title: "Pipelines", View: PipelinesView, needs: ["Pipeline"] },
   { name: "jobs", title: "Jobs", View: JobsView, needs: ["jobs"] },
   { name: "alerts", title: "Alerts", View: AlertsView, needs: ["Alert", "Receiver", "Silence"] },

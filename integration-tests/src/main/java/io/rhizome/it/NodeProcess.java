@@ -92,7 +92,7 @@ public final class NodeProcess {
 
   /**
    * Sets the launcher for subsequent starts, to run another release. Leaves the settings as an
-   * earlier release writes them, because that refuses the newer key.
+   * earlier release writes them, because that refuses the newer keys.
    */
   public void useLauncher(Path launcher) {
     this.launcher = launcher;
@@ -100,7 +100,10 @@ public final class NodeProcess {
     try {
       if (Files.exists(settings)) {
         Files.writeString(
-            settings, Files.readString(settings).replace("  proxiedClients: keys\n", ""));
+            settings,
+            Files.readString(settings)
+                .replace("  proxiedClients: keys\n", "")
+                .replace("\nupgrades: {allow: true}\n", "\n"));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

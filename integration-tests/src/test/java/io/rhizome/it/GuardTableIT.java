@@ -70,7 +70,7 @@ final class GuardTableIT {
               "POST /v1/jobs/\\{id}/(cancel|retry)",
               "grpc\\.(health|reflection)\\..*",
               "rhizome\\.v1\\.(Admin|CommandRelay|Engine|Entry|Pipeline|Placement|Policy|Report|Rollout)Service/.*",
-              "rhizome\\.v1\\.(JobStore|Pairing|Store|Support)Service/.*",
+              "rhizome\\.v1\\.(JobStore|Pairing|Store|Support|Upgrade)Service/.*",
               "POST /admin/v1/pairing/codes",
               "rhizome\\.v1\\.JobService/(GetUpload|ListJobs|ReadResults|(Get|Watch|Cancel|Retry)Job)",
               "inference\\.GRPCInferenceService/Server(Live|Ready|Metadata)",

@@ -201,6 +201,8 @@ final class GuidesIT {
         .insteadOf("^rhizome connect " + CODE, command -> pair(client, command))
         .insteadOf("^curl", command -> type(command) + laptop.type(command) + client.type(command))
         .before("^rhizome up --", command -> type("kill $!", "wait $!"))
+        .skip(
+            "^rhizome upgrade .*NEW", "the stage `upgrades` makes later releases, in SelfUpgradeIT")
         .skip("^docker run", "Open WebUI is a download");
 
     assertThat(follow("home")).containsPattern("(?s)(\"assistant\".*){3}");
@@ -238,6 +240,7 @@ final class GuidesIT {
             open(ship.addHost(), home.resolve("bow")), open(ship.addHost(), home.resolve("stern")));
     reader
         .replace("/usr/lib/rhizome/examples", "deploy/models")
+        .skip("^rhizome upgrade .*NEW", "`deploy/bench upkeep` makes later releases")
         .replace("better.onnx", "deploy/models/digits-small.onnx")
         .before(
             "^export RHIZOME_NODE",

@@ -57,6 +57,7 @@ import io.rhizome.v1.RolloutServiceGrpc;
 import io.rhizome.v1.StoreServiceGrpc;
 import io.rhizome.v1.SubmitJobRequest;
 import io.rhizome.v1.SupportServiceGrpc;
+import io.rhizome.v1.UpgradeServiceGrpc;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -286,6 +287,7 @@ final class WorstBodyIT {
         "GET /admin/v1/policy",
         "GET /admin/v1/policy/status",
         "GET /admin/v1/rollouts",
+        "GET /admin/v1/upgrade",
         "GET /admin/v1/policy/history");
     rows.addAll(adminRoutes());
     rows.addAll(tensorRoutes());
@@ -595,6 +597,13 @@ final class WorstBodyIT {
                 "",
                 "ReadLog",
                 "RunChecks"),
+            rows(
+                UpgradeServiceGrpc.getServiceDescriptor(),
+                Needs.OPERATOR,
+                SMALL,
+                "",
+                "PushRelease"),
+            rows(UpgradeServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "GetUpgrade"),
             rows(placement, Needs.OPERATOR, SMALL, spare, "PinModel"),
             rows(
                 StoreServiceGrpc.getServiceDescriptor(),

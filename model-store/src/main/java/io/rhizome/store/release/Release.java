@@ -78,10 +78,15 @@ public record Release(
   }
 
   private static void requireVersion(String what, String text) {
-    if (!VERSION.matcher(text).matches()) {
+    if (!isVersion(text)) {
       throw new IllegalArgumentException(
           "%s must be a number such as 0.5.1, not '%s'".formatted(what, text));
     }
+  }
+
+  /** True if a text is the number of a release. */
+  public static boolean isVersion(String text) {
+    return VERSION.matcher(text).matches();
   }
 
   /** True if a release may have a file at this path. No such path leaves its directory. */

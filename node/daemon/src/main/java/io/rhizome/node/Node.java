@@ -55,6 +55,7 @@ import io.rhizome.node.features.support.OwnProcess;
 import io.rhizome.node.features.support.SupportFeature;
 import io.rhizome.node.features.transfer.ModelsFeature;
 import io.rhizome.node.features.trust.TrustFeature;
+import io.rhizome.node.features.upgrade.UpgradeFeature;
 import io.rhizome.node.request.ports.grpc.ApiServer;
 import io.rhizome.node.request.ports.rest.RestServer;
 import io.rhizome.node.request.serving.forward.ForwardService;
@@ -68,6 +69,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -97,6 +99,7 @@ public final class Node implements AutoCloseable {
   private final RestServer rest;
   private final RevocationNotice revocation;
   private final CompletionStage<String> gpuLoss;
+  private final CompletableFuture<Integer> restart = new CompletableFuture<>();
   private volatile boolean ready;
 
   /**
@@ -199,6 +202,7 @@ public final class Node implements AutoCloseable {
     SitesFeature sites = add(new SitesFeature(node));
     cluster.peerAddresses.setFurther(add(new DirectoryFeature(node))::leads);
     add(new ModelsFeature(node, sites));
+    add(new UpgradeFeature(node, process.program(), this::isReady, restart::complete));
     add(new ConflictsFeature(node));
     add(new EnginesFeature(node, requests.engines));
     PlacementFeature placement = add(new PlacementFeature(node, sites));
@@ -293,6 +297,7 @@ public final class Node implements AutoCloseable {
             policy.store(),
             policy.access::isOpen,
             config.http().proxiedClients().equals("keys"),
+            config.allowUpgrades(),
             policy.voterSearch);
     return shutdown.add(
         MeshServer.start(
@@ -405,6 +410,14 @@ public final class Node implements AutoCloseable {
    */
   public void reclaimMemoryWhenQuiet() {
     shutdown.add(requests.startReclaimer(cluster.runtime));
+  }
+
+  /**
+   * Completes if the node must stop, so that the loader can start another release. The value is the
+   * exit status that tells the loader why.
+   */
+  public CompletionStage<Integer> restart() {
+    return restart;
   }
 
   /** Completes with the cause if a GPU has become unusable until the process restarts. */

@@ -46,6 +46,7 @@ import io.rhizome.node.features.sites.SitesContext;
 import io.rhizome.node.features.support.SupportContext;
 import io.rhizome.node.features.transfer.ModelsContext;
 import io.rhizome.node.features.trust.TrustContext;
+import io.rhizome.node.features.upgrade.UpgradeContext;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.node.request.ingress.Ingress;
@@ -130,7 +131,8 @@ record SharedParts(
         SupportContext,
         SitesContext,
         ModelsContext,
-        TrustContext {
+        TrustContext,
+        UpgradeContext {
 
   /** The node's directory, which holds all state that outlives a restart. */
   @Override

@@ -55,6 +55,7 @@ import io.rhizome.node.cli.setup.JoinCommand;
 import io.rhizome.node.cli.setup.LeaveCommand;
 import io.rhizome.node.cli.setup.SealCommand;
 import io.rhizome.node.cli.setup.UpCommand;
+import io.rhizome.node.cli.upgrade.UpgradeCommand;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -99,6 +100,7 @@ final class CommandTree {
           OperatorCommand.class,
           PlacementCommand.class,
           RolloutCommand.class,
+          UpgradeCommand.class,
           JobCommand.class,
           PipelineCommand.class,
           AlertCommand.class,

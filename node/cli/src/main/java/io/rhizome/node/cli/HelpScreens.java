@@ -63,13 +63,18 @@ final class HelpScreens {
         CommandTree.verbs(root).stream()
             .flatMap(
                 command ->
-                    command.getSubcommands().isEmpty()
-                        ? Stream.of(command)
-                        : CommandTree.verbs(command).stream());
+                    Stream.concat(
+                        Stream.of(command).filter(HelpScreens::runsWithoutVerb),
+                        CommandTree.verbs(command).stream()));
     return lines(leaves, root)
         + CommandTree.SYNONYMS.stream()
             .map(group -> String.join(" = ", group))
             .collect(Collectors.joining("; ", "\nVerbs that mean the same: ", ".\n"));
+  }
+
+  private static boolean runsWithoutVerb(CommandLine command) {
+    return command.getSubcommands().isEmpty()
+        || !command.getCommandSpec().positionalParameters().isEmpty();
   }
 
   private static String lines(Stream<CommandLine> commands, CommandLine below) {

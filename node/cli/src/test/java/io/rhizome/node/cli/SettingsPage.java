@@ -181,7 +181,10 @@ final class SettingsPage {
           Map.entry(
               "telemetry.statsdFlavor", "the dialect of StatsD: `datadog`, `telegraf` or `etsy`"),
           Map.entry(
-              "transfer.maxRate", "the model download limit in bytes per second; 0 for no limit"));
+              "transfer.maxRate", "the model download limit in bytes per second; 0 for no limit"),
+          Map.entry(
+              "upgrades.allow",
+              "lets the mesh's operators [replace this node's program](releases.md); new meshes set it"));
 
   private static final String INTRODUCTION =
       """

@@ -72,7 +72,8 @@ public final class ModelUpload {
       BlockingClientCall<PushModelRequest, ?> call, Manifest manifest, List<Path> files)
       throws IOException, StatusException, InterruptedException {
     // write() returns false if the node closed the call; read() then throws the status.
-    boolean open = call.write(PushModelRequest.newBuilder().setManifest(signed(manifest)).build());
+    boolean open =
+        call.write(PushModelRequest.newBuilder().setManifest(signed(manifest, operator)).build());
     long total = manifest.files().stream().mapToLong(Manifest.File::bytes).sum();
     long sent = 0;
     for (Path file : files) {
@@ -92,7 +93,7 @@ public final class ModelUpload {
     }
   }
 
-  private SignedManifest signed(Manifest manifest) {
+  static SignedManifest signed(Manifest manifest, Identity operator) {
     byte[] json = ManifestJson.encode(manifest);
     byte[] message = io.rhizome.store.SignedManifest.signedBytes(Digest.sha256(json));
     return SignedManifest.newBuilder()

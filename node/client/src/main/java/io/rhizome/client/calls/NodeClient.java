@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
+import io.rhizome.v1.GetUpgradeRequest;
+import io.rhizome.v1.UpgradeServiceGrpc;
+import io.rhizome.v1.UpgradeStatus;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -367,6 +370,17 @@ public final class NodeClient implements AutoCloseable {
             RolloutServiceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(readSeconds(), TimeUnit.SECONDS))
         .listRollouts(ListRolloutsRequest.getDefaultInstance());
+  }
+
+  /** The state of the upgrade, as the node knows it. At a leaf, that asks the head office. */
+  public UpgradeStatus upgrade() {
+    return asOperator(UpgradeServiceGrpc.newBlockingStub(channel).withDeadlineAfter(RELAYED_READ_SECONDS, TimeUnit.SECONDS))
+        .getUpgrade(GetUpgradeRequest.getDefaultInstance());
+  }
+
+  /** A stub for one push of a release by an operator, without a deadline. */
+  UpgradeServiceGrpc.UpgradeServiceBlockingV2Stub releases(Identity by) {
+    return UpgradeServiceGrpc.newBlockingV2Stub(channel).withInterceptors(proof(by));
   }
 
   /** The state of one pipeline, or of all if the name is empty. */

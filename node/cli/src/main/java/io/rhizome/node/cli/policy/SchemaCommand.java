@@ -16,7 +16,7 @@ public final class SchemaCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "KIND",
       description =
-          "Alert, Receiver, Silence, Model, Pipeline, Placement, Rollout, Route, Tenant, Mesh or Site.")
+          "Alert, Receiver, Silence, Model, Pipeline, Placement, Rollout, Route, Tenant, Mesh, Site or Upgrade.")
   String kind = "";
 
   @Override

@@ -2,11 +2,11 @@
 package io.rhizome.node.cli.rollout;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.cli.options.WaveText;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.fleet.RolloutEdits;
 import io.rhizome.node.core.resources.ResourceDocument;
-import io.rhizome.text.ConfigException;
 import java.math.BigDecimal;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,11 +19,7 @@ import picocli.CommandLine.Option;
     description =
         "Start a rollout that compares the answers of both versions. Push the new version afterwards. The settings of the model's last rollout stay, unless a flag replaces them.")
 final class RolloutStartCommand extends RolloutStepCommand {
-  @Option(
-      names = "--wave",
-      paramLabel = "SITE[,SITE...]",
-      description =
-          "The sites of a wave; repeat it for each. All other sites form the last wave. A name may have a *, and a share such as 10%% takes so many of the named sites, or of all.")
+  @Option(names = "--wave", paramLabel = "SITE[,SITE...]", description = WaveText.HELP)
   List<String> waves = List.of();
 
   @Option(
@@ -88,7 +84,7 @@ final class RolloutStartCommand extends RolloutStepCommand {
             .put("approval", approval);
     fields.removeNulls();
     for (String wave : waves) {
-      fields.withArrayProperty("waves").add(parseWave(wave));
+      fields.withArrayProperty("waves").add(WaveText.parse(wave));
     }
     if ("none".equals(compare)) {
       fields.putNull("compare");
@@ -100,22 +96,5 @@ final class RolloutStartCommand extends RolloutStepCommand {
           .removeNulls();
     }
     return edits.start(fields, view.fleet());
-  }
-
-  private static ObjectNode parseWave(String text) {
-    ObjectNode wave = Json.MAPPER.createObjectNode();
-    for (String part : text.split(",", -1)) {
-      String entry = part.strip();
-      if (!entry.endsWith("%")) {
-        wave.withArrayProperty("sites").add(entry);
-      } else if (entry.matches("([1-9][0-9]?|100)%") && !wave.has("share")) {
-        wave.put("share", Integer.parseInt(entry.substring(0, entry.length() - 1)));
-      } else {
-        throw new ConfigException(
-            "--wave takes one whole share from 1%% to 100%%, such as 10%%,ship-*, not '%s'"
-                .formatted(text));
-      }
-    }
-    return wave;
   }
 }

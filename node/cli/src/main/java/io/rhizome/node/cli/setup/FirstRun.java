@@ -95,7 +95,7 @@ public record FirstRun(UserMesh mesh, PrintWriter out) {
                   "",
                   ports,
                   List.of(),
-                  true)
+                  true, true)
               .text());
       Files.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);
     } finally {

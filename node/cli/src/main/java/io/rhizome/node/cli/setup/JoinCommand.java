@@ -177,7 +177,7 @@ public final class JoinCommand implements Callable<Integer> {
     }
     Path settings = dir.resolve(NodeConfig.FILE);
     return UpCommand.run(
-        settings, ConfigReport.read(settings, System.getenv(), new TreeMap<>()), out);
+        settings, ConfigReport.read(settings, System.getenv(), new TreeMap<>()), Map.of(), out);
   }
 
   /** Also takes a code that lacks a whole group, so that it gets the error for a code. */
@@ -222,7 +222,7 @@ public final class JoinCommand implements Callable<Integer> {
             .join(nodeName, Map.of(), err::println);
     saveEnrollments(dir, joined.response(), identity);
     return new PairedMachine.Admitted(
-        joined.seed(), seeds(joinToken, joined), joined.response().getProxiedNeedKeys());
+        joined.seed(), seeds(joinToken, joined), joined.response().getProxiedNeedKeys(), joined.response().getAllowsUpgrades());
   }
 
   /** Returns the main address of each seed, and the address that has worked. */
@@ -362,7 +362,7 @@ public final class JoinCommand implements Callable<Integer> {
             host,
             new NodeYaml.Ports(apiPort, httpPort, meshPort),
             seeds,
-            response.getProxiedNeedKeys())
+            response.getProxiedNeedKeys(), response.getAllowsUpgrades())
         .text();
   }
 }

@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
  *     listen address, or the machine's
  * @param seeds mesh addresses to join through
  * @param proxiedNeedKeys true for a founder, and for a joiner whose admitting node has the setting
+ * @param allowsUpgrades the same, for {@code upgrades.allow}
  */
 record NodeYaml(
     String name,
@@ -30,7 +31,8 @@ record NodeYaml(
     String advertise,
     Ports ports,
     List<Endpoint> seeds,
-    boolean proxiedNeedKeys) {
+    boolean proxiedNeedKeys,
+    boolean allowsUpgrades) {
   /** The client address of a paired machine, which also finds its engines and its certificate. */
   static final String PAIRED = "auto";
 
@@ -164,6 +166,9 @@ record NodeYaml(
         policy:
           # The time after which an unreachable voter is replaced.
           replaceVoterAfter: 60s
+
+        # Lets the mesh's operators replace this node's program, with: rhizome upgrade
+        %supgrades: {allow: true}
         """
         .formatted(
             clientBind.equals(PAIRED) ? "" : " THIS_DIRECTORY",
@@ -181,6 +186,7 @@ record NodeYaml(
                 ? "  []"
                 : seeds.stream()
                     .map(seed -> "  - \"" + seed + "\"")
-                    .collect(Collectors.joining("\n")));
+                    .collect(Collectors.joining("\n")),
+            allowsUpgrades ? "" : "# ");
   }
 }

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import io.rhizome.node.Node;
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
@@ -138,7 +143,7 @@ public final class UpCommand implements Callable<Integer> {
     Path source = ConfigFile.existing(KeptFiles.restoreIfDamaged(file));
     spec.commandLine().getOut().println("starting the node of " + file);
     ConfigReport report = ConfigReport.readCopy(source, file, System.getenv(), flags());
-    return run(file, report, spec.commandLine().getOut());
+    return run(file, report, flags(), spec.commandLine().getOut());
   }
 
   /** Runs the node that this machine has, and founds a mesh only if it has none. */
@@ -185,39 +190,66 @@ public final class UpCommand implements Callable<Integer> {
   /** Runs the node of the user's mesh, until a signal ends the process. */
   static int run(FirstRun first, SortedMap<String, String> flags) throws Exception {
     ConfigReport report = first.prepare(System.getenv(), flags);
-    OwnProcess process = claimProcess(report);
+    Loader loader = Loader.of(report.read().data(), null, flags);
+    if (loader.isDue()) {
+      return loader.run();
+    }
+    OwnProcess process = claimProcess(report, loader);
     if (process.log() != null) {
       first.quietLog();
     }
     Node node = Node.start(report.config(), process);
     KeptFiles.keep(first.mesh().settings(), report.config());
     first.welcome(node, report.config());
-    return serve(node, first.out());
+    return serve(node, loader, first.out());
   }
 
   /** Runs the node whose settings were read from that file, until a signal ends the process. */
-  static int run(Path file, ConfigReport report, PrintWriter out) throws Exception {
-    OwnProcess process = claimProcess(report);
+  static int run(Path file, ConfigReport report, Map<String, String> flags, PrintWriter out) throws Exception {
+    // This comes before the check of the settings, which may have keys of a later release.
+    Loader loader = Loader.of(report.read().data(), file, flags);
+    if (loader.isDue()) {
+      return loader.run();
+    }
+    OwnProcess process = claimProcess(report, loader);
     Node node = Node.start(report.config(), process);
     KeptFiles.keep(file, report.config());
-    return serve(node, out);
+    return serve(node, loader, out);
   }
 
   /** Gives the node this process's log, which begins with the warnings about its settings. */
-  private static OwnProcess claimProcess(ConfigReport report) {
+  private static OwnProcess claimProcess(ConfigReport report, Loader loader) {
     NodeLog kept = ProcessLog.begin(report.read().data());
     report.warnings().forEach(log::warn);
-    return new OwnProcess(kept, () -> Checkup.ofThisProcess(report));
+    return new OwnProcess(kept, () -> Checkup.ofThisProcess(report), loader.program());
   }
 
-  private static int serve(Node node, PrintWriter out) throws Exception {
+  private static int serve(Node node, Loader loader, PrintWriter out) throws Exception {
     node.reclaimMemoryWhenQuiet();
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node), "rhizome-stop"));
+    FutureTask<Integer> stop = new FutureTask<>(() -> stop(node));
+    Thread hook = new Thread(() -> haltAfter(stop), "rhizome-stop");
+    Runtime.getRuntime().addShutdownHook(hook);
     out.println(readyLine(node));
-    // The node runs on its own threads. Block until a signal ends the process, or a GPU is lost.
-    String cause = node.gpuLoss().toCompletableFuture().get();
-    log.error("stopping, because the GPU is unusable until the node is started again: {}", cause);
-    return ExitStatus.FAILED;
+    // The node runs on its own threads. Block until a signal ends the process, a GPU is lost, or
+    // another release must start.
+    CompletableFuture<Integer> restart = node.restart().toCompletableFuture();
+    Object cause = CompletableFuture.anyOf(node.gpuLoss().toCompletableFuture(), restart).get();
+    if (!restart.isDone()) {
+      log.error("stopping, because the GPU is unusable until the node is started again: {}", cause);
+      return ExitStatus.FAILED;
+    }
+    new Thread(stop, "rhizome-switch").start();
+    try {
+      var unused = stop.get(DRAIN_LIMIT.plus(STOP_GRACE).toSeconds(), TimeUnit.SECONDS);
+    } catch (TimeoutException e) {
+      log.error("shutdown timed out; starting the other release anyway");
+    }
+    try {
+      Runtime.getRuntime().removeShutdownHook(hook);
+    } catch (IllegalStateException signalled) {
+      return 0;
+    }
+    return loader.startAgain(restart.get());
   }
 
   private Path file() {
@@ -292,9 +324,22 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   /** Runs as the shutdown hook; a signal would otherwise end the process with 128 + its number. */
-  private static void stop(Node node) {
-    int status = node.gpuLoss().toCompletableFuture().isDone() ? ExitStatus.FAILED : 0;
+  private static void haltAfter(FutureTask<Integer> stop) {
     haltLater();
+    stop.run();
+    int status;
+    try {
+      status = stop.get();
+    } catch (InterruptedException | ExecutionException e) {
+      status = ExitStatus.FAILED;
+    }
+    // The kernel releases the directory's lock with the process.
+    Runtime.getRuntime().halt(status);
+  }
+
+  /** Stops the node, and returns the exit status. */
+  private static int stop(Node node) {
+    int status = node.gpuLoss().toCompletableFuture().isDone() ? ExitStatus.FAILED : 0;
     try {
       log.info("draining, for at most {} s", DRAIN_LIMIT.toSeconds());
       node.drain(DRAIN_LIMIT);
@@ -304,7 +349,6 @@ public final class UpCommand implements Callable<Integer> {
       log.error("did not stop cleanly", e);
       status = ExitStatus.FAILED;
     }
-    // The kernel releases the directory's lock with the process.
-    Runtime.getRuntime().halt(status);
+    return status;
   }
 }

@@ -180,7 +180,7 @@ class PairedMachineTest {
       throw new JoinClient.RefusedException(
           why, Status.PERMISSION_DENIED.withDescription(why).asRuntimeException());
     }
-    return new PairedMachine.Admitted(SEED, List.of(SEED), true);
+    return new PairedMachine.Admitted(SEED, List.of(SEED), true, true);
   }
 
   private UserMesh mesh() {

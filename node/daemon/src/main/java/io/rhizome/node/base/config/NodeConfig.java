@@ -58,6 +58,8 @@ import org.jspecify.annotations.Nullable;
  * @param plugins {@code plugins}; the absolute paths of jars with routers and placement rules
  * @param frigate the port for Frigate's ZeroMQ detector
  * @param storage the protection of the data directory
+ * @param allowUpgrades {@code upgrades.allow}; lets the mesh's operators replace this node's
+ *     program
  */
 public record NodeConfig(
     String name,
@@ -86,7 +88,8 @@ public record NodeConfig(
     Jobs jobs,
     List<Path> plugins,
     Frigate frigate,
-    Storage storage) {
+    Storage storage,
+    boolean allowUpgrades) {
   /** The default file name. */
   public static final String FILE = "rhizome.yaml";
 
@@ -419,7 +422,8 @@ public record NodeConfig(
         jobs(settings, mesh.port()),
         plugins(settings, base),
         frigate(settings, base),
-        storage(settings, base));
+        storage(settings, base),
+        settings.flag("upgrades.allow", false));
   }
 
   private static EngineSearch engineSearch(Settings settings, List<EngineEntry> engines) {

@@ -38,10 +38,13 @@ final class Settings {
           "RHIZOME_API_KEY",
           "RHIZOME_CA",
           "RHIZOME_HEAP",
+          "RHIZOME_INSTALLATION",
           "RHIZOME_JAVA_OPTS",
+          "RHIZOME_LOADER",
           "RHIZOME_LOG",
           "RHIZOME_NODE",
-          "RHIZOME_OPERATOR_KEY");
+          "RHIZOME_OPERATOR_KEY",
+          "RHIZOME_RELEASE");
 
   private static final Duration LONGEST = Duration.ofHours(1_000_000);
   private static final Pattern QUANTITY = Pattern.compile("(\\d{1,15})\\s*([A-Za-z]*)");

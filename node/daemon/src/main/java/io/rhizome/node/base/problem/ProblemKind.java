@@ -38,6 +38,13 @@ public enum ProblemKind {
   ROLLOUT_REVERTED(Severity.WARNING, "a rollout was reverted"),
   ROLLOUT_UNAPPROVED(Severity.INFO, "a rollout waits for the approval of a wave"),
 
+  UPGRADE_FAILED(
+      Severity.WARNING,
+      "a node went back to the release before, so the [upgrade](releases.md) has stopped"),
+  UPGRADE_BLOCKED(
+      Severity.WARNING,
+      "a node cannot get the new release, or the upgrade has long waited for a node"),
+
   CERTIFICATE_EXPIRY(
       Severity.WARNING, "the certificate of a public port expires soon; critical once it has"),
   CERTIFICATE_ADDRESS(

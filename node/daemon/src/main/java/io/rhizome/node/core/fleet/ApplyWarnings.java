@@ -116,6 +116,11 @@ public final class ApplyWarnings {
                         .flatMap(region -> fleet.unknownRegion("spec.regions", region)),
                     Fleet.shownToken("spec.url", Webhook.of(spec, "url")));
             case SILENCE -> fleet.unknownSites("spec.site", spec.path("site").asText());
+            case UPGRADE ->
+                spec.path("waves")
+                    .valueStream()
+                    .flatMap(wave -> Fleet.texts(wave.path("sites")).stream())
+                    .flatMap(site -> fleet.unknownSites("spec.waves", site));
             case SITE -> site(key.name(), spec, fleet);
             case ROLLOUT -> rollout(key.name(), new RolloutSpec(spec), fleet);
           };

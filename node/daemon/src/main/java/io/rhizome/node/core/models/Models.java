@@ -100,6 +100,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   private final ModelExports exports;
   private final StoreRoom room;
   private final Releases releases;
+  private volatile List<Digest> notReloaded = List.of();
   private volatile Predicate<NodeId> isRevoked = signer -> true;
   private volatile Removals byHand = new Removals(this::unload, this::remove);
 
@@ -734,7 +735,13 @@ public final class Models implements ReadyModels, AutoCloseable {
     inventory.previouslyEvicted().stream()
         .filter(id -> inventory.get(id).isEmpty())
         .forEach(id -> onLost(id, "its manifest or a file is missing"));
-    return loadAgain(manifests);
+    int reloaded = loadAgain(manifests);
+    notReloaded =
+        manifests.stream()
+            .filter(each -> !inventory.isServed(each))
+            .map(SignedManifest::id)
+            .toList();
+    return reloaded;
   }
 
   private int loadAgain(List<SignedManifest> manifests) {
@@ -782,6 +789,11 @@ public final class Models implements ReadyModels, AutoCloseable {
           loadAndServe(manifest, inventory.device(manifest), GpuClaim.BY_USE, progress -> {});
     }
     return manifest;
+  }
+
+  /** The models of the last run that {@link #start} could not load. */
+  public List<Digest> notReloaded() {
+    return notReloaded;
   }
 
   /** The models of the last run that are damaged. */

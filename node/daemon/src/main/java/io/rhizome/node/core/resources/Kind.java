@@ -29,7 +29,9 @@ public enum Kind {
   /** The replacement of a model version, in waves of sites. */
   ROLLOUT("Rollout"),
   /** A source, the models that run on it, and the sinks of their results. */
-  PIPELINE("Pipeline");
+  PIPELINE("Pipeline"),
+  /** The move of the nodes to another release of Rhizome, in waves of sites. */
+  UPGRADE("Upgrade");
 
   private final String text;
 

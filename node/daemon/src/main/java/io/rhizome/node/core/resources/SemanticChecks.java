@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.base.outbound.Authorities;
 import io.rhizome.node.core.resources.Schemas.Fault;
 import io.rhizome.scheduler.routers.Routers;
+import io.rhizome.text.Durations;
 import io.rhizome.text.Suggestions;
 import io.rhizome.text.YamlDocument;
 import java.util.Optional;
@@ -26,6 +27,7 @@ final class SemanticChecks {
       case PLACEMENT -> placement(spec);
       case ROUTE -> route(spec);
       case ROLLOUT -> rollout(spec);
+      case UPGRADE -> upgrade(spec);
       case PIPELINE -> PipelineChecks.check(spec);
       case TENANT, MESH, SITE -> Optional.empty();
     };
@@ -93,6 +95,25 @@ final class SemanticChecks {
     if (to == spec.path("from").asLong()) {
       return fault("/spec/to", "%d is also spec.from; name the new version".formatted(to));
     }
+    return waves(spec);
+  }
+
+  private static Optional<Fault> upgrade(JsonNode spec) {
+    String trial = spec.path("trial").asText("5m");
+    if (Durations.parse(trial)
+        .filter(time -> time.toSeconds() >= 10 && time.toSeconds() <= 3600)
+        .isEmpty()) {
+      return fault("/spec/trial", "must be from 10s to 1h, not " + trial);
+    }
+    JsonNode releases = spec.path("releases");
+    if (releases.valueStream().map(release -> release.path("platform")).distinct().count()
+        < releases.size()) {
+      return fault("/spec/releases", "a platform is listed twice; keep one release for each");
+    }
+    return waves(spec);
+  }
+
+  private static Optional<Fault> waves(JsonNode spec) {
     TreeSet<String> sites = new TreeSet<>();
     for (int i = 0; i < spec.path("waves").size(); i++) {
       JsonNode wave = spec.path("waves").path(i);

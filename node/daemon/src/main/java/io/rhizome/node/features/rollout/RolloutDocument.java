@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.mesh.v1.RolloutState;
+import io.rhizome.node.core.fleet.WaveSites;
 import io.rhizome.node.core.resources.ResourceRules;
 import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.policy.Change;

@@ -2,6 +2,7 @@
 package io.rhizome.node.features.support;
 
 import io.rhizome.node.base.log.NodeLog;
+import io.rhizome.node.features.upgrade.Program;
 import io.rhizome.v1.RunChecksResponse;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -12,8 +13,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param log null if the node keeps none
  * @param checks checks the machine, which blocks; null if the node cannot
+ * @param program the files that the process runs; null if it cannot switch to others
  */
-public record OwnProcess(@Nullable NodeLog log, @Nullable Supplier<RunChecksResponse> checks) {
+public record OwnProcess(
+    @Nullable NodeLog log,
+    @Nullable Supplier<RunChecksResponse> checks,
+    @Nullable Program program) {
   /** For a node that another program runs. */
-  public static final OwnProcess NONE = new OwnProcess(null, null);
+  public static final OwnProcess NONE = new OwnProcess(null, null, null);
 }

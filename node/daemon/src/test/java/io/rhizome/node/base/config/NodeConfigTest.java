@@ -58,7 +58,8 @@ class NodeConfigTest {
                 new NodeConfig.Jobs(true, 7701, 7702, 4L << 30, false, Duration.ofMinutes(5)),
                 List.of(),
                 new NodeConfig.Frigate("127.0.0.1", 0, "detection", null),
-                new NodeConfig.Storage(null, null)));
+                new NodeConfig.Storage(null, null),
+                false));
   }
 
   @Test
@@ -193,7 +194,8 @@ class NodeConfigTest {
                 new NodeConfig.Jobs(false, 7801, 7802, 1L << 30, true, Duration.ofMinutes(1)),
                 List.of(),
                 new NodeConfig.Frigate("127.0.0.1", 0, "detection", null),
-                new NodeConfig.Storage(Path.of("/etc/seal.key"), true)));
+                new NodeConfig.Storage(Path.of("/etc/seal.key"), true),
+                false));
     assertThat(config.mesh().advertised("10.0.0.7")).isEqualTo(new Endpoint("one.example", 7710));
   }
 

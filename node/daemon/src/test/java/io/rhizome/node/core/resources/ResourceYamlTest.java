@@ -76,6 +76,12 @@ class ResourceYamlTest {
       name: digits
       spec: {from: 3, to: 4, waves: [{sites: [berlin]}]}
       ---
+      kind: Upgrade
+      name: mesh
+      spec:
+        release: 0.6.0
+        releases: [{platform: linux-x86_64, manifest: abababababababababababababababababababababababababababababababab}]
+      ---
       kind: Pipeline
       name: door
       spec:

@@ -3,6 +3,7 @@ package io.rhizome.node.features.rollout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.core.fleet.WaveSites;
 import io.rhizome.node.core.resources.CanonicalJson;
 import java.util.Set;
 import java.util.stream.Collectors;

@@ -34,7 +34,7 @@ class SupportServiceTest {
 
   private final NodeLog log = new NodeLog(InstantSource.system(), "1", CrashFile.ofProcess(0));
   private final SupportService service =
-      new SupportService(new OwnProcess(log, null), NodeRuntime.system(), Runnable::run);
+      new SupportService(new OwnProcess(log, null, null), NodeRuntime.system(), Runnable::run);
   private final String name = InProcessServerBuilder.generateName();
   private final Server server =
       InProcessServerBuilder.forName(name).directExecutor().addService(service).build().start();

@@ -46,6 +46,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   private final PolicyStore store;
   private final BooleanSupplier clientsOpen;
   private final boolean proxiedNeedKeys;
+  private final boolean allowsUpgrades;
   private final VoterSearch voters;
 
   public JoinService(
@@ -54,10 +55,12 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
       PolicyStore store,
       BooleanSupplier clientsOpen,
       boolean proxiedNeedKeys,
+      boolean allowsUpgrades,
       VoterSearch voters) {
     this.voters = voters;
     this.clientsOpen = clientsOpen;
     this.proxiedNeedKeys = proxiedNeedKeys;
+    this.allowsUpgrades = allowsUpgrades;
     this.handler = handler;
     this.enrolled = enrolled;
     this.store = store;
@@ -115,6 +118,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
             .setEpoch(voters.epoch())
             .setClientsOpen(clientsOpen.getAsBoolean())
             .setProxiedNeedKeys(proxiedNeedKeys)
+            .setAllowsUpgrades(allowsUpgrades)
             .setAdmissions(
                 ByteString.copyFrom(
                     AdmissionExchange.encode(store.image(), request.getTakesOrigins())));

@@ -19,6 +19,7 @@ import io.rhizome.mesh.v1.RaftServiceGrpc;
 import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
 import io.rhizome.mesh.v1.RollupServiceGrpc;
 import io.rhizome.mesh.v1.SightingServiceGrpc;
+import io.rhizome.mesh.v1.UpgradePeerServiceGrpc;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -69,7 +70,7 @@ public final class BackgroundTraffic {
     POLICY(PolicyFeedServiceGrpc.SERVICE_NAME, AcquaintanceServiceGrpc.SERVICE_NAME),
     VOTES(RaftServiceGrpc.SERVICE_NAME),
     PLACEMENT(PlacementPeerServiceGrpc.SERVICE_NAME),
-    ROLLOUTS(RolloutPeerServiceGrpc.SERVICE_NAME),
+    ROLLOUTS(RolloutPeerServiceGrpc.SERVICE_NAME, UpgradePeerServiceGrpc.SERVICE_NAME),
     LINKS(LinkUsageServiceGrpc.SERVICE_NAME, LinkProbeServiceGrpc.SERVICE_NAME),
     JOBS(
         JobExchangeGrpc.getGetProgressMethod().getFullMethodName(),

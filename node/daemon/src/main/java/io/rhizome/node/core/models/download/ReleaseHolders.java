@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
  * models, because nodes would then place, list and load them.
  */
 public final class ReleaseHolders {
-  public static final String LABEL = "releases";
+  public static final String LABEL = "rhizome.releases";
 
   /** All labels share 700 bytes. A wrong match costs only a call that finds nothing. */
   private static final int ID_CHARACTERS = 6;

@@ -54,6 +54,7 @@ import io.rhizome.node.features.pipelines.PipelineEndpoints;
 import io.rhizome.node.features.placement.PlacementEndpoints;
 import io.rhizome.node.features.quorum.PolicyEndpoints;
 import io.rhizome.node.features.rollout.RolloutEndpoints;
+import io.rhizome.node.features.upgrade.UpgradeEndpoint;
 import io.rhizome.node.protocol.HopMetadata;
 import io.rhizome.node.request.api.FakeJobs;
 import io.rhizome.node.request.api.ModelControl;
@@ -81,6 +82,7 @@ import io.rhizome.v1.ListPipelinesResponse;
 import io.rhizome.v1.ListProblemsResponse;
 import io.rhizome.v1.ListRolloutsResponse;
 import io.rhizome.v1.PlacementServiceGrpc;
+import io.rhizome.v1.UpgradeStatus;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -296,6 +298,12 @@ final class RestFixture implements AutoCloseable {
                               System::currentTimeMillis,
                               request -> new CompletableFuture<>())
                           .add(),
+                  routes ->
+                      UpgradeEndpoint.add(
+                          routes,
+                          () ->
+                              CompletableFuture.completedFuture(
+                                  UpgradeStatus.getDefaultInstance())),
                   routes ->
                       new RolloutEndpoints(
                               routes,

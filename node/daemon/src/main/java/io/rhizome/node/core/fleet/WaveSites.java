@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.features.rollout;
+package io.rhizome.node.core.fleet;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.base.text.Glob;
@@ -15,8 +15,9 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Finds the sites of a rollout's waves. All nodes find the same, because only the sites that were
- * admitted before the document was written count. Later ones belong to the last wave.
+ * Finds the sites of the waves of a rollout or an upgrade. All nodes find the same, because only
+ * the sites that were admitted before the document was written count. Later ones belong to the last
+ * wave.
  *
  * <p>Example: of 200 ships, the shares 5 and 25 select 10 and 40 more. A hash of the model's and
  * the site's name gives the order, so a model's rollouts all begin at the same sites.
@@ -24,9 +25,9 @@ import java.util.regex.Pattern;
  * @param waves the sites of each wave
  * @param selected the indices of the waves with a share or a pattern
  */
-record WaveSites(List<Set<String>> waves, Set<Integer> selected) {
+public record WaveSites(List<Set<String>> waves, Set<Integer> selected) {
   /** Reads {@code spec.waves}. Calls {@code admitted} only for a share or a pattern. */
-  static WaveSites of(String model, JsonNode spec, Supplier<Set<String>> admitted) {
+  public static WaveSites of(String model, JsonNode spec, Supplier<Set<String>> admitted) {
     WaveSites found = new WaveSites(new ArrayList<>(), new TreeSet<>());
     // A site that a wave names is in no other.
     Set<String> named = new HashSet<>();

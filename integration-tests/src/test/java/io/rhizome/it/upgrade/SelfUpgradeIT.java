@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.it.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.it.Checkout;
+import io.rhizome.it.Command;
+import io.rhizome.it.LaterReleases;
+import io.rhizome.it.LocalMesh;
+import io.rhizome.it.NodeProcess;
+import io.rhizome.it.SmallDisk;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+
+/**
+ * Upgrades two computers at home with real packages. {@code deploy/bench upkeep} does it for a
+ * fleet.
+ */
+@EnabledIfSystemProperty(
+    named = "rhizome.nightly",
+    matches = "true",
+    disabledReason = "takes minutes: .ci/nightly upgrades")
+final class SelfUpgradeIT {
+  private static final Duration LIMIT = Duration.ofMinutes(3);
+
+  @Test
+  void upgradesTheMachinesWhoseOwnersAllowItAndYieldsToAPackageInstalledByHand() throws Exception {
+    SmallDisk.missingForExt4().ifPresent(Assumptions::abort);
+    Checkout checkout = Checkout.find();
+    try (LaterReleases releases = LaterReleases.install(checkout);
+        LocalMesh mesh = LocalMesh.create(checkout, 2)) {
+      try {
+        upgrade(releases, mesh);
+      } catch (Exception | AssertionError e) {
+        System.out.println(mesh.logTails());
+        throw e;
+      }
+    }
+  }
+
+  private static void upgrade(LaterReleases releases, LocalMesh mesh) throws Exception {
+    NodeProcess desktop = mesh.node(1);
+    NodeProcess laptop = mesh.node(2);
+    // This leaves the settings as release 0.4 wrote them.
+    mesh.nodes().forEach(node -> node.useLauncher(releases.launcher()));
+    mesh.setEnvironment("RHIZOME_JAVA_OPTS", LaterReleases.JAVA_OPTS);
+    desktop.setEnvironment("RHIZOME_UPGRADES_ALLOW", "true");
+    mesh.startAll();
+    mesh.awaitMembers();
+    mesh.operate(
+        1,
+        "model",
+        "push",
+        releases.launcher().resolveSibling("../examples/digits.onnx").toString(),
+        "--name",
+        "digits");
+    LaterReleases.Tree release = releases.next();
+    long pid = desktop.pid();
+
+    Command upgraded =
+        mesh.operate(1, "upgrade", releases.packForDebian(release).toString(), "--trial", "1m");
+
+    System.out.println(upgraded.err() + upgraded.out());
+    assertThat(upgraded.out()).contains("completed", "1 of 2 nodes run it", "upgrades.allow");
+    assertThat(laptop.directory().resolve("releases")).doesNotExist();
+    assertThat(ProcessHandle.of(pid).orElseThrow().isAlive())
+        .as("the process that the owner started")
+        .isTrue();
+    assertThat(LaterReleases.versionOf(desktop)).isEqualTo(release.version());
+
+    catchUpOnABadDisk(mesh, release.version());
+    assertThat(mesh.operate(1, "upgrade", "status", "--wait").out())
+        .contains("2 of 2 nodes run it");
+
+    restart(mesh, 1);
+    assertThat(LaterReleases.versionOf(desktop)).isEqualTo(release.version());
+    assertThat(ProcessHandle.of(desktop.pid()).orElseThrow().info().command().orElseThrow())
+        .contains("/releases/")
+        .endsWith("/java");
+
+    LaterReleases.Tree byHand = releases.next();
+    desktop.useLauncher(byHand.home().resolve("bin/rhizome"));
+    restart(mesh, 1);
+    assertThat(LaterReleases.versionOf(desktop)).isEqualTo(byHand.version());
+    assertThat(mesh.operate(1, "upgrade", "status", "--wait").out()).contains("newer release");
+    mesh.awaitHolders("digits", 1);
+  }
+
+  /**
+   * The second node is allowed later. Its disk is full, then loses power, and is then full again.
+   */
+  private static void catchUpOnABadDisk(LocalMesh mesh, String version) throws Exception {
+    NodeProcess laptop = mesh.node(2);
+    Path releases = laptop.directory().resolve("releases");
+    stop(laptop);
+    SmallDisk disk = SmallDisk.mountExt4(laptop.directory(), 600);
+    mesh.own((AutoCloseable) disk::unmount);
+    var unused = disk.fill();
+    laptop.setEnvironment("RHIZOME_UPGRADES_ALLOW", "true");
+    // As if the temporary directory were full too, so that the process cannot replace itself.
+    laptop.setEnvironment("RHIZOME_JAVA_OPTS", LaterReleases.JAVA_OPTS + " -Djna.nounpack=true");
+    mesh.restart(2);
+    await(() -> mesh.tryToOperate(2, "status", "--json").out().contains("upgrade-blocked"));
+
+    disk.free();
+    await(() -> Files.exists(releases.resolve("trial.1")));
+    List<ProcessHandle> processes =
+        ProcessHandle.of(laptop.pid()).orElseThrow().descendants().toList();
+    disk.abort();
+    laptop.kill();
+    processes.forEach(process -> process.onExit().join());
+    disk.repair();
+
+    unused = disk.fill();
+    mesh.restart(2);
+    await(() -> Files.exists(releases.resolve("current")));
+    assertThat(LaterReleases.versionOf(laptop)).isEqualTo(version);
+    disk.free();
+  }
+
+  private static void await(Callable<Boolean> condition) {
+    Awaitility.await()
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(500))
+        .atMost(LIMIT)
+        .until(condition);
+  }
+
+  private static void stop(NodeProcess node) throws InterruptedException {
+    node.terminate();
+    assertThat(node.awaitExit(LIMIT)).isZero();
+  }
+
+  private static void restart(LocalMesh mesh, int i) throws Exception {
+    stop(mesh.node(i));
+    mesh.restart(i);
+  }
+}

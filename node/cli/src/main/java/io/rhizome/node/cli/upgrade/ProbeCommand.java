@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.upgrade;
+
+import io.rhizome.gossip.Endpoint;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/**
+ * {@code rhizome upgrade probe}: tells the loader whether the links of a release on trial are down.
+ * It must answer yes only if it is sure, because the loader then waits.
+ */
+@Command(
+    name = "probe",
+    description = "For the loader: exit with status 3 if none of these peers accepts a connection.")
+final class ProbeCommand implements Callable<Integer> {
+  private static final int LINKS_DOWN = 3;
+  private static final int TIMEOUT_MILLIS = 5_000;
+
+  @Parameters(arity = "1..*", paramLabel = "HOST:PORT", description = "The mesh address of a peer.")
+  List<String> addresses = List.of();
+
+  @Override
+  public Integer call() {
+    boolean proxied =
+        System.getenv().entrySet().stream()
+            .anyMatch(
+                variable ->
+                    variable.getKey().matches("(?i)(https?|all)_proxy")
+                        && !variable.getValue().isEmpty());
+    return proxied || addresses.stream().map(Endpoint::parse).anyMatch(ProbeCommand::accepts)
+        ? 0
+        : LINKS_DOWN;
+  }
+
+  private static boolean accepts(Endpoint peer) {
+    try (Socket socket = new Socket()) {
+      socket.connect(new InetSocketAddress(peer.host(), peer.port()), TIMEOUT_MILLIS);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.upgrade;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.policy.DocumentCommit;
+import io.rhizome.node.cli.policy.PolicyOption;
+import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.core.resources.CanonicalJson;
+import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.core.resources.ResourceDocument;
+import io.rhizome.node.core.resources.ResourceYaml;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.text.ConfigException;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** A command that edits the Upgrade document and commits it. */
+abstract class UpgradeStepCommand implements Callable<Integer> {
+  private static final ResourceKey KEY = new ResourceKey(Kind.UPGRADE.text(), "mesh");
+
+  @Spec CommandSpec spec = CommandSpec.create();
+
+  @Mixin PolicyOption policy = new PolicyOption();
+
+  abstract ObjectNode edit(ObjectNode fields, PolicyView view);
+
+  @Override
+  public Integer call() throws IOException {
+    try (PolicyView view = policy.openExcerpt()) {
+      Resource current =
+          view.find(KEY).orElseThrow(() -> new ConfigException(UpgradeWatch.NO_UPGRADE));
+      ObjectNode fields = CanonicalJson.read(current.body()).deepCopy();
+      new DocumentCommit(spec.commandLine(), policy.json, false, false)
+          .run(List.of(document(edit(fields, view))), view);
+      return 0;
+    }
+  }
+
+  static ResourceDocument document(ObjectNode fields) {
+    ObjectNode document =
+        Json.MAPPER.createObjectNode().put("kind", KEY.kind()).put("name", KEY.name());
+    return ResourceYaml.parse("upgrade", document.set("spec", fields).toString()).get(0);
+  }
+
+  /** Policy's version gives a number that no deleted document has had. */
+  static ObjectNode asNewAttempt(ObjectNode fields, PolicyView view) {
+    fields.remove("verdict");
+    return fields.put(
+        "attempt", Math.max(fields.path("attempt").asLong(), view.snapshot().version()) + 1);
+  }
+
+  @Command(
+      name = "stop",
+      description = "Let no further node switch. Those that have switched keep the release.")
+  static final class Stop extends UpgradeStepCommand {
+    @Override
+    ObjectNode edit(ObjectNode fields, PolicyView view) {
+      return fields.put("verdict", "stop");
+    }
+  }
+
+  @Command(
+      name = "resume",
+      description = "Go on after a stop or a failure. Nodes that went back try the release again.")
+  static final class Resume extends UpgradeStepCommand {
+    @Override
+    ObjectNode edit(ObjectNode fields, PolicyView view) {
+      return asNewAttempt(fields, view);
+    }
+  }
+
+  @Command(
+      name = "complete",
+      description =
+          "Begin all remaining waves, and let sites switch that are cut off. Nodes still take turns.")
+  static final class Complete extends UpgradeStepCommand {
+    @Override
+    ObjectNode edit(ObjectNode fields, PolicyView view) {
+      return fields.put("verdict", "complete");
+    }
+  }
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.cli.upgrade;
+
+import io.grpc.StatusRuntimeException;
+import io.rhizome.client.calls.NodeClient;
+import io.rhizome.node.cli.options.NodeOption;
+import io.rhizome.node.cli.output.ExitStatus;
+import io.rhizome.node.cli.output.Json;
+import io.rhizome.node.cli.output.Table;
+import io.rhizome.text.ConfigException;
+import io.rhizome.text.Printable;
+import io.rhizome.v1.UpgradeNodeInfo;
+import io.rhizome.v1.UpgradeStatus;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.OptionalLong;
+import picocli.CommandLine;
+
+/** Prints the state of the upgrade, once or until it ends. */
+record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
+  static final String NO_UPGRADE = "policy has no Upgrade; `rhizome upgrade PACKAGE` writes one";
+
+  private static final Duration POLL = Duration.ofSeconds(2);
+
+  /** The entry node switches too, and a release that hangs takes five minutes to go back. */
+  private static final Duration ENTRY_LIMIT = Duration.ofMinutes(30);
+
+  private static final int MAX_ROWS = 100;
+
+  /** The stages whose nodes a long table shows first. */
+  private static final List<String> URGENT = List.of("FAILED", "BLOCKED", "SWITCHING", "EXCLUDED");
+
+  int show() {
+    try (NodeClient client = node.connect()) {
+      print(client.upgrade());
+      return 0;
+    }
+  }
+
+  /** Follows the upgrade of this version of policy or a later one, and returns the exit status. */
+  int follow(long policyVersion) throws InterruptedException {
+    PrintWriter err = command.getErr();
+    Map<String, String> shown = new HashMap<>();
+    OptionalLong answeredNanos =
+        policyVersion > 0 ? OptionalLong.of(System.nanoTime()) : OptionalLong.empty();
+    while (true) {
+      try (NodeClient client = node.connect()) {
+        for (UpgradeStatus status = client.upgrade(); ; status = client.upgrade()) {
+          answeredNanos = OptionalLong.of(System.nanoTime());
+          if (status.getPolicyVersion() >= policyVersion && !status.getPhase().equals("RUNNING")) {
+            print(status);
+            return status.getPhase().equals("COMPLETED") && count(status, "DONE") > 0
+                ? 0
+                : ExitStatus.FAILED;
+          }
+          printChanges(status, shown, err);
+          Thread.sleep(POLL.toMillis());
+        }
+      } catch (StatusRuntimeException | ConfigException e) {
+        if (answeredNanos.isEmpty()
+            || System.nanoTime() - answeredNanos.getAsLong() > ENTRY_LIMIT.toNanos()) {
+          throw e;
+        }
+        printChange(
+            "",
+            "waiting for the node that this command asks; Ctrl-C ends only the command",
+            shown,
+            err);
+        Thread.sleep(POLL.toMillis());
+      }
+    }
+  }
+
+  private static void printChanges(
+      UpgradeStatus status, Map<String, String> shown, PrintWriter err) {
+    printChange(
+        "",
+        "wave %d of %d; to stop: rhizome upgrade stop"
+            .formatted(status.getWave(), status.getWaves()),
+        shown,
+        err);
+    for (UpgradeNodeInfo each : status.getNodesList()) {
+      if (!List.of("UNKNOWN", "WAITING").contains(each.getStage())) {
+        String detail = each.getDetail().isEmpty() ? "" : ": " + each.getDetail();
+        printChange(
+            each.getName(),
+            each.getName() + ": " + each.getStage().toLowerCase(Locale.ROOT) + detail,
+            shown,
+            err);
+      }
+    }
+  }
+
+  private static void printChange(
+      String subject, String line, Map<String, String> shown, PrintWriter err) {
+    if (!line.equals(shown.put(subject, line))) {
+      err.println(Printable.escape(line));
+      err.flush();
+    }
+  }
+
+  private static long count(UpgradeStatus status, String stage) {
+    return status.getNodesList().stream().filter(each -> each.getStage().equals(stage)).count();
+  }
+
+  private void print(UpgradeStatus status) {
+    PrintWriter out = command.getOut();
+    if (json || status.getPhase().equals("NONE")) {
+      out.println(json ? Json.document(Json.of(status)) : NO_UPGRADE);
+      return;
+    }
+    out.println(
+        Printable.escape(
+            "release %s: %s, wave %d of %d; %d of %d nodes run it"
+                .formatted(
+                    status.getVersion(),
+                    status.getPhase().toLowerCase(Locale.ROOT),
+                    status.getWave(),
+                    status.getWaves(),
+                    count(status, "DONE"),
+                    status.getNodesCount())));
+    if (!status.getWaitingFor().isEmpty()) {
+      out.println("waiting: " + Printable.escape(status.getWaitingFor()));
+    }
+    Table table = new Table("NODE", "SITE", "WAVE", "STAGE", "DETAIL");
+    boolean cut = status.getNodesCount() > MAX_ROWS;
+    status.getNodesList().stream()
+        .sorted(
+            Comparator.comparing((UpgradeNodeInfo each) -> cut && !URGENT.contains(each.getStage()))
+                .thenComparing(each -> cut && each.getStage().equals("DONE")))
+        .limit(MAX_ROWS)
+        .forEach(
+            each ->
+                table.row(
+                    each.getName(),
+                    each.getSite(),
+                    String.valueOf(each.getWave()),
+                    each.getStage().toLowerCase(Locale.ROOT) + (each.getPresent() ? "" : " (away)"),
+                    each.getDetail()));
+    table.printWrapped(out);
+    if (cut) {
+      out.println("and " + (status.getNodesCount() - MAX_ROWS) + " more nodes; --json lists all");
+    }
+    switch (status.getPhase()) {
+      case "RUNNING" -> out.println("to stop it: rhizome upgrade stop");
+      case "STOPPED" -> out.println("to go on: rhizome upgrade resume");
+      case "FAILED" ->
+          out.println(
+              "read why with `rhizome node logs --previous --on NODE`; to try again: rhizome upgrade resume");
+      default -> {}
+    }
+  }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.upgrade;
+
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/**
+ * The reason for a node's stage. The names appear in labels, and in the names of the loader's
+ * files.
+ */
+enum Cause {
+  NONE(""),
+
+  NOT_ALLOWED(
+      "its owner has not allowed upgrades; set `upgrades.allow: true` in its rhizome.yaml, and restart it"),
+  CONTAINER("it runs in a container; give that the image of the new release"),
+  NO_LOADER(
+      "it has no loader, as on Windows or inside another program; install the package by hand"),
+  NO_PACKAGE(
+      "the upgrade has no package for its platform; run `rhizome upgrade` with that package too"),
+  NEWER("it runs a newer release; `--downgrade-from` would replace that"),
+
+  NO_FILES("it cannot get or unpack the release; `rhizome status` says why"),
+
+  EXITS("the release exited three times before it confirmed"),
+  HANGS("the release did not serve within the time of its trial"),
+  NO_PEERS("the release reached no peer, although the release before does"),
+  MODELS("the release did not load the models that the node served"),
+  INTERRUPTED("the release was started three times, and did not confirm"),
+  DAMAGED("the release's files were damaged on the node's disk");
+
+  final String text;
+
+  Cause(String text) {
+    this.text = text;
+  }
+
+  String word() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  /** A word of a later release gives {@link #NONE}. */
+  static Cause ofWord(String word) {
+    return Stream.of(values()).filter(cause -> cause.word().equals(word)).findFirst().orElse(NONE);
+  }
+}

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.upgrade;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Residency;
+import io.rhizome.node.core.members.FarMembers;
+import io.rhizome.node.core.members.KnownMember;
+import io.rhizome.node.core.members.Sighting;
+import io.rhizome.node.core.models.download.ReleaseHolders;
+import io.rhizome.scheduler.upgrade.Stage;
+import io.rhizome.scheduler.upgrade.UpgradeHost;
+import io.rhizome.scheduler.upgrade.UpgradeProgress;
+import io.rhizome.store.Digest;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Reads what an upgrade needs to know of the mesh from gossip and policy. Does not block. */
+final class MeshSurvey {
+  private static final long CURRENT_POLICY_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final int MAX_WITNESSES = 5;
+
+  private final UpgradeContext node;
+
+  MeshSurvey(UpgradeContext node) {
+    this.node = node;
+  }
+
+  /** True if this node is in touch with a majority of the voters. */
+  boolean hasCurrentPolicy() {
+    return node.policy().status().overdueNanos() < CURRENT_POLICY_NANOS;
+  }
+
+  List<NodeId> voters() {
+    return node.policy().status().voters();
+  }
+
+  boolean isVoter() {
+    return voters().contains(node.id());
+  }
+
+  String ownSite() {
+    return node.links().traffic().site();
+  }
+
+  /** The progress that other members advertise, also those that have just left. */
+  UpgradeProgress heardProgress(String attempt) {
+    return node.membership().get().members().values().stream()
+        .map(
+            member ->
+                UpgradeLabel.read(member.state().labels().get(UpgradeLabel.NAME), attempt)
+                    .progress())
+        .reduce(UpgradeProgress.NONE, UpgradeProgress::merge);
+  }
+
+  /** A node, with the words for its stage. */
+  record Described(UpgradeHost host, String detail) {}
+
+  List<UpgradeHost> hosts(String attempt) {
+    return describe(attempt).stream().map(Described::host).toList();
+  }
+
+  /** All nodes that this one knows of, present or absent. */
+  List<Described> describe(String attempt) {
+    List<NodeId> voters = voters();
+    List<Member> present = present();
+    Map<NodeId, SortedSet<String>> duties = relayDuties(present);
+    SortedMap<NodeId, Sighting> seen = node.members().sightings().current();
+    SortedMap<NodeId, Described> hosts = new TreeMap<>();
+    BiConsumer<KnownMember, Boolean> add =
+        (member, canUpgrade) -> {
+          UpgradeLabel label = UpgradeLabel.read(member.labels().get(UpgradeLabel.NAME), attempt);
+          SortedSet<String> own = duties.computeIfAbsent(member.id(), id -> new TreeSet<>());
+          Sighting last = seen.get(member.id());
+          addModelDuties(member.models(), own);
+          addModelDuties(last == null ? List.of() : last.modelsAway(), own);
+          hosts.put(
+              member.id(),
+              new Described(
+                  new UpgradeHost(
+                      member.id(),
+                      member.name(),
+                      member.site(),
+                      member.present(),
+                      voters.contains(member.id()),
+                      canUpgrade ? label.stage() : Stage.EXCLUDED,
+                      own),
+                  canUpgrade
+                      ? label.cause().text
+                      : "it runs release 0.4 or older; install the package by hand"));
+        };
+    for (Member member : present) {
+      add.accept(
+          new KnownMember(member.id(), true, 0, member.state().labels(), member.state().models()),
+          member.relaying().ranksDuties()
+              || member.state().labels().containsKey(UpgradeLabel.NAME));
+    }
+    node.members().all().stream()
+        .filter(member -> !hosts.containsKey(member.id()))
+        .forEach(member -> add.accept(member, true));
+    return List.copyOf(hosts.values());
+  }
+
+  private static void addModelDuties(List<Residency> models, SortedSet<String> duties) {
+    for (Residency held : models) {
+      String model = "version " + held.version() + " of " + held.model();
+      duties.add("holds " + model);
+      if (held.state().isServed()) {
+        duties.add("serves " + model);
+      }
+    }
+  }
+
+  private static Map<NodeId, SortedSet<String>> relayDuties(List<Member> members) {
+    Map<NodeId, SortedSet<String>> duties = new TreeMap<>();
+    for (Member member : members) {
+      List<NodeId> relays = member.relaying().relays();
+      String duty =
+          relays.stream()
+              .sorted()
+              .map(NodeId::shortName)
+              .collect(Collectors.joining(", ", "relays for the nodes that use ", ""));
+      relays.forEach(relay -> duties.computeIfAbsent(relay, id -> new TreeSet<>()).add(duty));
+    }
+    return duties;
+  }
+
+  /** At a leaf, brings into view the far nodes that share this node's models, and these nodes. */
+  CompletableFuture<Void> findFarNodes(Collection<NodeId> nodes) {
+    FarMembers far = node.members().far();
+    Stream<CompletableFuture<Void>> holders =
+        node.membership().get().member(node.id()).stream()
+            .flatMap(self -> self.state().models().stream())
+            .map(
+                held ->
+                    far.findModel(
+                        held.model(),
+                        held.version(),
+                        other -> !other.id().equals(node.id()),
+                        false));
+    return CompletableFuture.allOf(
+        Stream.concat(holders, nodes.stream().map(far::findNode))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** The peers that the node must find again: the other voters in reach, or else any peers. */
+  List<Member> witnesses() {
+    List<NodeId> voters = voters();
+    List<Member> peers =
+        present().stream().filter(member -> !member.id().equals(node.id())).toList();
+    List<Member> voting = peers.stream().filter(member -> voters.contains(member.id())).toList();
+    return (voting.isEmpty() ? peers : voting)
+        .stream()
+            .sorted(Comparator.comparing(member -> !canDial(member)))
+            .limit(MAX_WITNESSES)
+            .toList();
+  }
+
+  boolean canDial(Member peer) {
+    return !peer.relaying().dialsOutOnly()
+        || peer.state().labels().getOrDefault("site", "").equals(ownSite());
+  }
+
+  /** True if only nodes at leaves have a release, where other leaves do not find it. */
+  boolean isOnlyAtLeaves(Digest release) {
+    List<Member> holders =
+        present().stream().filter(member -> ReleaseHolders.holds(member, release)).toList();
+    return !holders.isEmpty()
+        && holders.stream()
+            .allMatch(
+                member -> node.links().prices().isLeaf(node.links().traffic().siteOf(member.id())));
+  }
+
+  private List<Member> present() {
+    return node.membership().get().members().values().stream()
+        .filter(member -> member.status().usable())
+        .toList();
+  }
+}

@@ -1,0 +1,334 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.upgrade;
+
+import io.grpc.Status;
+import io.rhizome.gossip.Backoff;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Residency;
+import io.rhizome.mesh.v1.AskToStayRequest;
+import io.rhizome.mesh.v1.UpgradePeerServiceGrpc;
+import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.scheduler.upgrade.Stage;
+import io.rhizome.scheduler.upgrade.Turns;
+import io.rhizome.scheduler.upgrade.UpgradeHost;
+import io.rhizome.store.Digest;
+import io.rhizome.store.SignedManifest;
+import io.rhizome.store.release.Release;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This node's way to the release of one attempt. Runs in the driver's rounds.
+ *
+ * <pre>
+ * WAITING    its wave begins                       FETCHING
+ * FETCHING   it runs these files, or newer ones    DONE, EXCLUDED
+ *            the release is verified and unpacked  READY
+ *            that has failed three times           BLOCKED, which goes on like FETCHING
+ * READY      all whom it asks promise to stay      SWITCHING
+ * SWITCHING  one round later                       the process ends, and the loader takes over
+ * </pre>
+ */
+final class Switch {
+  private static final Logger log = LoggerFactory.getLogger(Switch.class);
+  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+  private static final Backoff FETCH_PAUSE_NANOS = new Backoff(2 * SECOND, 300 * SECOND);
+  private static final int QUIET_FAILURES = 3;
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  /** The periods of a trial for which a promise holds: three starts, and the way back. */
+  static final int LEASE_PERIODS = 4;
+
+  private final Parts parts;
+  private final UpgradeContext node;
+  private final Program program;
+  private final Digest release;
+  private UpgradeDocument document;
+  private Stage stage = Stage.WAITING;
+  private Cause cause = Cause.NONE;
+  private boolean mayProceed;
+  private boolean busy;
+  private long dueNanos;
+  private int failures;
+  private long readySinceNanos;
+  private String obstacle = "";
+
+  /**
+   * What outlasts an attempt.
+   *
+   * @param rounds runs a step between the driver's rounds, and causes another round
+   * @param restart ends the process with an exit status for the loader
+   */
+  record Parts(
+      UpgradeContext node,
+      MeshSurvey mesh,
+      ReleaseDirectory directory,
+      Turns turns,
+      Executor rounds,
+      IntConsumer restart) {}
+
+  Switch(Parts parts, Program program, UpgradeDocument document, Digest release) {
+    this.parts = parts;
+    this.node = parts.node();
+    this.program = program;
+    this.document = document;
+    this.release = release;
+    dueNanos = node.runtime().nanos();
+  }
+
+  Stage stage() {
+    return stage;
+  }
+
+  Cause cause() {
+    return cause;
+  }
+
+  /** The reason why this node has been unable to switch for long; empty if there is none. */
+  Optional<String> lastingObstacle(long nowNanos) {
+    boolean lasts =
+        stage == Stage.BLOCKED
+            || (stage == Stage.READY
+                && nowNanos - readySinceNanos >= document.skipAfter().toNanos());
+    return Optional.of(obstacle).filter(text -> mayProceed && lasts && !text.isEmpty());
+  }
+
+  /** Stops fetching, and gives up a turn that was not used yet. */
+  void pause() {
+    if (mayProceed && (stage == Stage.FETCHING || stage == Stage.BLOCKED)) {
+      node.models().releases().cancelFetches();
+    }
+    mayProceed = false;
+    if (stage == Stage.SWITCHING && !busy) {
+      parts.turns().onBack();
+      stage = Stage.READY;
+    }
+  }
+
+  /** Takes the next step, while this node's wave is open. */
+  void proceed(UpgradeDocument latest, boolean firstTrial, long nowNanos) {
+    document = latest;
+    mayProceed = true;
+    if (busy || nowNanos - dueNanos < 0) {
+      return;
+    }
+    switch (stage) {
+      case WAITING, FETCHING, BLOCKED -> prepare();
+      case READY -> {
+        // A node that is cut off may have missed a stop, or a failure.
+        if (document.isForced() || parts.mesh().hasCurrentPolicy()) {
+          askForTurn(firstTrial);
+        } else {
+          obstacle = "it is not in touch with the voters";
+        }
+      }
+      case SWITCHING -> leave();
+      default -> {}
+    }
+  }
+
+  private void prepare() {
+    busy = true;
+    stage = stage == Stage.BLOCKED ? stage : Stage.FETCHING;
+    var unused =
+        node.models()
+            .releases()
+            .manifest(release)
+            .thenComposeAsync(this::prepare, node.blocking())
+            .whenCompleteAsync(
+                (reached, error) -> {
+                  busy = false;
+                  if (error == null) {
+                    stage = reached;
+                    cause = reached == Stage.EXCLUDED ? Cause.NEWER : Cause.NONE;
+                    obstacle = "";
+                    readySinceNanos = node.runtime().nanos();
+                  } else if (mayProceed) {
+                    onFailure(
+                        error instanceof CompletionException && error.getCause() != null
+                            ? error.getCause()
+                            : error);
+                  } else {
+                    stage = Stage.WAITING;
+                    cause = Cause.NONE;
+                  }
+                },
+                parts.rounds());
+  }
+
+  /** Blocks. */
+  private CompletableFuture<Stage> prepare(SignedManifest manifest) {
+    Release wanted = Release.of(manifest.manifest());
+    try {
+      if (!wanted.platform().equals(Program.platform())) {
+        throw new IOException("the Upgrade names " + wanted + " for " + Program.platform());
+      }
+      if (!wanted.mayReplace(Program.versionIn(program.running()))) {
+        return CompletableFuture.completedFuture(Stage.EXCLUDED);
+      }
+      if (ReleaseDirectory.has(program.running(), wanted)) {
+        return CompletableFuture.completedFuture(Stage.DONE);
+      }
+    } catch (IOException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    return node.models().releases().fetch(release).thenComposeAsync(this::unpack, node.blocking());
+  }
+
+  /** Blocks. */
+  private CompletableFuture<Stage> unpack(SignedManifest manifest) {
+    try {
+      parts
+          .directory()
+          .unpack(
+              release,
+              Release.of(manifest.manifest()),
+              node.models().releases().verifiedFiles(manifest));
+      return CompletableFuture.completedFuture(Stage.READY);
+    } catch (IOException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private void onFailure(Throwable error) {
+    failures++;
+    obstacle = String.valueOf(error.getMessage());
+    stage = failures < QUIET_FAILURES ? Stage.FETCHING : Stage.BLOCKED;
+    cause = stage == Stage.BLOCKED ? Cause.NO_FILES : Cause.NONE;
+    dueNanos = node.runtime().nanos() + FETCH_PAUSE_NANOS.after(failures);
+    log.info("cannot prepare release {} yet: {}", document.version(), obstacle);
+  }
+
+  private void askForTurn(boolean firstTrial) {
+    busy = true;
+    var unused =
+        parts
+            .mesh()
+            .findFarNodes(parts.turns().promises(node.runtime().nanos()).keySet())
+            .thenComposeAsync(found -> ask(firstTrial), parts.rounds())
+            .whenCompleteAsync(
+                (granted, error) -> {
+                  busy = false;
+                  // Two nodes that ask at once refuse each other, so the pause is random.
+                  boolean goes = Boolean.TRUE.equals(granted);
+                  dueNanos =
+                      node.runtime().nanos()
+                          + (goes ? SECOND / 2 : node.runtime().random().nextLong(4 * SECOND));
+                  if (goes) {
+                    stage = Stage.SWITCHING;
+                  }
+                  if (!mayProceed) {
+                    pause();
+                  }
+                },
+                parts.rounds());
+  }
+
+  private CompletableFuture<Boolean> ask(boolean firstTrial) {
+    List<UpgradeHost> hosts = parts.mesh().hosts(document.attempt());
+    UpgradeHost self =
+        hosts.stream().filter(host -> host.id().equals(node.id())).findFirst().orElseThrow();
+    Turns.Plan plan = parts.turns().ask(self, hosts, firstTrial, node.runtime().nanos());
+    if (!plan.obstacle().isEmpty()) {
+      obstacle = plan.obstacle();
+      return CompletableFuture.completedFuture(false);
+    }
+    SortedMap<NodeId, CompletableFuture<Boolean>> answers = new TreeMap<>();
+    plan.asked()
+        .forEach(peer -> answers.put(peer, askToStay(peer, Objects.equals(peer, plan.arbiter()))));
+    return CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
+        .thenApplyAsync(
+            done -> {
+              answers.values().removeIf(CompletableFuture::join);
+              if (!answers.isEmpty()) {
+                NodeId refuser = answers.firstKey();
+                obstacle =
+                    hosts.stream()
+                            .filter(host -> host.id().equals(refuser))
+                            .map(UpgradeHost::name)
+                            .findFirst()
+                            .orElseGet(refuser::shortName)
+                        + " has not promised to stay meanwhile";
+              }
+              parts.turns().onAnswers(answers.isEmpty());
+              return answers.isEmpty();
+            },
+            parts.rounds());
+  }
+
+  /** A node of release 0.4 does not know the call, and never switches by itself. */
+  private CompletableFuture<Boolean> askToStay(NodeId peer, boolean firstTrial) {
+    AskToStayRequest request =
+        AskToStayRequest.newBuilder()
+            .setAttempt(document.attempt())
+            .setFirstTrial(
+                firstTrial ? document.attempt() + "/" + ReleaseDirectory.nameOf(release) : "")
+            .setLeaseSeconds((int) document.trial().toSeconds() * LEASE_PERIODS)
+            .build();
+    return node.peers()
+        .call(peer, UpgradePeerServiceGrpc.getAskToStayMethod(), request, PeerCalls.within(TIMEOUT))
+        .handle(
+            (answer, error) ->
+                error == null
+                    ? answer.getPromised()
+                    : Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED);
+  }
+
+  /**
+   * Checks the signature again, because its key may be revoked by now. The loader checks the files.
+   */
+  private void leave() {
+    try {
+      SignedManifest manifest =
+          node.models()
+              .releases()
+              .get(release)
+              .orElseThrow(() -> new IOException("the release's signer is no operator any more"));
+      if (program.obstacle() != Cause.NONE) {
+        throw new IOException(program.loader() + " is gone; restart the node");
+      }
+      List<Member> witnesses = parts.mesh().witnesses();
+      parts
+          .directory()
+          .beginTrial(
+              new SwitchRecord(
+                  ReleaseDirectory.nameOf(release),
+                  Release.of(manifest.manifest()).version(),
+                  program.release(),
+                  program.installation().toString(),
+                  Program.versionIn(program.installation()),
+                  document.attempt(),
+                  document.trial().toSeconds(),
+                  witnesses.stream()
+                      .filter(parts.mesh()::canDial)
+                      .map(peer -> peer.state().mesh().toString())
+                      .filter(address -> address.matches("[\\w.:%\\[\\]-]+"))
+                      .toList(),
+                  witnesses.stream().map(peer -> peer.id().toString()).toList(),
+                  node.models().resident().stream()
+                      .filter(held -> held.state().isServed())
+                      .map(Residency::manifest)
+                      .toList()));
+    } catch (IOException e) {
+      parts.turns().onBack();
+      onFailure(e);
+      return;
+    }
+    busy = true;
+    log.info("switching to release {}", document.version());
+    parts.restart().accept(Program.START_AGAIN);
+  }
+}

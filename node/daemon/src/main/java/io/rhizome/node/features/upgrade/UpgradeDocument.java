@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.upgrade;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.node.core.fleet.WaveSites;
+import io.rhizome.node.core.resources.CanonicalJson;
+import io.rhizome.node.core.resources.ResourceRules;
+import io.rhizome.node.core.resources.SitePatterns;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.store.Digest;
+import io.rhizome.store.release.Release;
+import io.rhizome.text.Durations;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The parsed resource {@code Upgrade/mesh}.
+ *
+ * @param attempt a hash of the releases and the attempt's number; a verdict does not change it
+ * @param releases the ids of the manifests, by platform
+ * @param verdict {@code stop}, {@code complete} or empty
+ */
+record UpgradeDocument(
+    String spec,
+    long revision,
+    String attempt,
+    String version,
+    SortedMap<String, Digest> releases,
+    List<Set<String>> waves,
+    Duration trial,
+    Duration skipAfter,
+    String verdict) {
+  static final String NAME = "mesh";
+
+  /** Parses a resource. An exception means that another release wrote it. */
+  static UpgradeDocument parse(Resource resource, PolicySnapshot policy) throws PolicyException {
+    new ResourceRules().check(Change.put(resource.key(), resource.body(), Change.ANY));
+    JsonNode spec = CanonicalJson.read(resource.body());
+    SortedMap<String, Digest> releases = new TreeMap<>();
+    for (JsonNode release : spec.path("releases")) {
+      releases.put(
+          release.path("platform").asText(), Digest.parse(release.path("manifest").asText()));
+    }
+    String identity = releases + "/" + spec.path("attempt").asLong(1);
+    return new UpgradeDocument(
+        resource.body(),
+        resource.version(),
+        Digest.sha256(identity.getBytes(StandardCharsets.UTF_8)).toString().substring(0, 8),
+        spec.path("release").asText(),
+        releases,
+        WaveSites.of(
+                Release.NAME,
+                spec.path("waves"),
+                () -> SitePatterns.admittedSites(policy, resource.version()))
+            .waves(),
+        Durations.parse(spec.path("trial").asText("5m")).orElseThrow(),
+        Durations.parse(spec.path("skipAfter").asText("30m")).orElseThrow(),
+        spec.path("verdict").asText());
+  }
+
+  boolean isStopped() {
+    return verdict.equals("stop");
+  }
+
+  /** True if an operator has let all waves begin. */
+  boolean isForced() {
+    return verdict.equals("complete");
+  }
+
+  /** The release for this machine. */
+  Optional<Digest> ownRelease() {
+    return Optional.ofNullable(releases.get(Program.platform()));
+  }
+
+  /** The index of this machine's platform in {@link UpgradeProgress#proven}. */
+  int ownPlatform() {
+    return releases.headMap(Program.platform()).size();
+  }
+}

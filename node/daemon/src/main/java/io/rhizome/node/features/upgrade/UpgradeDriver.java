@@ -1,0 +1,415 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.upgrade;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.AskToStayRequest;
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.RoundDriver;
+import io.rhizome.node.core.models.download.ReleaseHolders;
+import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.scheduler.upgrade.Stage;
+import io.rhizome.scheduler.upgrade.Turns;
+import io.rhizome.store.Digest;
+import io.rhizome.v1.UpgradeStatus;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Follows the {@code Upgrade} of policy, and judges a release on trial. It has no rounds without
+ * either, and after its own switch only if a member changes. Thread-safe; does not block.
+ */
+final class UpgradeDriver implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(UpgradeDriver.class);
+  private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long FAR_FETCH_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long MAX_LEASE_SECONDS = Switch.LEASE_PERIODS * TimeUnit.HOURS.toSeconds(1);
+  private static final int MAX_TRIAL_NAME = 64;
+
+  private final UpgradeContext node;
+  private final @Nullable Program program;
+  private final BooleanSupplier serves;
+  private final MeshSurvey mesh;
+  private final ReleaseDirectory directory;
+  private final UpgradeFile file;
+  private final Turns turns;
+  private final RoundDriver rounds;
+  private final Switch.Parts parts;
+
+  private @Nullable Attempt attempt;
+  private @Nullable Trial trial;
+  private CompletableFuture<?> farFetch = CompletableFuture.completedFuture(null);
+  private long farFetchDueNanos;
+
+  /** False if gossip has no room for the label. The node could then not tell of a failure. */
+  private boolean labelFits = true;
+
+  private volatile boolean started;
+  private volatile boolean policyChanged = true;
+  private volatile boolean due;
+  private volatile boolean active;
+  private volatile boolean following;
+  private volatile List<Problem> problems = List.of();
+
+  /** Reads the node's files, which blocks. */
+  UpgradeDriver(
+      UpgradeContext node, @Nullable Program program, BooleanSupplier serves, IntConsumer restart)
+      throws IOException {
+    this.node = node;
+    this.program = program;
+    this.serves = serves;
+    mesh = new MeshSurvey(node);
+    directory = new ReleaseDirectory(node.statePath(ReleaseDirectory.NAME));
+    file = new UpgradeFile(node.state());
+    trial = findTrial();
+    turns = new Turns(file.promises(node.runtime().nanos()), trial != null);
+    rounds = node.runtime().rounds("upgrade", new UpgradeRounds());
+    parts = new Switch.Parts(node, mesh, directory, turns, this::runBetweenRounds, restart);
+    farFetchDueNanos = node.runtime().nanos();
+    node.advertisement().setMeasured(UpgradeLabel.NAME, file.label());
+    node.models()
+        .releases()
+        .attach(
+            label -> node.advertisement().setMeasured(ReleaseHolders.LABEL, label),
+            program == null ? null : program.installation(),
+            this::isWanted);
+  }
+
+  private @Nullable Trial findTrial() throws IOException {
+    Optional<SwitchRecord> tried = directory.trial();
+    if (tried.isPresent() && runs(tried.get().release())) {
+      return new Trial(node, mesh, directory, tried.get(), false);
+    }
+    // The verdict on a release without peers is open until the label has it.
+    return directory
+        .failure()
+        .filter(failure -> failure.cause() == Cause.NO_PEERS)
+        .map(ReleaseDirectory.Failure::record)
+        .filter(
+            record -> UpgradeLabel.read(file.label(), record.attempt()).stage() == Stage.SWITCHING)
+        .map(record -> new Trial(node, mesh, directory, record, true))
+        .orElse(null);
+  }
+
+  private boolean runs(String release) {
+    return program != null && program.release().equals(release);
+  }
+
+  private boolean isWanted(Digest release) {
+    return runs(ReleaseDirectory.nameOf(release))
+        || node.policy()
+            .snapshot()
+            .get(Kind.UPGRADE.text(), UpgradeDocument.NAME)
+            .filter(document -> document.body().contains(release.toString()))
+            .isPresent();
+  }
+
+  /** Begins the rounds. The models of the last run must have been loaded. */
+  void start() {
+    if (trial != null && trial.hasLostModels()) {
+      log.error("this release does not load the models that the release before served; going back");
+      parts.restart().accept(Program.MODELS_LOST);
+      return;
+    }
+    started = true;
+    var unused =
+        PolicyWatcher.ofKinds(
+            node.policy(),
+            Kind.UPGRADE.text()::equals,
+            policy -> {
+              policyChanged = true;
+              wake();
+            });
+    node.membership()
+        .onChange(
+            view -> {
+              if (following) {
+                wake();
+              }
+            });
+    wake();
+  }
+
+  private void wake() {
+    due = true;
+    var unused = rounds.wake();
+  }
+
+  private void runBetweenRounds(Runnable step) {
+    rounds.execute(
+        () -> {
+          step.run();
+          publish();
+          wake();
+        });
+  }
+
+  List<Problem> problems() {
+    return problems;
+  }
+
+  boolean hasCurrentPolicy() {
+    return mesh.hasCurrentPolicy();
+  }
+
+  /** At a leaf, this first fetches the nodes of the other leaves. */
+  CompletableFuture<UpgradeStatus> status() {
+    CompletableFuture<Void> far =
+        following ? node.members().far().findAll() : CompletableFuture.completedFuture(null);
+    return far.thenCompose(
+        found ->
+            rounds.submit(
+                () -> {
+                  long version = node.policy().snapshot().version();
+                  readPolicy();
+                  return UpgradeReports.status(attempt, mesh, node.runtime().nanos())
+                      .setPolicyVersion(version)
+                      .build();
+                }));
+  }
+
+  /** Answers a peer that wants to switch. The promise is on disk before the answer leaves. */
+  CompletableFuture<Boolean> onAsked(NodeId asker, AskToStayRequest request) {
+    return rounds.submit(
+        () -> {
+          Attempt current = attempt;
+          long now = node.runtime().nanos();
+          long lease = Math.max(0, Math.min(MAX_LEASE_SECONDS, request.getLeaseSeconds()));
+          boolean promised =
+              serves.getAsBoolean()
+                  && (mesh.hasCurrentPolicy() || !mesh.isVoter())
+                  && (current == null
+                      || current.isRunning()
+                      || !current.document().attempt().equals(request.getAttempt()))
+                  && request.getFirstTrial().length() <= MAX_TRIAL_NAME
+                  && turns.onAsked(
+                      asker,
+                      new Turns.Promise(
+                          request.getFirstTrial(), TimeUnit.SECONDS.toNanos(lease), now));
+          file.save(file.label(), turns.promises(now));
+          return promised;
+        });
+  }
+
+  private void runRound() {
+    due = false;
+    long now = node.runtime().nanos();
+    readPolicy();
+    Attempt current = attempt;
+    try {
+      judgeTrial(now);
+      if (current != null && trial == null && current.label().stage() == Stage.UNKNOWN) {
+        assess(current);
+      }
+    } catch (IOException e) {
+      log.warn("cannot use {}: {}", directory.path(), e.getMessage());
+      due = true;
+    }
+    if (current != null) {
+      current.runRound(serves.getAsBoolean() && labelFits, now);
+      fetchFromLeaves(current, now);
+    }
+    publish();
+    active = trial != null || (current != null && current.needsRounds());
+  }
+
+  private void readPolicy() {
+    if (!policyChanged) {
+      return;
+    }
+    policyChanged = false;
+    PolicySnapshot policy = node.policy().snapshot();
+    UpgradeDocument document =
+        policy
+            .get(Kind.UPGRADE.text(), UpgradeDocument.NAME)
+            .flatMap(resource -> parse(resource, policy))
+            .orElse(null);
+    Attempt before = attempt;
+    if (before != null
+        && document != null
+        && before.document().attempt().equals(document.attempt())) {
+      before.revise(document);
+      return;
+    }
+    attempt =
+        document == null
+            ? null
+            : new Attempt(
+                mesh, document, UpgradeLabel.read(file.label(), document.attempt()).progress());
+    following = attempt != null;
+    if (attempt != null && trial != null) {
+      attempt.settle(Stage.SWITCHING, Cause.NONE);
+    }
+    if (before != null) {
+      before.pause();
+      deleteOldReleases();
+    }
+  }
+
+  private static Optional<UpgradeDocument> parse(Resource resource, PolicySnapshot policy) {
+    try {
+      return Optional.of(UpgradeDocument.parse(resource, policy));
+    } catch (PolicyException e) {
+      log.warn(
+          "this release cannot read the Upgrade; install a newer one by hand: {}", e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  private void judgeTrial(long nowNanos) throws IOException {
+    Trial open = trial;
+    Trial.Outcome outcome =
+        open != null && serves.getAsBoolean() ? open.onServing(nowNanos) : Trial.Outcome.OPEN;
+    if (open == null || outcome == Trial.Outcome.OPEN) {
+      return;
+    }
+    String version = open.record.version();
+    if (outcome == Trial.Outcome.LINKS_AT_FAULT) {
+      log.info("the links are down, so release {} gets another trial later", version);
+      directory.forgetTrials();
+    } else if (outcome == Trial.Outcome.CONFIRMED) {
+      log.info("release {} is confirmed", version);
+      record("node-upgraded", "runs release " + version, open.record);
+      deleteOldReleases();
+    }
+    trial = null;
+    turns.onBack();
+    if (attempt != null) {
+      attempt.settle(Stage.UNKNOWN, Cause.NONE);
+    }
+  }
+
+  /** Finds this node's stage in an attempt that is new to this process. */
+  private void assess(Attempt current) throws IOException {
+    UpgradeDocument document = current.document();
+    Digest release = document.ownRelease().orElse(null);
+    UpgradeLabel stored = UpgradeLabel.read(file.label(), document.attempt());
+    Optional<ReleaseDirectory.Failure> failure =
+        directory.failure().filter(failed -> failed.record().attempt().equals(document.attempt()));
+    if (release != null && runs(ReleaseDirectory.nameOf(release))) {
+      current.settle(Stage.DONE, Cause.NONE);
+    } else if (failure.isPresent()) {
+      current.settle(Stage.FAILED, failure.get().cause());
+      record(
+          "upgrade-failed",
+          "went back from release %s: %s".formatted(document.version(), failure.get().cause().text),
+          failure.get().record());
+    } else if (program == null || program.obstacle() != Cause.NONE) {
+      current.settle(Stage.EXCLUDED, program == null ? Cause.NO_LOADER : program.obstacle());
+    } else if (!node.config().allowUpgrades()) {
+      current.settle(Stage.EXCLUDED, Cause.NOT_ALLOWED);
+    } else if (release == null) {
+      current.settle(Stage.EXCLUDED, Cause.NO_PACKAGE);
+    } else if (stored.cause() == Cause.NEWER
+        || (stored.stage() == Stage.DONE
+            && Program.versionIn(program.running()).equals(document.version())
+            && !directory.overrides(program.installation()))) {
+      // The installed program is this release or a newer one. No peer may have the manifest by now.
+      current.settle(stored.stage(), stored.cause());
+    } else {
+      current.begin(new Switch(parts, program, document, release));
+    }
+  }
+
+  private void record(String kind, String predicate, SwitchRecord subject) {
+    String name = node.advertisement().labels().getOrDefault("name", "");
+    node.events()
+        .record(kind, name, mesh.ownSite(), "node " + name + " " + predicate, subject.attempt());
+  }
+
+  /** Leaves see only the other sites, so the leader stores what was pushed to a leaf. */
+  private void fetchFromLeaves(Attempt current, long nowNanos) {
+    if (current.isRunning()
+        && farFetch.isDone()
+        && nowNanos - farFetchDueNanos >= 0
+        && node.policy().status().role() == PolicyStatus.Role.LEADER) {
+      current.document().releases().values().stream()
+          .filter(
+              release ->
+                  node.models().releases().get(release).isEmpty() && mesh.isOnlyAtLeaves(release))
+          .findFirst()
+          .ifPresent(
+              release -> {
+                farFetchDueNanos = nowNanos + FAR_FETCH_PAUSE_NANOS;
+                farFetch =
+                    node.models()
+                        .releases()
+                        .fetch(release)
+                        .whenComplete(
+                            (done, error) ->
+                                node.runtime()
+                                    .delayed(Duration.ofNanos(FAR_FETCH_PAUSE_NANOS))
+                                    .execute(this::wake));
+              });
+    }
+  }
+
+  private void deleteOldReleases() {
+    var unused = node.models().releases().deleteUnwanted();
+    Set<String> kept = new TreeSet<>(Set.of(program == null ? "" : program.release()));
+    if (attempt != null) {
+      attempt.document().ownRelease().map(ReleaseDirectory::nameOf).ifPresent(kept::add);
+    }
+    try {
+      directory.deleteExcept(kept);
+    } catch (IOException e) {
+      log.warn("old releases stay until the next upgrade: {}", e.getMessage());
+    }
+  }
+
+  /** Stores the label before the peers see it. A node without policy keeps that of its last run. */
+  private void publish() {
+    long now = node.runtime().nanos();
+    Attempt current = attempt;
+    if (current != null || node.policy().snapshot().version() > 0) {
+      String label = current == null ? "" : current.label().text();
+      file.save(label, turns.promises(now));
+      node.advertisement().setMeasured(UpgradeLabel.NAME, label);
+      labelFits =
+          label.isEmpty() || node.advertisement().state().labels().containsKey(UpgradeLabel.NAME);
+    }
+    if (!labelFits) {
+      problems = List.of(UpgradeReports.labelsFull());
+      return;
+    }
+    boolean leads = node.policy().status().role() == PolicyStatus.Role.LEADER;
+    problems = current == null ? List.of() : UpgradeReports.problems(current, mesh, leads, now);
+  }
+
+  @Override
+  public void close() {
+    rounds.close();
+  }
+
+  private final class UpgradeRounds implements RoundDriver.Rounds {
+    @Override
+    public boolean hasWork() {
+      return started && (due || active);
+    }
+
+    @Override
+    public void runRound() {
+      UpgradeDriver.this.runRound();
+    }
+
+    @Override
+    public long intervalNanos() {
+      return ROUND_NANOS;
+    }
+  }
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.upgrade;
+
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.request.ports.grpc.PublicService;
+import io.rhizome.node.request.ports.rest.RestRoutes;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves this node to the release that the {@code Upgrade} of policy asks for, if its owner allows
+ * it.
+ */
+public final class UpgradeFeature implements Feature {
+  private final UpgradeContext node;
+  private final UpgradeDriver driver;
+
+  /**
+   * Creates the feature. It must start right after the models.
+   *
+   * @param program null if the node cannot switch, and only stores releases for its peers
+   * @param serves tests whether the node is ready
+   * @param restart ends the process with an exit status for the loader; must not block
+   */
+  public UpgradeFeature(
+      UpgradeContext node, @Nullable Program program, BooleanSupplier serves, IntConsumer restart)
+      throws IOException {
+    this.node = node;
+    driver = node.shutdown().add(new UpgradeDriver(node, program, serves, restart));
+  }
+
+  @Override
+  public List<PeerService> peerServices() {
+    return List.of(PeerService.of(new UpgradePeerService(driver)));
+  }
+
+  @Override
+  public List<PublicService> publicServices() {
+    return List.of(
+        PublicService.of(
+                new UpgradeService(node.models().releases(), driver), UpgradeService.PERMISSIONS)
+            .blockingOn(node.blocking()));
+  }
+
+  @Override
+  public void addRoutes(RestRoutes routes) {
+    UpgradeEndpoint.add(routes, driver::status);
+  }
+
+  @Override
+  public List<Problem> problems() {
+    return driver.problems();
+  }
+
+  @Override
+  public void start() {
+    driver.start();
+  }
+
+  @Override
+  public void drain() {
+    driver.close();
+  }
+}

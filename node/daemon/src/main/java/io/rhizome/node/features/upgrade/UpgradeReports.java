@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.upgrade;
+
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.problem.Severity;
+import io.rhizome.scheduler.upgrade.Stage;
+import io.rhizome.scheduler.upgrade.Turns;
+import io.rhizome.scheduler.upgrade.UpgradeHost;
+import io.rhizome.scheduler.upgrade.Waves;
+import io.rhizome.v1.UpgradeNodeInfo;
+import io.rhizome.v1.UpgradeStatus;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Describes an attempt, for {@code rhizome upgrade status} and as problems. */
+final class UpgradeReports {
+  /** Finding the obstacle of one node reads all others. */
+  private static final int MAX_EXPLAINED = 20;
+
+  private static final String RETRY =
+      "run `rhizome upgrade PACKAGE` with a mended release, or `rhizome upgrade resume` to try this one again";
+
+  private UpgradeReports() {}
+
+  static UpgradeStatus.Builder status(@Nullable Attempt attempt, MeshSurvey mesh, long nowNanos) {
+    if (attempt == null) {
+      return UpgradeStatus.newBuilder().setPhase("NONE");
+    }
+    UpgradeDocument document = attempt.document();
+    Waves waves = attempt.waves();
+    List<MeshSurvey.Described> nodes = new ArrayList<>(mesh.describe(document.attempt()));
+    nodes.sort(
+        Comparator.comparingInt((MeshSurvey.Described node) -> waves.of(node.host().site()))
+            .thenComparing(node -> node.host().name()));
+    List<UpgradeHost> hosts = nodes.stream().map(MeshSurvey.Described::host).toList();
+    UpgradeStatus.Builder status =
+        UpgradeStatus.newBuilder()
+            .setPhase(phase(attempt, hosts))
+            .setVersion(document.version())
+            .setWave(attempt.wave() + 1)
+            .setWaves(waves.last() + 1)
+            .setSpec(document.spec())
+            .setDocumentVersion(document.revision());
+    if (attempt.isRunning() && attempt.wave() < waves.last()) {
+      waves.obstacle(attempt.wave(), hosts, nowNanos).ifPresent(status::setWaitingFor);
+    }
+    boolean firstTrial = attempt.label().progress().proven() == 0 && !document.isForced();
+    int explained = 0;
+    for (MeshSurvey.Described node : nodes) {
+      UpgradeHost host = node.host();
+      boolean waits =
+          host.stage() == Stage.READY && attempt.isRunning() && explained++ < MAX_EXPLAINED;
+      status.addNodes(
+          UpgradeNodeInfo.newBuilder()
+              .setName(host.name())
+              .setSite(host.site())
+              .setWave(waves.of(host.site()) + 1)
+              .setPresent(host.present())
+              .setStage(host.stage().name())
+              .setDetail(waits ? Turns.plan(host, hosts, firstTrial).obstacle() : node.detail()));
+    }
+    return status;
+  }
+
+  private static String phase(Attempt attempt, List<UpgradeHost> hosts) {
+    if (attempt.document().isStopped()) {
+      return "STOPPED";
+    }
+    if (attempt.label().progress().halted()) {
+      return "FAILED";
+    }
+    boolean open =
+        hosts.stream()
+            .anyMatch(
+                host ->
+                    host.stage() == Stage.SWITCHING
+                        || (host.present()
+                            && host.stage() != Stage.DONE
+                            && host.stage() != Stage.EXCLUDED));
+    return open || attempt.wave() < attempt.waves().last() ? "RUNNING" : "COMPLETED";
+  }
+
+  static Problem labelsFull() {
+    return ProblemKind.UPGRADE_BLOCKED.ofThisNode(
+        "the node cannot take part in the upgrade, because its labels leave no room for its stage",
+        "shorten the labels in its rhizome.yaml, and restart it");
+  }
+
+  /** A node reports its own faults. The leader reports those of nodes that are away. */
+  static List<Problem> problems(Attempt attempt, MeshSurvey mesh, boolean leads, long nowNanos) {
+    UpgradeDocument document = attempt.document();
+    UpgradeLabel own = attempt.label();
+    String title = "the upgrade to release " + document.version();
+    List<Problem> problems = new ArrayList<>();
+    if (own.stage() == Stage.FAILED) {
+      Problem problem =
+          ProblemKind.UPGRADE_FAILED.ofThisNode(
+              "%s has stopped, and the node runs the release before: %s"
+                  .formatted(title, own.cause().text),
+              "read `rhizome node logs --previous --on %s`; then %s"
+                  .formatted(Problem.THIS_NODE, RETRY));
+      problems.add(document.isStopped() ? problem.withSeverity(Severity.INFO) : problem);
+    }
+    attempt
+        .lastingObstacle(nowNanos)
+        .map(
+            obstacle ->
+                ProblemKind.UPGRADE_BLOCKED.ofThisNode(
+                    "the node cannot follow %s: %s".formatted(title, obstacle),
+                    own.stage() == Stage.BLOCKED
+                        ? "free its disk or raise its link's cap; if no node has the release, run `rhizome upgrade PACKAGE` again"
+                        : "bring back or retire the node that it waits for, or run `rhizome upgrade resume`"))
+        .ifPresent(problems::add);
+    if (leads && !document.isStopped()) {
+      problemOfMesh(attempt, mesh, title, nowNanos).ifPresent(problems::add);
+    }
+    return problems;
+  }
+
+  private static Optional<Problem> problemOfMesh(
+      Attempt attempt, MeshSurvey mesh, String title, long nowNanos) {
+    Supplier<List<UpgradeHost>> hosts = () -> mesh.hosts(attempt.document().attempt());
+    if (attempt.label().progress().halted()) {
+      return hosts.get().stream().anyMatch(host -> host.present() && host.stage() == Stage.FAILED)
+          ? Optional.empty()
+          : Optional.of(
+              ProblemKind.UPGRADE_FAILED.of(
+                  "mesh",
+                  "",
+                  title + " has stopped, because a node that is away now went back",
+                  "read `rhizome upgrade status`; then " + RETRY));
+    }
+    Waves waves = attempt.waves();
+    return attempt.wave() < waves.last() && waves.isOverdue(attempt.wave(), nowNanos)
+        ? waves
+            .obstacle(attempt.wave(), hosts.get(), nowNanos)
+            .map(
+                obstacle ->
+                    ProblemKind.UPGRADE_BLOCKED.of(
+                        "mesh",
+                        "",
+                        title + " waits: " + obstacle,
+                        "wait for that node's link, or run `rhizome upgrade resume` to go on without it"))
+        : Optional.empty();
+  }
+}

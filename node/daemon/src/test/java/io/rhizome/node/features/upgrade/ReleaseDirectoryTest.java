@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.rhizome.node.Patience;
+import io.rhizome.store.Digest;
+import io.rhizome.store.release.Release;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the real loader on a directory that this class writes, with shell scripts as releases. */
+final class ReleaseDirectoryTest {
+  private static final String CONFIRM = "mv \"$DIR\"/trial.* \"$DIR/current\"";
+  private static final String SERVE = "while :; do : >\"$DIR/serving\"; sleep 0.05; done";
+  private static final int LONG_SECONDS = 3600;
+
+  @TempDir private Path root;
+  private Path installed;
+  private ReleaseDirectory directory;
+  private @Nullable Process loader;
+
+  @BeforeEach
+  void install() throws IOException {
+    installed = root.resolve("installed");
+    directory = new ReleaseDirectory(root.resolve("a node/releases"));
+    Files.createFile(
+        Files.createDirectories(installed.resolve("lib")).resolve("rhizome-node-cli-0.5.0.jar"));
+    Path bin = Files.createDirectories(installed.resolve("bin"));
+    Files.copy(Path.of("../cli/src/main/dist/bin/loader.sh"), bin.resolve("loader.sh"));
+    String probe =
+        "[ \"$1\" != upgrade ] || { echo >>\"$LOG.probes\"; [ -e \"$LOG.down\" ] && exit 3; exit 0; }\n";
+    Files.setPosixFilePermissions(
+        Files.writeString(
+            bin.resolve("rhizome"), "#!/bin/sh\n" + probe + "echo \"installed $*\" >>\"$LOG\"\n"),
+        PosixFilePermissions.fromString("rwx------"));
+  }
+
+  @AfterEach
+  void stopTheLoader() {
+    if (loader != null) {
+      loader.descendants().forEach(ProcessHandle::destroyForcibly);
+      loader.destroyForcibly().onExit().join();
+    }
+  }
+
+  /** Unpacks a release that logs its version, and then runs a script. Returns its name. */
+  private String unpack(String version, String script) throws IOException {
+    byte[] content =
+        ("#!/bin/sh\necho " + version + " >>\"$LOG\"\n" + script + "\n")
+            .getBytes(StandardCharsets.UTF_8);
+    Release.Entry entry = new Release.Entry(content.length, Digest.sha256(content), true);
+    Path stored = Files.createDirectories(root.resolve("store"));
+    Files.write(stored.resolve(entry.stored().name()), content);
+    directory.unpack(
+        entry.digest(),
+        new Release(version, "any", "", new TreeMap<>(Map.of(Release.LAUNCHER, entry))),
+        stored);
+    return ReleaseDirectory.nameOf(entry.digest());
+  }
+
+  private String beginTrial(String version, String previous, int seconds, String script)
+      throws IOException {
+    String name = unpack(version, script);
+    directory.beginTrial(
+        new SwitchRecord(
+            name,
+            version,
+            previous,
+            "",
+            "0.5.0",
+            "attempt",
+            seconds,
+            List.of("[::1]:1"),
+            List.of(),
+            List.of()));
+    return name;
+  }
+
+  private String makeCurrent(String version, String previous) throws IOException {
+    String name = beginTrial(version, previous, LONG_SECONDS, "");
+    directory.confirm();
+    return name;
+  }
+
+  private Process start() throws IOException {
+    ProcessBuilder builder =
+        new ProcessBuilder(
+            "sh",
+            installed.resolve("bin/loader.sh").toString(),
+            directory.path().toString(),
+            "up",
+            "a b");
+    builder
+        .environment()
+        .putAll(Map.of("LOG", root.resolve("log").toString(), "DIR", directory.path().toString()));
+    loader =
+        builder.redirectErrorStream(true).redirectOutput(root.resolve("output").toFile()).start();
+    return loader;
+  }
+
+  /** Returns the releases that have started so far. */
+  private List<String> awaitEnd(Process process) throws Exception {
+    assertTrue(process.waitFor(Patience.LIMIT_SECONDS, TimeUnit.SECONDS), "the loader ends");
+    return lines("log");
+  }
+
+  private List<String> lines(String file) throws IOException {
+    return Files.exists(root.resolve(file)) ? Files.readAllLines(root.resolve(file)) : List.of();
+  }
+
+  private static void await(Callable<Boolean> condition) {
+    Awaitility.await().atMost(Duration.ofSeconds(Patience.LIMIT_SECONDS)).until(condition);
+  }
+
+  private Cause cause() throws IOException {
+    return directory.failure().orElseThrow().cause();
+  }
+
+  @Test
+  void aReleaseThatConfirmsRunsFromThenOn() throws Exception {
+    beginTrial("0.6.0", "", LONG_SECONDS, CONFIRM + " && exit " + Program.START_AGAIN + "; exit 7");
+
+    Process process = start();
+
+    assertThat(awaitEnd(process)).containsExactly("0.6.0", "0.6.0");
+    assertThat(process.exitValue()).isEqualTo(7);
+    assertThat(directory.failure()).isEmpty();
+  }
+
+  @Test
+  void aReleaseThatExitsGivesWayToTheOneBeforeAfterThreeStarts() throws Exception {
+    beginTrial("0.7.0", makeCurrent("0.6.0", ""), LONG_SECONDS, "exit 1");
+
+    assertThat(awaitEnd(start())).containsExactly("0.7.0", "0.7.0", "0.7.0", "0.6.0");
+    assertThat(cause()).isEqualTo(Cause.EXITS);
+  }
+
+  @Test
+  void aReleaseThatLosesModelsGivesWayAtOnce() throws Exception {
+    beginTrial("0.6.0", "", LONG_SECONDS, "exit " + Program.MODELS_LOST);
+
+    assertThat(awaitEnd(start())).containsExactly("0.6.0", "installed up a b");
+    assertThat(cause()).isEqualTo(Cause.MODELS);
+  }
+
+  @Test
+  void aReleaseThatHangsIsStopped() throws Exception {
+    beginTrial("0.6.0", "", 1, "exec sleep 3600");
+
+    assertThat(awaitEnd(start())).endsWith("installed up a b");
+    assertThat(cause()).isEqualTo(Cause.HANGS);
+  }
+
+  @Test
+  @Tag("slow")
+  void aReleaseWithoutPeersStaysWhileTheLinksAreDownAndGoesBackOnceTheyAreUp() throws Exception {
+    beginTrial("0.6.0", "", 2, SERVE);
+    Path down = Files.createFile(root.resolve("log.down"));
+    Process process = start();
+
+    await(() -> lines("log.probes").size() >= 3);
+    assertThat(directory.trial()).isPresent();
+    Files.delete(down);
+
+    assertThat(awaitEnd(process)).containsExactly("0.6.0", "installed up a b");
+    assertThat(cause()).isEqualTo(Cause.NO_PEERS);
+  }
+
+  @Test
+  void aStopByTheOwnerCountsAsNoStart() throws Exception {
+    beginTrial("0.6.0", "", LONG_SECONDS, SERVE);
+    Process process = start();
+    await(() -> Files.exists(directory.path().resolve("serving")));
+
+    process.destroy();
+
+    assertThat(awaitEnd(process)).containsExactly("0.6.0");
+    assertThat(directory.path().resolve("trial.0")).exists();
+  }
+
+  @Test
+  void aReleaseThatThreeStartsDidNotConfirmIsNotStartedAgain() throws Exception {
+    beginTrial("0.6.0", "", LONG_SECONDS, "");
+    Files.move(directory.path().resolve("trial.0"), directory.path().resolve("trial.3"));
+
+    assertThat(awaitEnd(start())).containsExactly("installed up a b");
+    assertThat(cause()).isEqualTo(Cause.INTERRUPTED);
+  }
+
+  @Test
+  void noDamagedReleaseRuns() throws Exception {
+    String current = makeCurrent("0.7.0", makeCurrent("0.6.0", ""));
+    String tried = beginTrial("0.8.0", current, LONG_SECONDS, "");
+    for (String name : List.of(current, tried)) {
+      Files.writeString(
+          directory.path().resolve(name + "/bin/rhizome"), "# rot\n", StandardOpenOption.APPEND);
+    }
+
+    assertThat(awaitEnd(start())).containsExactly("0.6.0");
+    assertThat(cause()).isEqualTo(Cause.DAMAGED);
+  }
+
+  @Test
+  void damagedRecordsLeaveTheInstalledRelease() throws Exception {
+    makeCurrent("0.6.0", "");
+    Files.write(directory.path().resolve("current"), new byte[64]);
+    Files.writeString(directory.path().resolve("trial.1"), "release=../..\n");
+
+    assertThat(directory.overrides(installed)).isTrue();
+    assertThat(awaitEnd(start())).containsExactly("installed up a b");
+    assertThat(directory.failure()).isEmpty();
+  }
+
+  @Test
+  void aPackageThatTheOwnerInstallsTakesOverUnlessItIsOlder() throws Exception {
+    makeCurrent("0.6.0", "");
+    Path lib = installed.resolve("lib");
+
+    Files.move(
+        lib.resolve("rhizome-node-cli-0.5.0.jar"), lib.resolve("rhizome-node-cli-0.5.1.jar"));
+    assertThat(directory.overrides(installed)).isTrue();
+    Files.move(
+        lib.resolve("rhizome-node-cli-0.5.1.jar"), lib.resolve("rhizome-node-cli-0.6.1.jar"));
+    assertThat(directory.overrides(installed)).isFalse();
+    assertThat(directory.path().resolve("current")).doesNotExist();
+  }
+
+  @Test
+  void keepsOnlyTheCurrentReleaseAndTheOneBefore() throws Exception {
+    String before = makeCurrent("0.7.0", makeCurrent("0.6.0", ""));
+    String current = makeCurrent("0.8.0", before);
+    unpack("0.9.0", "");
+
+    directory.deleteExcept(Set.of());
+
+    assertThat(directory.path().toFile().list())
+        .containsExactlyInAnyOrder("current", before, current);
+  }
+}
