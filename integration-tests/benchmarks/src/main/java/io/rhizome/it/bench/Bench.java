@@ -20,6 +20,7 @@ import io.rhizome.it.bench.stream.StreamBench;
 import io.rhizome.it.bench.swarm.SwarmBench;
 import io.rhizome.it.bench.telemetry.TelemetryBench;
 import io.rhizome.it.bench.tiers.TiersBench;
+import io.rhizome.it.bench.upkeep.UpkeepBench;
 import io.rhizome.it.bench.wan.WanBench;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -88,6 +89,7 @@ public final class Bench {
         new TelemetryBench(scale),
         new ServeBench(scale),
         new FleetBench(scale),
+        new UpkeepBench(scale),
         new HouseholdBench(scale),
         new ImportBench(scale.quick()),
         new SoakBench(scale),

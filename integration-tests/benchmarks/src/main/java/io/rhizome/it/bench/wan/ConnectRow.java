@@ -1,21 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.wan;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
 import io.rhizome.it.wan.WanHost;
 import io.rhizome.it.wan.WanLink;
-import io.rhizome.it.wan.WanMesh;
-import io.rhizome.it.wan.WanNode;
 import io.rhizome.it.wan.WanSite;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -25,19 +16,13 @@ import java.util.concurrent.Callable;
 /** Requests through {@code rhizome connect}, while its entry's site fails and its host moves. */
 final class ConnectRow implements WanRow {
   private static final int CLIENTS = 4;
-  private static final int LOCAL_PORT = 8000;
   private static final Duration PAUSE = Duration.ofMillis(200);
-  private static final Duration REQUEST_LIMIT = Duration.ofSeconds(30);
   private static final Duration RETURN_LIMIT = Duration.ofMinutes(2);
 
   /**
    * The consecutive responses from a site that show it to be the entry, whatever a router tries.
    */
   private static final int PROOF_RESPONSES = 10;
-
-  private static final String BODY =
-      "{\"inputs\": [{\"name\": \"x\", \"datatype\": \"FP32\", \"shape\": [1], \"data\": [0]}]}";
-  private static final ObjectMapper JSON = new ObjectMapper();
 
   @Override
   public String name() {
@@ -67,7 +52,7 @@ final class ConnectRow implements WanRow {
     sites.placeModelEverywhere();
     WanHost laptop = sites.bed().addNatSite("office", WanLink.ofMillis(5)).addHost();
     WanSite road = sites.bed().addNatSite("road", WanLink.ofMillis(5), "10.0.7");
-    Callable<String> client = connect(sites, laptop);
+    Callable<String> client = ConnectClient.start(sites.mesh(), laptop, sites.node("c1"));
     WanSite a = sites.site("a");
     Set<String> nearest = sites.namesIn(a);
 
@@ -100,42 +85,5 @@ final class ConnectRow implements WanRow {
     int enough = load.answered() + PROOF_RESPONSES;
     return ThreeSites.secondsUntil(
         RETURN_LIMIT, () -> load.answered() >= enough && load.lastServedBy(nodes, PROOF_RESPONSES));
-  }
-
-  /** Starts {@code rhizome connect}, and returns a client of its local endpoint. */
-  private static Callable<String> connect(ThreeSites sites, WanHost laptop)
-      throws IOException, InterruptedException {
-    WanMesh mesh = sites.mesh();
-    Path log = mesh.directory().resolve("connect.log");
-    Process process =
-        laptop.start(
-            log,
-            mesh.commandLine(
-                "connect",
-                sites.node("c1").host().address() + ":" + WanNode.API_PORT,
-                "--ca=" + mesh.directory().resolve("ca.pem"),
-                "--api-key=" + mesh.clientKey(),
-                "--state=" + mesh.directory().resolve("connect.state")));
-    ThreeSites.require(
-        "`connect` to be ready",
-        () -> !process.isAlive() || Files.readString(log).contains("ready:"));
-    if (!process.isAlive()) {
-      throw new IllegalStateException("`connect` has ended: " + Files.readString(log));
-    }
-    String path = "/v2/models/" + ThreeSites.MODEL + "/infer";
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + laptop.forward(LOCAL_PORT) + path))
-            .timeout(REQUEST_LIMIT)
-            .POST(HttpRequest.BodyPublishers.ofString(BODY))
-            .build();
-    HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    return () -> servedBy(http.send(request, HttpResponse.BodyHandlers.ofString()));
-  }
-
-  private static String servedBy(HttpResponse<String> response) throws IOException {
-    if (response.statusCode() != 200) {
-      throw new IOException(response.statusCode() + " " + response.body());
-    }
-    return JSON.readTree(response.body()).path("parameters").path("rhizome_served_by").asText();
   }
 }
