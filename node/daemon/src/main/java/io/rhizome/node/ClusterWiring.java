@@ -157,7 +157,9 @@ final class ClusterWiring {
     advertisement =
         new NodeAdvertisement(config, address, NodeAdvertisement.labels(config, id, enrolled));
     LogFormat.name(name());
-    certificates = new PortCertificates(state, identity, advertisement, seal, runtime);
+    certificates =
+        new PortCertificates(
+            state, identity, advertisement, seal, config.identity().authority() != null, runtime);
     signing = new Signing(identity, enrolled);
     tls = new MeshTls(identity, enrolled);
     loops = shutdown.add(runtime.eventLoops(Runtime.getRuntime().availableProcessors()));

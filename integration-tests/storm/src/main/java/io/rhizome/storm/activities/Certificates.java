@@ -16,6 +16,7 @@ import io.rhizome.storm.stage.Activity;
 import io.rhizome.storm.stage.Outage;
 import io.rhizome.storm.stage.Stage;
 import io.rhizome.storm.world.MeshNode;
+import io.rhizome.storm.world.Mesh;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.cert.CertificateExpiredException;
@@ -65,7 +66,7 @@ public final class Certificates implements Activity {
 
   /** A new node or key is self-signed until its operator has certified it, so only dates count. */
   private void checkDates(MeshNode node) throws IOException {
-    Throwable failure = connect(node);
+    Throwable failure = connect(stage.mesh(), node);
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if ((cause instanceof CertificateExpiredException
               || cause instanceof CertificateNotYetValidException)
@@ -93,17 +94,21 @@ public final class Certificates implements Activity {
                         .anyMatch(other -> other.isDown(node)));
   }
 
-  /** Returns the failure of a call, or null if there is none. */
-  private @Nullable Throwable connect(MeshNode node) throws IOException {
+  /** Returns the failure of a call to a node's stable name, or null if there is none. */
+  public static @Nullable Throwable connect(Mesh mesh, MeshNode node) throws IOException {
     NodeId id = Identity.load(node.directory().resolve("identity/node.key")).nodeId();
+    return connect(mesh, node, HostNames.stableName(id));
+  }
+
+  /** Returns the failure of a call that verifies a node as {@code host}, or null. */
+  public static @Nullable Throwable connect(Mesh mesh, MeshNode node, String host) throws IOException {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress(new InetSocketAddress(node.address(), NodeAddress.PORT))
-            .overrideAuthority(HostNames.stableName(id))
+            .overrideAuthority(host)
             .sslContext(
                 GrpcSslContexts.forClient()
                     .trustManager(
-                        stage
-                            .mesh()
+                        mesh
                             .operatorKey()
                             .resolveSibling(MeshAuthority.CERTIFICATE_FILE)
                             .toFile())
@@ -126,7 +131,7 @@ public final class Certificates implements Activity {
   public List<String> unmet() throws IOException {
     List<String> unmet = new ArrayList<>();
     for (MeshNode node : stage.members()) {
-      Throwable failure = connect(node);
+      Throwable failure = connect(stage.mesh(), node);
       if (failure != null) {
         unmet.add(
             node + " is not verified by its stable name: " + failure + ", " + failure.getCause());

@@ -2,6 +2,7 @@
 package io.rhizome.client.calls;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.HostNames;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -84,7 +85,10 @@ final class NodeTrust extends X509ExtendedTrustManager {
   private static boolean isOfNode(X509Certificate certificate, NodeId key)
       throws CertificateException {
     var names = certificate.getSubjectAlternativeNames();
-    return names == null || names.stream().anyMatch(name -> name.contains(key.toString()));
+    return names == null
+        || names.stream()
+            .anyMatch(
+                name -> name.contains(key.toString()) || name.contains(HostNames.stableName(key)));
   }
 
   /** Describes that the wrong node answered. */

@@ -45,7 +45,24 @@ public final class HostNames {
     names.addAll(LOCAL);
     names.add(node.toString());
     names.add(stableName(node));
+    return exactly(names);
+  }
+
+  /** Returns the hosts, the loopback names and the stable name. No scope can permit every id. */
+  static Set<String> withinScope(NodeId node, Collection<String> hosts) {
+    Set<String> names = new LinkedHashSet<>(hosts);
+    names.addAll(LOCAL);
+    names.add(stableName(node));
+    return names;
+  }
+
+  static GeneralNames exactly(Collection<String> names) {
     return new GeneralNames(names.stream().map(HostNames::name).toArray(GeneralName[]::new));
+  }
+
+  /** Returns whether a host is an IP address. */
+  public static boolean isAddress(String host) {
+    return NetUtil.createByteArrayFromIpAddressString(host) != null;
   }
 
   /** Returns whether a certificate names a host. */
@@ -57,7 +74,8 @@ public final class HostNames {
   public static Set<String> hostsIn(X509Certificate certificate, NodeId node) {
     List<GeneralName> usual = List.of(of(node, List.of()).getNames());
     Set<String> hosts = new LinkedHashSet<>();
-    for (GeneralName each : namesIn(certificate)) {
+    for (GeneralName each :
+        namesIn(HostTerms.of(certificate).map(terms -> terms.first().get(0)).orElse(certificate))) {
       if (!usual.contains(each)) {
         hosts.add(
             each.getName() instanceof ASN1OctetString address

@@ -4,6 +4,7 @@ package io.rhizome.node.keys;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.platform.FileModes;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -11,11 +12,15 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Date;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
@@ -23,11 +28,13 @@ import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A mesh's certificate authority. Clients that trust it can verify public ports by host name. Nodes
@@ -35,6 +42,12 @@ import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
  *
  * <p>The CA key is stored next to the operator's key. A node reads it only on the machine that
  * founded its mesh with a plain {@code rhizome up}.
+ *
+ * <p>A CA that {@link #create} makes has a {@link NameScope}. Java and Android ignore the
+ * constraints of a certificate that they trust directly. So the certificate for clients is that of
+ * a root, whose key signs the CA key with the constraints and is then discarded. The key file holds
+ * both certificates. A CA of an earlier release, or from a bare key, is its own root and may sign
+ * for any name.
  */
 public final class MeshAuthority {
   /** The file name of the CA's private key. */
@@ -52,30 +65,114 @@ public final class MeshAuthority {
 
   private static final Duration SLOW_CLOCKS = Duration.ofDays(1);
 
+  private static final Part SIGNS_CERTIFICATES =
+      new Part(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+  private static final Part FOR_SERVERS =
+      new Part(
+          Extension.extendedKeyUsage, false, new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth));
+
   private final Identity key;
   private final X500Name name;
 
-  private MeshAuthority(Identity key) {
+  /** Null if the CA is its own root. */
+  private final @Nullable X509Certificate root;
+
+  private final @Nullable NameScope scope;
+
+  private MeshAuthority(Identity key, @Nullable X509Certificate root) {
     this.key = key;
     this.name = new X500Name("CN=Rhizome mesh " + key.nodeId().shortName());
+    this.root = root;
+    this.scope = root == null ? null : NameScope.in(key.certificate()).orElse(null);
   }
 
-  /** Reads the key in that directory, or makes one. Writes the certificate if that is missing. */
+  /** Makes a CA that signs only within a scope, in place of any in that directory. */
+  public static MeshAuthority create(Path directory, NameScope scope) throws IOException {
+    Identity key = Identity.generate();
+    Identity rootKey = Identity.generate();
+    X500Name name = new MeshAuthority(key, null).name;
+    X500Name rootName = new X500Name(name + " root");
+    Signer signer = new Signer(rootName, rootKey);
+    Part constraints = new Part(Extension.nameConstraints, true, scope.toExtension());
+    X509Certificate root =
+        signer.sign(
+            BigInteger.ONE,
+            FIRST_DAY,
+            LAST_DAY,
+            rootName,
+            rootKey.publicKey(),
+            new Part(Extension.basicConstraints, true, new BasicConstraints(1)),
+            SIGNS_CERTIFICATES,
+            constraints);
+    X509Certificate issuing =
+        signer.sign(
+            BigInteger.TWO,
+            FIRST_DAY,
+            LAST_DAY,
+            name,
+            key.publicKey(),
+            new Part(Extension.basicConstraints, true, new BasicConstraints(0)),
+            SIGNS_CERTIFICATES,
+            FOR_SERVERS,
+            constraints);
+    // The key comes last, so that a crash leaves no key beside another CA's certificate.
+    Files.createDirectories(directory);
+    writeCertificate(directory, root);
+    DurableFiles.replacePrivate(
+        directory.resolve(KEY_FILE),
+        Pem.block("PRIVATE KEY", key.privateKey().getEncoded())
+            + Pem.certificate(issuing)
+            + Pem.certificate(root));
+    return load(directory.resolve(KEY_FILE));
+  }
+
+  /**
+   * Reads the key in that directory, or makes one that may sign for any name. Writes the
+   * certificate if that is missing.
+   */
   public static MeshAuthority loadOrCreate(Path directory) throws IOException {
     Path key = directory.resolve(KEY_FILE);
-    Path certificate = directory.resolve(CERTIFICATE_FILE);
-    boolean current = Files.exists(key) && Files.exists(certificate);
-    MeshAuthority authority = new MeshAuthority(Identity.loadOrCreate(key));
+    boolean current = Files.exists(key) && Files.exists(directory.resolve(CERTIFICATE_FILE));
+    var unused = Identity.loadOrCreate(key);
+    MeshAuthority authority = load(key);
     if (!current) {
-      DurableFiles.replacePrivate(certificate, Pem.certificate(authority.certificate()));
-      FileModes.set(certificate, "rw-r--r--");
+      writeCertificate(directory, authority.certificate());
     }
     return authority;
   }
 
+  private static void writeCertificate(Path directory, X509Certificate root) throws IOException {
+    Path file = directory.resolve(CERTIFICATE_FILE);
+    DurableFiles.replacePrivate(file, Pem.certificate(root));
+    FileModes.set(file, "rw-r--r--");
+  }
+
   /** Reads the key in that file. */
-  public static MeshAuthority load(Path key) throws IOException {
-    return new MeshAuthority(Identity.load(key));
+  public static MeshAuthority load(Path file) throws IOException {
+    String text = SecretFile.read(file, DiskSeal.NONE);
+    Identity key = Identity.parse(file.toString(), text);
+    try {
+      List<X509Certificate> chain = Pem.certificates(text);
+      return new MeshAuthority(key, chain.size() > 1 ? chain.get(1) : null);
+    } catch (CertificateException e) {
+      throw new ConfigException(file + ": damaged key file: " + e.getMessage(), e);
+    }
+  }
+
+  /** Returns the hosts that this CA may sign for; empty if it may sign for any. */
+  public Optional<NameScope> scope() {
+    return Optional.ofNullable(scope);
+  }
+
+  /** Returns whether this CA may sign for a host. */
+  public boolean permits(String host) {
+    return scope == null || scope.permits(host);
+  }
+
+  /** Says that a host lies outside the scope, and what clients use instead. */
+  public String refusal(NodeId node, String host) {
+    return "the mesh's CA cannot sign for '%s', only for %s; clients reach the node there by its stable name %s"
+        .formatted(host, scope, HostNames.stableName(node));
   }
 
   /** Returns the name that this CA's certificates give as their issuer. */
@@ -84,77 +181,118 @@ public final class MeshAuthority {
   }
 
   private X509Certificate certificate() {
-    return sign(
-        BigInteger.ONE,
-        FIRST_DAY,
-        LAST_DAY,
-        name,
-        key.publicKey(),
-        new Part(Extension.basicConstraints, true, new BasicConstraints(0)),
-        new Part(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign)));
+    return root != null
+        ? root
+        : new Signer(name, key)
+            .sign(
+                BigInteger.ONE,
+                FIRST_DAY,
+                LAST_DAY,
+                name,
+                key.publicKey(),
+                new Part(Extension.basicConstraints, true, new BasicConstraints(0)),
+                SIGNS_CERTIFICATES);
   }
 
   /**
-   * Returns a certificate, as PEM, for the public ports of the node with that key.
+   * Returns a certificate, as PEM, for the public ports of the node with that key. It ends after
+   * 825 days.
    *
    * @param hosts names and addresses by which clients reach the node
+   * @throws ConfigException if a host lies outside the scope
    */
   public String certify(PublicKey node, Collection<String> hosts, Instant now) {
-    return Pem.certificate(issue(node, hosts, now));
+    return certify(node, hosts, List.of(), now);
   }
 
-  /** Like {@link #certify}, but the certificate carries its {@link Renewals}. */
-  public String certifyWithRenewals(PublicKey node, Collection<String> hosts, Instant now) {
-    return Pem.certificate(Renewals.addTo(issue(node, hosts, now), key.privateKey()));
-  }
-
-  private X509Certificate issue(PublicKey node, Collection<String> hosts, Instant now) {
+  /**
+   * Like {@link #certify(PublicKey, Collection, Instant)}, but the certificate carries its {@link
+   * Renewals} and, under a scope, its later {@link HostTerms}.
+   *
+   * @param renewers see {@link Renewers}; none for a certificate that is not renewed
+   */
+  public String certify(
+      PublicKey node, Collection<String> hosts, List<PublicKey> renewers, Instant now) {
     NodeId id = NodeId.ofPublicKey(node.getEncoded());
-    return sign(
-        new BigInteger(SERIAL_BITS, new SecureRandom()),
-        Date.from(now.minus(SLOW_CLOCKS)),
-        Date.from(now.plus(LIFE)),
-        new X500Name("CN=" + id.shortName()),
-        node,
-        new Part(Extension.basicConstraints, true, new BasicConstraints(false)),
-        new Part(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature)),
-        new Part(
-            Extension.extendedKeyUsage, false, new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth)),
-        new Part(Extension.subjectAlternativeName, false, HostNames.of(id, hosts)));
+    for (String host : hosts) {
+      if (!permits(host)) {
+        throw new ConfigException(refusal(id, host));
+      }
+    }
+    GeneralNames farAhead =
+        scope == null
+            ? HostNames.of(id, hosts)
+            : HostNames.exactly(List.of(HostNames.stableName(id)));
+    X509Certificate issued = issue(node, farAhead, now, LIFE);
+    if (!renewers.isEmpty()) {
+      issued = Renewals.addTo(issued, key.privateKey());
+    }
+    if (scope != null) {
+      Duration life = renewers.isEmpty() ? LIFE : HostTerms.TERM.minus(SLOW_CLOCKS);
+      issued = HostTerms.addTo(issued, firstTerm(node, hosts, now, life), renewers, key);
+    }
+    return Pem.certificate(issued);
+  }
+
+  private List<X509Certificate> firstTerm(
+      PublicKey node, Collection<String> hosts, Instant now, Duration life) {
+    Set<String> all = HostNames.withinScope(NodeId.ofPublicKey(node.getEncoded()), hosts);
+    List<String> names = all.stream().filter(host -> !HostNames.isAddress(host)).toList();
+    X509Certificate forAll = issue(node, HostNames.exactly(all), now, life);
+    return hosts.stream().allMatch(HostNames::isAddress)
+        ? List.of(forAll)
+        : List.of(forAll, issue(node, HostNames.exactly(names), now, life));
+  }
+
+  private X509Certificate issue(PublicKey node, GeneralNames names, Instant now, Duration life) {
+    return new Signer(name, key)
+        .sign(
+            new BigInteger(SERIAL_BITS, new SecureRandom()),
+            Date.from(now.minus(SLOW_CLOCKS)),
+            Date.from(now.plus(life)),
+            new X500Name("CN=" + NodeId.ofPublicKey(node.getEncoded()).shortName()),
+            node,
+            new Part(Extension.basicConstraints, true, new BasicConstraints(false)),
+            new Part(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature)),
+            FOR_SERVERS,
+            new Part(Extension.subjectAlternativeName, false, names));
   }
 
   /** An X.509 extension. */
   private record Part(ASN1ObjectIdentifier kind, boolean critical, ASN1Encodable value) {}
 
-  private X509Certificate sign(
-      BigInteger serial,
-      Date from,
-      Date until,
-      X500Name subject,
-      PublicKey subjectKey,
-      Part... parts) {
-    X509v3CertificateBuilder builder =
-        new X509v3CertificateBuilder(
-            name,
-            serial,
-            from,
-            until,
-            subject,
-            SubjectPublicKeyInfo.getInstance(subjectKey.getEncoded()));
-    try {
-      JcaX509ExtensionUtils ids = new JcaX509ExtensionUtils();
-      builder.addExtension(
-          Extension.subjectKeyIdentifier, false, ids.createSubjectKeyIdentifier(subjectKey));
-      builder.addExtension(
-          Extension.authorityKeyIdentifier,
-          false,
-          ids.createAuthorityKeyIdentifier(key.publicKey()));
-      for (Part part : parts) {
-        builder.addExtension(part.kind(), part.critical(), part.value());
+  /** The issuer of a certificate. */
+  private record Signer(X500Name name, Identity key) {
+    X509Certificate sign(
+        BigInteger serial,
+        Date from,
+        Date until,
+        X500Name subject,
+        PublicKey subjectKey,
+        Part... parts) {
+      X509v3CertificateBuilder builder =
+          new X509v3CertificateBuilder(
+              name,
+              serial,
+              from,
+              until,
+              subject,
+              SubjectPublicKeyInfo.getInstance(subjectKey.getEncoded()));
+      try {
+        JcaX509ExtensionUtils ids = new JcaX509ExtensionUtils();
+        builder.addExtension(
+            Extension.subjectKeyIdentifier, false, ids.createSubjectKeyIdentifier(subjectKey));
+        builder.addExtension(
+            Extension.authorityKeyIdentifier,
+            false,
+            ids.createAuthorityKeyIdentifier(key.publicKey()));
+        for (Part part : parts) {
+          builder.addExtension(part.kind(), part.critical(), part.value());
+        }
+      } catch (GeneralSecurityException | IOException e) {
+        throw new IllegalStateException("extensions can be encoded", e);
       }
-    } catch (GeneralSecurityException | IOException e) {
-      throw new IllegalStateException("extensions can be encoded", e);
+      return SelfSigned.sign(builder, key.privateKey());
     }
-    return SelfSigned.sign(builder, key.privateKey());
   }
 }

@@ -2,8 +2,11 @@
 package io.rhizome.node.keys;
 
 import java.security.cert.CertificateEncodingException;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import java.util.Optional;
 
 /** Textual encoding of keys and certificates (RFC 7468). */
@@ -17,12 +20,26 @@ public final class Pem {
     return begin(label) + "\n" + body + "\n" + end(label) + "\n";
   }
 
-  static String certificate(X509Certificate certificate) {
+  public static String certificate(X509Certificate certificate) {
     try {
       return block("CERTIFICATE", certificate.getEncoded());
     } catch (CertificateEncodingException e) {
       throw new IllegalStateException("a certificate made here can be written", e);
     }
+  }
+
+  /** Reads all certificates of a text, and skips its other blocks. */
+  public static List<X509Certificate> certificates(String text) throws CertificateException {
+    List<X509Certificate> all = new ArrayList<>();
+    String begin = begin("CERTIFICATE");
+    for (int at = text.indexOf(begin); at >= 0; at = text.indexOf(begin, at + 1)) {
+      try {
+        all.add(SelfSigned.read(find("CERTIFICATE", text.substring(at)).orElse(new byte[0])));
+      } catch (IllegalArgumentException e) {
+        throw new CertificateException(e.getMessage(), e);
+      }
+    }
+    return List.copyOf(all);
   }
 
   /** The first block of that label; {@link IllegalArgumentException} if it is not base64. */

@@ -13,9 +13,12 @@ import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
@@ -30,12 +33,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -51,8 +56,8 @@ import picocli.CommandLine.Spec;
       "Nodes install and renew them automatically. Clients verify them with ca.pem."
     })
 public final class CertifyCommand implements Callable<Integer> {
-  /** The most certificates that fit into one proposal. */
-  private static final int MAX_AT_ONCE = 10;
+  /** The characters of certificates in one proposal. The rest is for their names and the proof. */
+  private static final int MAX_CHARACTERS_AT_ONCE = PolicyLimits.MAX_PROPOSAL_BYTES * 3 / 4;
 
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
@@ -80,16 +85,27 @@ public final class CertifyCommand implements Callable<Integer> {
   boolean newAuthority;
 
   @Option(
+      names = "--names",
+      split = ",",
+      paramLabel = "NAME",
+      description =
+          "With --new-authority: hosts, domains and address ranges that the new CA may sign for, besides those of the former one, *.local and private addresses.")
+  List<String> scopeNames = List.of();
+
+  @Option(
       names = "--due",
       description =
-          "Renew only the certificates that expire within 60 days, lack their node's address or have an old CA, and keep their hosts. Made for a daily timer.")
+          "Renew only the certificates that expire within 60 days, lack their node's address or a node that renews them, or are not from the present CA, and keep their hosts. Made for a daily timer.")
   boolean due;
 
   @Option(
       names = "--no-renewal",
       description =
-          "Issue certificates that end after 825 days, which bounds what a stolen node can do.")
+          "Issue certificates that end after 825 days, for all hosts, and that no node renews.")
   boolean noRenewal;
+
+  /** Whether a node keeps the hosts of its certificate in policy. */
+  boolean keepHosts;
 
   @Override
   public Integer call() throws IOException {
@@ -101,6 +117,10 @@ public final class CertifyCommand implements Callable<Integer> {
     if (due && (newAuthority || !hosts.isEmpty() || !names.isEmpty())) {
       throw new ConfigException(
           "--due finds the nodes and hosts itself; omit NODE, --host and --new-authority");
+    }
+    if (!scopeNames.isEmpty() && !newAuthority) {
+      throw new ConfigException(
+          "--names needs --new-authority, because a CA's names are fixed; to add a host to a certificate, use --host");
     }
     Path directory = policy.node.operator.file().resolveSibling("");
     requireAuthority(directory.resolve(MeshAuthority.KEY_FILE));
@@ -116,13 +136,28 @@ public final class CertifyCommand implements Callable<Integer> {
       Set<String> ids = chosen.stream().map(node -> node.key().name()).collect(Collectors.toSet());
       DeliveredCertificates.prune(
           view, policy.node, up.stream().filter(node -> !ids.contains(node.getNodeId())).toList());
-      MeshAuthority authority = MeshAuthority.loadOrCreate(directory);
+      MeshAuthority authority =
+          newAuthority
+              ? new NewAuthority(
+                      directory,
+                      Stream.concat(
+                              scopeNames.stream(),
+                              hosts.stream().map(host -> host.replaceFirst("^\\*\\.", "")))
+                          .toList(),
+                      spec.commandLine().getErr())
+                  .create(view.snapshot(), askForStatus(up))
+              : MeshAuthority.loadOrCreate(directory);
+      Renewers renewers = DueCertificates.renewersIn(view);
       if (due) {
         DueCertificates.requirePresentAuthority(view.snapshot(), authority);
       }
       List<Change> changes = new ArrayList<>();
       SortedMap<String, Set<String>> certified = new TreeMap<>();
       AdvertisedHosts advertised = new AdvertisedHosts(up);
+      Set<String> stableNames =
+          renewers.admitted().stream()
+              .map(node -> HostNames.stableName(node.id()))
+              .collect(Collectors.toSet());
       for (Resource node : chosen) {
         Roster.Entry entry = EntryBody.parse(node.key(), node.body());
         Set<String> known =
@@ -130,25 +165,72 @@ public final class CertifyCommand implements Callable<Integer> {
                 entry,
                 up,
                 advertised,
-                renewed.getOrDefault(entry.id(), new LinkedHashSet<>(hosts)));
-        NodeCertificate made = new NodeCertificate(entry.id(), issue(authority, entry, known));
+                renewed.getOrDefault(entry.id(), furtherHosts(view, entry.id())));
+        // A node can advertise any host, and must not get another node's stable name that way.
+        known.removeIf(host -> stableNames.contains(host.toLowerCase(Locale.ROOT)));
+        removeForbidden(authority, entry, known);
+        NodeCertificate made =
+            new NodeCertificate(entry.id(), issue(authority, entry, known, renewers));
         ResourceKey key = NodeCertificate.key(entry.id());
         changes.add(Change.put(key, made.body(), view.version(key)));
         certified.put(entry.name(), known);
       }
-      for (int i = 0; i < changes.size(); i += MAX_AT_ONCE) {
-        view.propose(changes.subList(i, Math.min(changes.size(), i + MAX_AT_ONCE)));
-      }
+      propose(view, changes);
       print(out, certified, directory.resolve(MeshAuthority.CERTIFICATE_FILE));
       return 0;
     }
   }
 
-  private String issue(MeshAuthority authority, Roster.Entry node, Set<String> names) {
+  private static void propose(PolicyView view, List<Change> changes) {
+    List<Change> batch = new ArrayList<>();
+    int characters = 0;
+    for (Change change : changes) {
+      int length = String.valueOf(change.body()).length();
+      if (!batch.isEmpty() && characters + length > MAX_CHARACTERS_AT_ONCE) {
+        view.propose(List.copyOf(batch));
+        batch.clear();
+        characters = 0;
+      }
+      batch.add(change);
+      characters += length;
+    }
+    if (!batch.isEmpty()) {
+      view.propose(batch);
+    }
+  }
+
+  private Set<String> furtherHosts(PolicyView view, NodeId node) {
+    Set<String> further = new LinkedHashSet<>(hosts);
+    view.find(NodeCertificate.key(node))
+        .filter(issued -> keepHosts)
+        .map(issued -> NodeCertificate.parse(node, issued.body()).decode())
+        .ifPresent(certificate -> further.addAll(HostNames.hostsIn(certificate, node)));
+    return further;
+  }
+
+  /** Leaves out the hosts that the CA cannot sign for. One that the operator named is an error. */
+  private void removeForbidden(MeshAuthority authority, Roster.Entry node, Set<String> known) {
+    for (String host : List.copyOf(known)) {
+      if (!authority.permits(host)) {
+        String refusal = authority.refusal(node.id(), host);
+        if (hosts.contains(host)) {
+          throw new ConfigException(
+              "--host: %s. To use '%s' itself, delete ca.key, run `rhizome node certify --new-authority --names %<s`, and give clients the new ca.pem"
+                  .formatted(refusal, host));
+        }
+        spec.commandLine().getErr().println("warning: " + node.name() + ": " + refusal);
+        known.remove(host);
+      }
+    }
+  }
+
+  private String issue(
+      MeshAuthority authority, Roster.Entry node, Set<String> names, Renewers renewers) {
     if (!noRenewal) {
-      String pem = authority.certifyWithRenewals(node.key(), names, Instant.now());
-      if (pem.length() <= NodeCertificate.MAX_CHARACTERS) {
-        return pem;
+      String pem = authority.certify(node.key(), names, renewers.of(node), Instant.now());
+      if (authority.scope().isPresent()
+          || pem.length() <= NodeCertificate.MAX_CHARACTERS_OF_OLDER_VOTERS) {
+        return NodeCertificate.requireFitting(pem);
       }
       spec.commandLine()
           .getErr()
@@ -156,7 +238,7 @@ public final class CertifyCommand implements Callable<Integer> {
               "warning: %s has too many hosts for renewals, so its certificate ends after 825 days"
                   .formatted(node.name()));
     }
-    return authority.certify(node.key(), names, Instant.now());
+    return NodeCertificate.requireFitting(authority.certify(node.key(), names, Instant.now()));
   }
 
   private Map<NodeId, Set<String>> findDue(PolicyView view, List<NodeInfo> up) {
@@ -171,11 +253,7 @@ public final class CertifyCommand implements Callable<Integer> {
       }
     }
     List<StatusResponse> statuses = new ArrayList<>();
-    for (NodeAnswer<StatusResponse> answer :
-        NodeAnswer.askEach(
-            policy.node,
-            up,
-            (client, node) -> client.admin().status(StatusRequest.getDefaultInstance()))) {
+    for (NodeAnswer<StatusResponse> answer : askForStatus(up)) {
       StatusResponse status = answer.value();
       if (status == null) {
         spec.commandLine()
@@ -185,7 +263,15 @@ public final class CertifyCommand implements Callable<Integer> {
         statuses.add(status);
       }
     }
-    return DueCertificates.find(view.snapshot(), statuses, Instant.now());
+    return DueCertificates.find(
+        view.snapshot(), statuses, DueCertificates.renewersIn(view), Instant.now());
+  }
+
+  private List<NodeAnswer<StatusResponse>> askForStatus(List<NodeInfo> nodes) {
+    return NodeAnswer.askEach(
+        policy.node,
+        nodes,
+        (client, node) -> client.admin().status(StatusRequest.getDefaultInstance()));
   }
 
   private void requireAuthority(Path key) {
@@ -213,7 +299,11 @@ public final class CertifyCommand implements Callable<Integer> {
       return;
     }
     certified.forEach(
-        (name, known) -> out.println("certified " + name + " for " + String.join(", ", known)));
+        (name, known) ->
+            out.println(
+                "certified %s for %s"
+                    .formatted(
+                        name, known.isEmpty() ? "its stable name" : String.join(", ", known))));
     out.println(
         due && certified.isEmpty()
             ? "no certificate is due"

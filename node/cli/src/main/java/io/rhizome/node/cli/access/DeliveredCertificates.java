@@ -27,11 +27,10 @@ import java.util.stream.Collectors;
 
 /**
  * Deletes from policy the certificates that their nodes have installed. Policy only carries them
- * there, and 3,000 would fill it. A mesh of up to {@link #KEPT} nodes keeps them all.
+ * there, and 800 would fill it. A mesh keeps as many as fit into a sixth of policy's bytes.
  */
 final class DeliveredCertificates {
-  /** So many certificates take a sixth of policy's bytes. */
-  static final int KEPT = 512;
+  private static final int KEPT_BYTES = PolicyLimits.MAX_STATE_BYTES / 6;
 
   private DeliveredCertificates() {}
 
@@ -39,7 +38,7 @@ final class DeliveredCertificates {
    * Asks the nodes of the oldest certificates above the limit, and deletes those that have arrived.
    */
   static void prune(PolicyView view, NodeOption entry, List<NodeInfo> up) {
-    Map<NodeInfo, Resource> surplus = surplus(view.snapshot(), up, KEPT);
+    Map<NodeInfo, Resource> surplus = surplus(view.snapshot(), up, kept(view.snapshot()));
     List<Change> deletions = new ArrayList<>();
     for (NodeAnswer<StatusResponse> answer :
         NodeAnswer.askEach(
@@ -55,6 +54,15 @@ final class DeliveredCertificates {
     for (int i = 0; i < deletions.size(); i += PolicyLimits.MAX_CHANGES) {
       view.propose(deletions.subList(i, Math.min(deletions.size(), i + PolicyLimits.MAX_CHANGES)));
     }
+  }
+
+  private static int kept(PolicySnapshot policy) {
+    return (int)
+        (KEPT_BYTES
+            / policy.list(NodeCertificate.KIND).values().stream()
+                .mapToInt(issued -> issued.body().length())
+                .average()
+                .orElse(1));
   }
 
   /**

@@ -2,11 +2,15 @@
 package io.rhizome.node.cli.access;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.PortCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.keys.HostNames;
+import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.protocol.OlderNodes;
@@ -36,6 +40,22 @@ final class DueCertificates {
     }
   }
 
+  /** Returns the choice of renewers among the mesh's present nodes. */
+  static Renewers renewersIn(PolicyView view) {
+    return new Renewers(
+        Enrollments.of(view.snapshot()).nodes(),
+        view.voters().stream().map(NodeId::parse).toList());
+  }
+
+  /** Returns whether policy has no certificate of a node, or one that lacks renewers. */
+  static boolean isLacking(PolicySnapshot policy, Renewers renewers, NodeId node) {
+    return policy
+        .get(NodeCertificate.KIND, node.toString())
+        .map(issued -> HostTerms.of(NodeCertificate.parse(node, issued.body()).decode()))
+        .map(terms -> renewers.areLacking(node, terms.map(HostTerms::renewers).orElse(List.of())))
+        .orElse(true);
+  }
+
   /**
    * Returns the due nodes, each with the hosts that its present certificate names.
    *
@@ -43,13 +63,18 @@ final class DueCertificates {
    *     not in policy, and only a node knows whether its address has changed
    */
   static SortedMap<NodeId, Set<String>> find(
-      PolicySnapshot policy, List<StatusResponse> statuses, Instant now) {
+      PolicySnapshot policy, List<StatusResponse> statuses, Renewers renewers, Instant now) {
     SortedMap<NodeId, Set<String>> due = new TreeMap<>();
     for (StatusResponse status : statuses) {
-      if (status.hasCertificateDue()
-          ? status.getCertificateDue()
-          : OlderNodes.asksForCertificate(status)) {
-        due.put(NodeId.parse(status.getNodeId()), Set.of());
+      NodeId id = NodeId.parse(status.getNodeId());
+      boolean asks =
+          status.hasCertificateDue()
+              ? status.getCertificateDue()
+              : OlderNodes.asksForCertificate(status);
+      if (asks
+          || renewers.areLacking(
+              id, status.getCertificateRenewersList().stream().map(NodeId::parse).toList())) {
+        due.put(id, Set.of());
       }
     }
     Optional<X500Principal> authority = NodeCertificate.authorityIn(policy);

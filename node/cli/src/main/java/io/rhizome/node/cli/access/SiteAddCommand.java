@@ -10,7 +10,6 @@ import io.rhizome.node.cli.options.Expiry;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.enrollment.TokenBody;
@@ -20,6 +19,7 @@ import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.NodeRights.Vote;
+import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -203,8 +203,8 @@ final class SiteAddCommand implements Callable<Integer> {
   }
 
   /**
-   * Certifies the site's nodes that are up and have no certificate. Returns the number that have
-   * one.
+   * Certifies the site's nodes that are up and have no certificate, or one that no other node of
+   * the site renews. Returns the number that have one.
    */
   private int certifyNewNodes(Set<String> certified, PrintWriter err) throws IOException {
     List<NodeInfo> members;
@@ -219,21 +219,20 @@ final class SiteAddCommand implements Callable<Integer> {
               .getNodesList()
               .stream()
               .filter(
-                  node ->
-                      node.getLabelsOrDefault("site", "").equals(site)
-                          && NodeChoice.isUp(node)
-                          && !certified.contains(node.getNodeId()))
+                  node -> node.getLabelsOrDefault("site", "").equals(site) && NodeChoice.isUp(node))
               .toList();
     }
-    if (members.isEmpty()) {
+    if (members.stream().allMatch(node -> certified.contains(node.getNodeId()))) {
       return certified.size();
     }
     CertifyCommand certify = new CertifyCommand();
     try (PolicyView view = policy.open()) {
+      Renewers renewers = DueCertificates.renewersIn(view);
+      certify.keepHosts = true;
       certify.names =
           members.stream()
               .map(NodeInfo::getNodeId)
-              .filter(id -> view.find(NodeCertificate.key(NodeId.parse(id))).isEmpty())
+              .filter(id -> DueCertificates.isLacking(view.snapshot(), renewers, NodeId.parse(id)))
               .toList();
     }
     if (!certify.names.isEmpty()) {

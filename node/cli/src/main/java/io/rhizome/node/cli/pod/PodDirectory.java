@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -80,10 +81,16 @@ record PodDirectory(Path path) {
   }
 
   /** Writes a new certificate for the client ports, and the CA's certificate for users to copy. */
-  void certify(ReleaseOperator operator, Collection<String> hosts) throws IOException {
+  void certify(ReleaseOperator operator, Collection<String> hosts, Consumer<String> warn)
+      throws IOException {
     Identity node = Identity.load(keyFile());
+    List<String> permitted = hosts.stream().filter(operator.authority()::permits).toList();
+    hosts.stream()
+        .filter(host -> !permitted.contains(host))
+        .forEach(
+            host -> warn.accept("warning: " + operator.authority().refusal(node.nodeId(), host)));
     new NodeCertificate(
-            node.nodeId(), operator.authority().certify(node.publicKey(), hosts, Instant.now()))
+            node.nodeId(), operator.authority().certify(node.publicKey(), permitted, Instant.now()))
         .write(path);
     DurableFiles.replacePrivate(
         path.resolve(MeshAuthority.CERTIFICATE_FILE), operator.authorityCertificate());

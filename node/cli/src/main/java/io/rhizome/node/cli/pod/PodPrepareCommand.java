@@ -175,7 +175,7 @@ final class PodPrepareCommand implements Callable<Integer> {
               List.of(
                   pod + "." + peers, founding.service, advertised(pod), "localhost", "127.0.0.1"));
       hosts.addAll(founding.certificateHosts);
-      directory.certify(operator, hosts);
+      directory.certify(operator, hosts, this::say);
     }
   }
 

@@ -5,22 +5,28 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.Node;
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
+import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.cli.output.Terminal;
 import io.rhizome.node.cli.pairing.PairingPrompt;
+import io.rhizome.node.core.discovery.OwnAddress;
+import io.rhizome.node.core.discovery.SystemInterfaces;
 import io.rhizome.node.features.engines.EngineStatus;
 import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.NameScope;
 import io.rhizome.node.keys.RecoveryCode;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.request.telemetry.LogFormat;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.store.FileTrees;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -83,7 +89,7 @@ public record FirstRun(UserMesh mesh, PrintWriter out) {
               new NewMeshFiles.Ports(ports.api(), ports.http(), ports.mesh(), FreePorts.STEP));
       files.write(index -> name, furtherOperators);
       files.addDefaultPlacement();
-      var unused = MeshAuthority.loadOrCreate(draft.directory());
+      var unused = MeshAuthority.create(draft.directory(), scope(flags));
       DurableFiles.replacePrivate(
           draft.settings(),
           new NodeYaml(
@@ -100,6 +106,26 @@ public record FirstRun(UserMesh mesh, PrintWriter out) {
       Files.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);
     } finally {
       FileTrees.delete(draft.directory());
+    }
+  }
+
+  /** Lets the CA sign for the hosts that the node advertises now, also if they are public. */
+  private static NameScope scope(Map<String, String> flags) {
+    NameScope scope = NameScope.of(List.of());
+    for (String port : List.of("mesh", "api")) {
+      String variable = "RHIZOME_" + port.toUpperCase(Locale.ROOT) + "_ADVERTISE";
+      String given = flags.getOrDefault(port + ".advertise", System.getenv(variable));
+      try {
+        if (given != null && !given.isEmpty()) {
+          scope = scope.withIfPossible(NodeConfig.Listen.parseAdvertised(given, 1).host());
+        }
+      } catch (IllegalArgumentException e) {
+        throw new ConfigException("'%s.advertise': %s".formatted(port, e.getMessage()), e);
+      }
+    }
+    try (OwnAddress machine =
+        new OwnAddress(new SystemInterfaces(), false, List.of(), NodeRuntime.system())) {
+      return scope.withIfPossible(machine.host());
     }
   }
 

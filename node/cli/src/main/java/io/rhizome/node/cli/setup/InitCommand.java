@@ -2,6 +2,7 @@
 package io.rhizome.node.cli.setup;
 
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -48,6 +49,14 @@ public final class InitCommand implements Callable<Integer> {
   }
 
   @Option(
+      names = "--names",
+      split = ",",
+      paramLabel = "NAME",
+      description =
+          "With --hosts: further hosts, domains and address ranges that the mesh's CA may sign for. It always may for those hosts, *.local and private addresses. Only a new CA can change the list.")
+  List<String> names = List.of();
+
+  @Option(
       names = "--sites",
       split = ",",
       paramLabel = "SITE[:REGION]",
@@ -87,6 +96,9 @@ public final class InitCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     boolean local = layout.hosts.isEmpty();
+    if (local && !names.isEmpty()) {
+      throw new ConfigException("--names needs --hosts, because a mesh on loopback has no CA");
+    }
     NewMeshFiles files =
         local
             ? NewMeshFiles.onLoopback(
@@ -94,7 +106,7 @@ public final class InitCommand implements Callable<Integer> {
                 layout.nodes,
                 sites,
                 new NewMeshFiles.Ports(apiPort, httpPort, meshPort, portStep))
-            : NewMeshFiles.onHosts(dir, layout.hosts, sites, apiPort, httpPort, meshPort);
+            : NewMeshFiles.onHosts(dir, layout.hosts, names, sites, apiPort, httpPort, meshPort);
     files.write();
     if (!noDefaultPlacement && !files.addDefaultPlacement()) {
       spec.commandLine()
@@ -111,6 +123,7 @@ public final class InitCommand implements Callable<Integer> {
     } else {
       out.println("  ca.pem         lets browsers and other clients verify the nodes");
       out.println("  ca.key         signs node certificates: keep it as secret as operator.key");
+      out.println("                 it signs only for " + files.scope() + "; --names adds others");
       out.println("copy each node's directory to its host, and start it there:");
     }
     int shown = Math.min(nodes, MAX_SHOWN);

@@ -8,6 +8,8 @@ import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.resources.DefaultPlacement;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.NameScope;
+import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.store.DurableFiles;
@@ -51,6 +53,7 @@ public final class NewMeshFiles {
   private final List<String> hosts;
   private final List<String> sites;
   private final Ports ports;
+  private final NameScope scope;
 
   /**
    * The port layout.
@@ -72,12 +75,22 @@ public final class NewMeshFiles {
     if (ports.step() < 1) {
       throw new ConfigException("--port-step must be 1 or more, not " + ports.step());
     }
-    return new NewMeshFiles(dir, Collections.nCopies(nodes, LOOPBACK), sites, ports);
+    return new NewMeshFiles(dir, Collections.nCopies(nodes, LOOPBACK), List.of(), sites, ports);
   }
 
-  /** Plans one node per host. Throws {@link ConfigException} for invalid options. */
+  /**
+   * Plans one node per host. Throws {@link ConfigException} for invalid options.
+   *
+   * @param names further hosts, domains and ranges that the CA may sign for
+   */
   static NewMeshFiles onHosts(
-      Path dir, List<String> hosts, List<String> sites, int api, int http, int mesh) {
+      Path dir,
+      List<String> hosts,
+      List<String> names,
+      List<String> sites,
+      int api,
+      int http,
+      int mesh) {
     for (String host : hosts) {
       if (!HOST.matcher(host).matches()) {
         throw new ConfigException(
@@ -87,10 +100,11 @@ public final class NewMeshFiles {
     if (hosts.size() > MAX_NODES) {
       throw new ConfigException("--hosts takes at most " + MAX_NODES + ", not " + hosts.size());
     }
-    return new NewMeshFiles(dir, hosts, sites, new Ports(api, http, mesh, 0));
+    return new NewMeshFiles(dir, hosts, names, sites, new Ports(api, http, mesh, 0));
   }
 
-  private NewMeshFiles(Path dir, List<String> hosts, List<String> sites, Ports ports) {
+  private NewMeshFiles(
+      Path dir, List<String> hosts, List<String> names, List<String> sites, Ports ports) {
     for (String site : sites) {
       if (!SITE.matcher(site).matches()) {
         throw new ConfigException(
@@ -101,6 +115,7 @@ public final class NewMeshFiles {
     this.hosts = List.copyOf(hosts);
     this.sites = List.copyOf(sites);
     this.ports = ports;
+    this.scope = NameScope.of(Stream.concat(names.stream(), hosts.stream()).toList());
     requirePorts("--api-port", ports.api());
     requirePorts("--http-port", ports.http());
     requirePorts("--mesh-port", ports.mesh());
@@ -163,20 +178,15 @@ public final class NewMeshFiles {
         }
       }
     }
-    MeshAuthority authority = onSeparateHosts() ? MeshAuthority.loadOrCreate(dir) : null;
     List<Roster.Entry> enrolled = new ArrayList<>();
     for (int i = 1; i <= hosts.size(); i++) {
       Path home = dir.resolve(nodeName(i));
       Identity identity = Identity.loadOrCreate(home.resolve("identity").resolve("node.key"));
       enrolled.add(Roster.Entry.of(names.apply(i), identity, labels(i)));
-      if (authority != null) {
-        new NodeCertificate(
-                identity.nodeId(),
-                authority.certifyWithRenewals(
-                    identity.publicKey(), List.of(hosts.get(i - 1)), Instant.now()))
-            .write(home);
-      }
       DurableFiles.replacePrivate(home.resolve(NodeConfig.FILE), yaml(i));
+    }
+    if (onSeparateHosts()) {
+      certify(enrolled);
     }
     Identity operator = Identity.loadOrCreate(dir.resolve(OPERATOR_KEY));
     Roster.Entry owner = Roster.Entry.of("operator", operator, new TreeMap<>());
@@ -188,6 +198,24 @@ public final class NewMeshFiles {
         copyInto(dir.resolve(nodeName(i)));
       }
     }
+  }
+
+  /** Makes the mesh's CA, and the founders' certificates. */
+  private void certify(List<Roster.Entry> founders) throws IOException {
+    MeshAuthority authority = MeshAuthority.create(dir, scope);
+    Renewers renewers = new Renewers(founders, founders.stream().map(Roster.Entry::id).toList());
+    for (int i = 0; i < founders.size(); i++) {
+      Roster.Entry node = founders.get(i);
+      String pem =
+          authority.certify(node.key(), List.of(hosts.get(i)), renewers.of(node), Instant.now());
+      new NodeCertificate(node.id(), NodeCertificate.requireFitting(pem))
+          .write(dir.resolve(nodeName(i + 1)));
+    }
+  }
+
+  /** The hosts that the CA of a mesh on separate hosts may sign for. */
+  NameScope scope() {
+    return scope;
   }
 
   /**

@@ -9,6 +9,7 @@ import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 class DueCertificatesTest {
   private static final Instant ISSUED = Instant.parse("2027-01-01T00:00:00Z");
   private static final Set<String> HOSTS = Set.of("a.example", "10.0.0.7", "fd00::7");
+  private static final Renewers NO_RENEWERS = new Renewers(List.of(), List.of());
 
   @TempDir Path dir;
   private final SortedMap<ResourceKey, Resource> policy = new TreeMap<>();
@@ -51,7 +53,10 @@ class DueCertificatesTest {
             .addAllWarnings(List.of(warnings))
             .build();
     return DueCertificates.find(
-        new PolicySnapshot(1, policy), List.of(status), ISSUED.plus(Duration.ofDays(days)));
+        new PolicySnapshot(1, policy),
+        List.of(status),
+        NO_RENEWERS,
+        ISSUED.plus(Duration.ofDays(days)));
   }
 
   @Test
@@ -73,7 +78,8 @@ class DueCertificatesTest {
     String fresh = MeshAuthority.loadOrCreate(newer).certify(peer.publicKey(), HOSTS, ISSUED);
     put(NodeCertificate.key(peer.nodeId()), new NodeCertificate(peer.nodeId(), fresh).body());
 
-    assertThat(DueCertificates.find(new PolicySnapshot(3, policy), List.of(), ISSUED)).isEmpty();
+    assertThat(DueCertificates.find(new PolicySnapshot(3, policy), List.of(), NO_RENEWERS, ISSUED))
+        .isEmpty();
     assertThat(dueAfter(0)).isEqualTo(Map.of(node.nodeId(), HOSTS));
   }
 
@@ -98,9 +104,9 @@ class DueCertificatesTest {
     StatusResponse valid =
         status.setCertificateDue(false).addWarnings("run `rhizome node certify --due`").build();
 
-    assertThat(DueCertificates.find(snapshot, List.of(due), ISSUED))
+    assertThat(DueCertificates.find(snapshot, List.of(due), NO_RENEWERS, ISSUED))
         .containsOnlyKeys(node.nodeId());
-    assertThat(DueCertificates.find(snapshot, List.of(valid), ISSUED)).isEmpty();
+    assertThat(DueCertificates.find(snapshot, List.of(valid), NO_RENEWERS, ISSUED)).isEmpty();
   }
 
   @Test

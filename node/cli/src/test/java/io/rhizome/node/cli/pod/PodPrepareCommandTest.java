@@ -8,7 +8,11 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.setup.NestedCommand;
 import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.NameScope;
+import io.rhizome.node.keys.Pem;
 import io.rhizome.node.keys.Roster;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -68,6 +72,20 @@ final class PodPrepareCommandTest {
         .doesNotHaveDuplicates();
     Files.writeString(dir.resolve("nodes.secret"), "another secret of more than 32 characters");
     assertThat(derive("main-mesh-0", 0)).isNotEqualTo(first);
+  }
+
+  @Test
+  void anAuthorityWithAScopeCertifiesOnlyTheHostsWithinIt() throws Exception {
+    var unused = MeshAuthority.create(dir, NameScope.of(List.of("in.example")));
+    found();
+
+    prepare("mesh-0", "--certificate-host=in.example", "--certificate-host=out.example");
+
+    String pem = Files.readString(node.resolve("identity").resolve(NodeCertificate.FILE));
+    assertThat(HostNames.hostsIn(Pem.certificates(pem).get(0), derive("main-mesh-0", 0)))
+        .contains("in.example")
+        .doesNotContain("out.example");
+    assertThat(node.resolve("ca.pem")).hasSameTextualContentAs(dir.resolve("ca.pem"));
   }
 
   @Test

@@ -52,7 +52,7 @@ public enum ProblemKind {
       "that certificate lacks the host that the node is set to advertise, or both its address and its stable name"),
   CERTIFICATE_AUTHORITY(
       Severity.WARNING,
-      "that certificate is from a CA that has been replaced, or no peer has given a paired machine one"),
+      "that certificate is from a CA that has been replaced, or the node has none from the mesh's CA"),
 
   DISK_FULL(
       Severity.WARNING,

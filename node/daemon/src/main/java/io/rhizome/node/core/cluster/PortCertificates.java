@@ -7,22 +7,29 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.config.NodeConfig.PemFiles;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.base.runtime.PeriodicTask;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.OwnCertificate;
 import io.rhizome.node.core.identity.PortCertificate;
 import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Pem;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.store.state.StateDirectory;
 import io.rhizome.store.state.StateFile;
+import io.rhizome.store.state.StateFormat;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.StatusResponse;
 import io.rhizome.v1.StatusResponseOrBuilder;
 import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -32,6 +39,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +53,16 @@ public final class PortCertificates {
 
   private static final Duration REMINDER_PERIOD = Duration.ofDays(1);
 
+  /** The time that an operator has to certify a node that has joined, before that is a problem. */
+  private static final Duration UNCERTIFIED_GRACE = Duration.ofMinutes(10);
+
+  /** The same if policy names no CA, since the mesh may have none and its clients may pin keys. */
+  private static final Duration GRACE_WITHOUT_AUTHORITY = Duration.ofDays(1);
+
   private final Identity node;
+  private final boolean paired;
+  private final long startedNanos;
+  private final StateFile<String> termFile;
   private final DiskSeal seal;
   private final NodeAdvertisement advertisement;
   private final StateDirectory state;
@@ -65,12 +82,16 @@ public final class PortCertificates {
 
   private Instant reminded = Instant.EPOCH;
 
+  /** Reads the stored certificates. A {@code paired} node gets its own without an operator. */
   public PortCertificates(
       StateDirectory state,
       Identity node,
       NodeAdvertisement advertisement,
       DiskSeal seal,
+      boolean paired,
       NodeRuntime runtime) {
+    this.paired = paired;
+    this.startedNanos = runtime.nanos();
     this.state = state;
     this.seal = seal;
     this.node = node;
@@ -78,7 +99,22 @@ public final class PortCertificates {
     this.runtime = runtime;
     this.ownSource = new OwnCertificate(node, this::hosts, runtime);
     this.file = NodeCertificate.fileIn(state, node.nodeId());
-    file.read().ifPresent(stored -> ownSource.install(stored.decode()));
+    this.termFile =
+        state.in("identity").file("host-term.pem", StateFormat.fetched(StateFormat.Codec.TEXT));
+    file.read().ifPresent(this::takeWithStoredTerm);
+  }
+
+  private void takeWithStoredTerm(NodeCertificate issued) {
+    ownSource.install(issued.decode());
+    termFile.read().ifPresent(this::takeTerm);
+  }
+
+  private boolean takeTerm(String pem) {
+    try {
+      return ownSource.installTerm(Pem.certificates(pem));
+    } catch (CertificateException damaged) {
+      return false;
+    }
   }
 
   /** Lets the choice of a renewal heed the {@code clock-wrong} among these problems. */
@@ -110,14 +146,19 @@ public final class PortCertificates {
               ownSource.uncertifiedHosts().stream()
                   .filter(host -> !advertisement.otherHosts().contains(host))
                   .toList());
+      if (!paired) {
+        ownSource.renewers().forEach(id -> described.addCertificateRenewers(id.toString()));
+      }
     }
-    return described.setCertificateDue(isDue(described)).build();
+    return described.setCertificateDue(isDue(described)).setTakesConstrainedAuthority(true).build();
   }
 
   /** An operator's own certificate is never due, because the mesh's CA cannot renew it. */
   private boolean isDue(StatusResponseOrBuilder status) {
     PortCertificate shown = own;
-    return status.getUncertifiedHostsCount() > 0
+    return status.getUncertifiedHostsList().stream().anyMatch(ownSource::isCertifiable)
+        || (!paired && isSelfSigned())
+        || termProblem().isPresent()
         || (shown != null && shown.expiryProblem(runtime.wall().instant()).isPresent())
         || state.lostFiles().stream().anyMatch(lost -> lost.file().equals(file.path()))
         || status.getProblemsList().stream()
@@ -198,7 +239,8 @@ public final class PortCertificates {
   public Optional<List<String>> hostsToCertify(PolicySnapshot policy) {
     boolean lacking =
         !ownSource.isIssued()
-            || !ownSource.uncertifiedHosts().isEmpty()
+            || ownSource.uncertifiedHosts().stream().anyMatch(ownSource::isCertifiable)
+            || ownSource.isEnding()
             || authorityProblem().isPresent();
     return own != null
             && lacking
@@ -212,10 +254,44 @@ public final class PortCertificates {
    * is damaged. Blocks.
    */
   public synchronized void install(NodeCertificate issued) {
-    ownSource.install(issued.decode());
+    takeWithStoredTerm(issued);
     if (!file.read().equals(Optional.of(issued))) {
       file.writeEventually(issued);
     }
+  }
+
+  /** Returns the term that a port needs for this node's hosts, if any. */
+  public Optional<OwnCertificate.WantedTerm> wantedTerm() {
+    return own == null ? Optional.empty() : ownSource.wantedTerm();
+  }
+
+  /** Saves a term, as PEM. Returns false unless it is one of this node's. Blocks. */
+  public synchronized boolean installTerm(String pem) {
+    boolean taken = takeTerm(pem);
+    if (taken && !termFile.read().equals(Optional.of(pem))) {
+      termFile.writeEventually(pem);
+    }
+    return taken;
+  }
+
+  /**
+   * Releases the present term of a node, as PEM; empty while this node doubts its clock. Blocks.
+   *
+   * @param ownersTime an earlier time, if the owner wants the term for that
+   * @throws GeneralSecurityException if this node does not renew that certificate for that owner
+   */
+  public Optional<String> releaseTerm(NodeCertificate issued, Instant ownersTime)
+      throws GeneralSecurityException {
+    HostTerms series =
+        HostTerms.of(issued.decode())
+            .orElseThrow(() -> new GeneralSecurityException("it carries no terms"));
+    Instant now = ownSource.checkClock().orElse(null);
+    if (now == null) {
+      return Optional.empty();
+    }
+    List<X509Certificate> term =
+        series.release(node, issued.node(), ownersTime.isBefore(now) ? ownersTime : now);
+    return Optional.of(term.stream().map(Pem::certificate).collect(Collectors.joining()));
   }
 
   private void save(String body) {
@@ -241,7 +317,26 @@ public final class PortCertificates {
     return Optional.ofNullable(authority).flatMap(ownSource::authorityProblem);
   }
 
-  /** The certificates that expire soon, have expired, name old addresses, or have an old CA. */
+  private Optional<Problem> termProblem() {
+    return own == null ? Optional.empty() : ownSource.termProblem();
+  }
+
+  /** A paired node has a problem of its own, once its requests for a certificate keep failing. */
+  private Optional<Problem> uncertifiedProblem() {
+    boolean known = authority != null;
+    Duration grace = known ? UNCERTIFIED_GRACE : GRACE_WITHOUT_AUTHORITY;
+    if (paired || !isSelfSigned() || runtime.nanos() - startedNanos < grace.toNanos()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ProblemKind.CERTIFICATE_AUTHORITY
+            .ofThisNode(
+                "the certificate that clients see is self-signed, so clients with ca.pem refuse it",
+                ownSource.remedy())
+            .withSeverity(known ? Severity.WARNING : Severity.INFO));
+  }
+
+  /** The certificates that expire soon, have expired, name old addresses, or lack the mesh's CA. */
   public List<Problem> problems() {
     Instant now = runtime.wall().instant();
     Optional<Problem> ofHosts =
@@ -250,7 +345,7 @@ public final class PortCertificates {
             : ownSource.hostProblem(advertisement.machine(), advertisement.otherHosts());
     return Stream.concat(
             used.stream().map(certificate -> certificate.expiryProblem(now)),
-            Stream.of(ofHosts, authorityProblem()))
+            Stream.of(ofHosts, termProblem(), authorityProblem(), uncertifiedProblem()))
         .flatMap(Optional::stream)
         .distinct()
         .toList();

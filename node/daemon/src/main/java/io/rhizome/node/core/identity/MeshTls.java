@@ -89,15 +89,21 @@ public final class MeshTls {
    *
    * @param certificate supplies the key and chain for each new connection
    */
-  public static SslContext publicServer(Supplier<PrivateKeyEntry> certificate) throws SSLException {
+  public static SslContext publicServer(Supplier<ShownCertificates> certificate)
+      throws SSLException {
     return new RenewedSslContext(
         certificate,
         now ->
             TlsProfile.build(
-                SslContextBuilder.forServer(
-                        now.getPrivateKey(), (X509Certificate[]) now.getCertificateChain())
-                    .clientAuth(ClientAuth.OPTIONAL)
-                    .trustManager(PinnedKeys.ANY)));
+                serverWith(now).clientAuth(ClientAuth.OPTIONAL).trustManager(PinnedKeys.ANY)));
+  }
+
+  private static SslContextBuilder serverWith(ShownCertificates shown) {
+    PrivateKeyEntry usual = shown.usual();
+    return shown.equals(ShownCertificates.of(usual))
+        ? SslContextBuilder.forServer(
+            usual.getPrivateKey(), (X509Certificate[]) usual.getCertificateChain())
+        : SslContextBuilder.forServer(new ServerNameKeys(shown));
   }
 
   /**

@@ -42,9 +42,22 @@ public record NodeCertificate(NodeId node, String pem) {
   public static final String FILE = "certificate.pem";
 
   /** The longest certificate that policy takes. */
-  public static final int MAX_CHARACTERS = 4_096;
+  public static final int MAX_CHARACTERS = 30_000;
+
+  /** The longest certificate that voters of release 0.4 take. */
+  public static final int MAX_CHARACTERS_OF_OLDER_VOTERS = 4_096;
 
   private static final ObjectMapper JSON = new ObjectMapper();
+
+  /** Returns a certificate that policy and renewers take, or throws {@link ConfigException}. */
+  public static String requireFitting(String pem) {
+    if (pem.length() > MAX_CHARACTERS) {
+      throw new ConfigException(
+          "a certificate would take %d characters, and the limit is %d; name fewer hosts"
+              .formatted(pem.length(), MAX_CHARACTERS));
+    }
+    return pem;
+  }
 
   /** The name of that node's certificate in policy. */
   public static ResourceKey key(NodeId node) {

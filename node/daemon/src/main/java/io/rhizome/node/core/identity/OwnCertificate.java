@@ -1,21 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.identity;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.keys.HostNames;
+import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.NameScope;
 import io.rhizome.node.keys.Renewals;
 import io.rhizome.node.keys.SelfSigned;
 import java.security.KeyStore.PrivateKeyEntry;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,7 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The certificate for a node's own key: a renewal of the one that the mesh's CA issued, that one
- * itself if it has none, or else a self-signed one for the node's current hosts. Thread-safe.
+ * itself if it has none, or else a self-signed one for the node's current hosts. If the CA gave the
+ * hosts terms of their own, that one serves only the stable name. Thread-safe.
  */
 public final class OwnCertificate implements PortCertificate.Source {
   private static final Logger log = LoggerFactory.getLogger(OwnCertificate.class);
@@ -34,6 +41,15 @@ public final class OwnCertificate implements PortCertificate.Source {
   private volatile BooleanSupplier clockDisputed = () -> false;
   private volatile @Nullable X509Certificate issued;
   private @Nullable TermChoice terms;
+  private volatile @Nullable HeldTerm held;
+  private volatile @Nullable NameScope scope;
+  private volatile @Nullable Instant lastDay;
+
+  /** Whether the clock was in doubt when the ports last asked for their certificates. */
+  private volatile boolean clockDoubted;
+
+  /** The certificates from the CA that the ports show. */
+  private record Certified(X509Certificate farAhead, @Nullable HeldTerm held) {}
 
   /** Starts with a self-signed certificate. {@code hosts} gives the node's names and addresses. */
   public OwnCertificate(Identity node, Supplier<List<String>> hosts, NodeRuntime runtime) {
@@ -53,6 +69,13 @@ public final class OwnCertificate implements PortCertificate.Source {
       log.warn("the stored certificate is for another key, and not used; {}", remedy());
       return;
     }
+    if (certificate.equals(issued)) {
+      return;
+    }
+    Optional<HostTerms> series = HostTerms.of(certificate);
+    held = series.map(HeldTerm::firstOf).orElse(null);
+    scope = series.map(HostTerms::authority).flatMap(NameScope::in).orElse(null);
+    lastDay = PortCertificate.lastDay(certificate);
     issued = certificate;
     terms =
         Renewals.of(certificate)
@@ -60,30 +83,127 @@ public final class OwnCertificate implements PortCertificate.Source {
             .orElse(null);
   }
 
-  private synchronized @Nullable X509Certificate certified(boolean disputed) {
-    return terms == null
-        ? issued
-        : terms.choose(runtime.wall().instant(), runtime.nanos(), disputed);
+  /** Takes a term that a renewer has released. Returns false unless it is one of this node's. */
+  public synchronized boolean installTerm(List<X509Certificate> released) {
+    Optional<HeldTerm> next = Optional.ofNullable(held).flatMap(term -> term.replacedBy(released));
+    next.ifPresent(term -> held = term);
+    return next.isPresent();
+  }
+
+  private synchronized @Nullable Certified certified(boolean disputed) {
+    X509Certificate farAhead = issued;
+    if (terms != null) {
+      farAhead = terms.choose(runtime.wall().instant(), runtime.nanos(), disputed);
+    }
+    clockDoubted = terms != null && farAhead != null && terms.isTimeless(farAhead);
+    return farAhead == null ? null : new Certified(farAhead, held);
   }
 
   @Override
   public Object state() {
-    X509Certificate certified = certified(issued != null && clockDisputed.getAsBoolean());
+    Certified certified = certified(issued != null && clockDisputed.getAsBoolean());
     return certified == null ? hosts.get() : certified;
   }
 
   @Override
-  public PrivateKeyEntry load() {
-    X509Certificate shown =
-        state() instanceof X509Certificate certified
-            ? certified
-            : SelfSigned.certificate(node, hosts.get());
-    return new PrivateKeyEntry(node.privateKey(), new X509Certificate[] {shown});
+  public ShownCertificates load() {
+    if (!(state() instanceof Certified certified)) {
+      return ShownCertificates.of(chain(SelfSigned.certificate(node, hosts.get())));
+    }
+    HeldTerm term = certified.held();
+    if (term == null) {
+      return ShownCertificates.of(chain(certified.farAhead()));
+    }
+    X509Certificate authority = term.series().authority();
+    return new ShownCertificates(
+        chain(term.forAll(), authority),
+        chain(term.forNames(), authority),
+        Map.of(HostNames.stableName(node.nodeId()), chain(certified.farAhead(), authority)));
+  }
+
+  private PrivateKeyEntry chain(X509Certificate... certificates) {
+    return new PrivateKeyEntry(node.privateKey(), certificates);
+  }
+
+  /** Returns the time, unless the clock is unset, has just jumped or is disputed. Blocks. */
+  public Optional<Instant> checkClock() {
+    boolean disputed = clockDisputed.getAsBoolean();
+    var unused = certified(disputed);
+    return disputed ? Optional.empty() : trustedTime();
+  }
+
+  /** Like {@link #checkClock}, as of the ports' last refresh. Asks for no problems. */
+  private Optional<Instant> trustedTime() {
+    return Optional.of(runtime.wall().instant())
+        .filter(now -> !clockDoubted && Renewals.isPlausible(now));
+  }
+
+  /**
+   * A node's need for another term.
+   *
+   * @param issued the certificate that carries the terms
+   * @param number the wanted term; -1 if the node does not know the time
+   */
+  public record WantedTerm(X509Certificate issued, List<NodeId> renewers, int number) {}
+
+  /** Returns the term that this node should have, unless it is known to have it. */
+  public synchronized Optional<WantedTerm> wantedTerm() {
+    HeldTerm term = held;
+    if (issued == null || term == null || term.series().renewers().isEmpty()) {
+      return Optional.empty();
+    }
+    int number = trustedTime().map(term.series()::numberAt).orElse(-1);
+    return number == term.number()
+        ? Optional.empty()
+        : Optional.of(new WantedTerm(issued, term.series().renewers(), number));
+  }
+
+  /** The nodes that release this node's terms. */
+  public List<NodeId> renewers() {
+    HeldTerm term = held;
+    return term == null ? List.of() : term.series().renewers();
+  }
+
+  /** Returns a problem if the term of the hosts is overdue for renewal, or has not begun. */
+  public Optional<Problem> termProblem() {
+    HeldTerm term = held;
+    Instant now = trustedTime().orElse(null);
+    if (term == null || now == null || !term.isLapsing(now)) {
+      return Optional.empty();
+    }
+    String state =
+        now.isBefore(term.from())
+            ? "is not valid before " + term.from()
+            : (term.isValid(now) ? "expires at " : "expired at ") + term.until();
+    String waiting =
+        term.series().numberAt(now) == term.number()
+            ? "check the clocks of this node and of the machine with ca.key; then"
+            : "the node renews it as soon as it reaches one of %s; if they are gone,"
+                .formatted(
+                    renewers().stream().map(NodeId::shortName).collect(Collectors.joining(", ")));
+    return Optional.of(
+        ProblemKind.CERTIFICATE_EXPIRY
+            .ofThisNode(
+                "the certificate for this node's addresses and host names %s; its stable name %s stays valid"
+                    .formatted(state, HostNames.stableName(node.nodeId())),
+                waiting + " run `rhizome node certify --due`")
+            .withSeverity(term.isValid(now) ? Severity.WARNING : Severity.CRITICAL));
+  }
+
+  /** Returns whether only a new certificate, or a renewer, keeps the hosts valid. */
+  public boolean isEnding() {
+    Instant last = lastDay;
+    return termProblem().isPresent()
+        || (held != null
+            && last != null
+            && trustedTime()
+                .filter(now -> now.isAfter(last.minus(PortCertificate.WARNED_BEFORE)))
+                .isPresent());
   }
 
   @Override
   public Instant until(X509Certificate shown) {
-    return PortCertificate.lastDay(Objects.requireNonNullElse(issued, shown));
+    return Objects.requireNonNullElse(lastDay, shown.getNotAfter().toInstant());
   }
 
   @Override
@@ -116,10 +236,17 @@ public final class OwnCertificate implements PortCertificate.Source {
 
   /** The node's hosts that the CA's certificate does not name. */
   public List<String> uncertifiedHosts() {
-    X509Certificate certificate = issued;
+    HeldTerm term = held;
+    X509Certificate certificate = term == null ? issued : term.forAll();
     return certificate == null
         ? List.of()
         : hosts.get().stream().filter(host -> !HostNames.includes(certificate, host)).toList();
+  }
+
+  /** Returns whether the CA may sign for a host. At the others, clients use the stable name. */
+  public boolean isCertifiable(String host) {
+    NameScope permitted = scope;
+    return permitted == null || permitted.permits(host);
   }
 
   /** The node's stable name; empty if its certificate lacks that, as those of 0.3 do. */
@@ -135,7 +262,7 @@ public final class OwnCertificate implements PortCertificate.Source {
    */
   public Optional<Problem> hostProblem(String machine, List<String> others) {
     return uncertifiedHosts().stream()
-        .filter(host -> !others.contains(host))
+        .filter(host -> !others.contains(host) && isCertifiable(host))
         .filter(host -> !host.equals(machine) || stableName().isEmpty())
         .findFirst()
         .map(

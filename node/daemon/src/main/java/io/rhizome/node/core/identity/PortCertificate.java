@@ -5,13 +5,13 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.Renewals;
 import io.rhizome.store.platform.FileModes;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.KeyStore.PrivateKeyEntry;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,12 +25,12 @@ import org.slf4j.LoggerFactory;
 /**
  * A public port's certificate chain and key. {@link #refresh} reloads changed files. Thread-safe.
  */
-public final class PortCertificate implements Supplier<PrivateKeyEntry> {
+public final class PortCertificate implements Supplier<ShownCertificates> {
   private static final Logger log = LoggerFactory.getLogger(PortCertificate.class);
-  private static final Duration WARNED_BEFORE = Duration.ofDays(60);
+  static final Duration WARNED_BEFORE = Duration.ofDays(60);
 
   private final Source source;
-  private volatile PrivateKeyEntry current;
+  private volatile ShownCertificates current;
   private Object read;
   private Object seen;
 
@@ -39,7 +39,7 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
     /** A value that stays equal as long as {@link #load} would return the same. */
     Object state() throws IOException;
 
-    PrivateKeyEntry load() throws IOException;
+    ShownCertificates load() throws IOException;
 
     /** Returns renewal instructions for messages. */
     String remedy();
@@ -68,8 +68,8 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
           }
 
           @Override
-          public PrivateKeyEntry load() throws IOException {
-            return PemPair.read(certificate, key, seal);
+          public ShownCertificates load() throws IOException {
+            return ShownCertificates.of(PemPair.read(certificate, key, seal));
           }
 
           @Override
@@ -93,7 +93,7 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
   }
 
   @Override
-  public PrivateKeyEntry get() {
+  public ShownCertificates get() {
     return current;
   }
 
@@ -112,7 +112,7 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
         current = source.load();
         log.info(
             "clients see a new certificate, valid until {}",
-            ((X509Certificate) current.getCertificate()).getNotAfter().toInstant());
+            ((X509Certificate) current.usual().getCertificate()).getNotAfter().toInstant());
       }
     } catch (IOException | ConfigException e) {
       log.warn("keeping the current certificate: {}", e.getMessage());
@@ -121,9 +121,9 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
 
   /** The time when a certificate expires, or the last of the renewals that it carries. */
   static Instant lastDay(X509Certificate certificate) {
-    return Renewals.of(certificate)
-        .map(Renewals::until)
-        .orElse(certificate.getNotAfter().toInstant());
+    Instant last =
+        Renewals.of(certificate).map(Renewals::until).orElse(certificate.getNotAfter().toInstant());
+    return HostTerms.of(certificate).map(HostTerms::until).filter(last::isAfter).orElse(last);
   }
 
   /** Returns whether a certificate and its renewals expire within 60 days, or have expired. */
@@ -133,7 +133,7 @@ public final class PortCertificate implements Supplier<PrivateKeyEntry> {
 
   /** The time when the current certificate expires, or its last renewal. */
   public Instant until() {
-    return source.until((X509Certificate) current.getCertificate());
+    return source.until((X509Certificate) current.usual().getCertificate());
   }
 
   /** A problem if the certificate expires soon or has expired. */

@@ -4,7 +4,6 @@ package io.rhizome.node.core.identity;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ApplicationProtocolNegotiator;
 import io.netty.handler.ssl.SslContext;
-import java.security.KeyStore.PrivateKeyEntry;
 import java.util.List;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
@@ -17,29 +16,29 @@ import org.slf4j.LoggerFactory;
 final class RenewedSslContext extends SslContext {
   private static final Logger log = LoggerFactory.getLogger(RenewedSslContext.class);
 
-  private final Supplier<PrivateKeyEntry> key;
+  private final Supplier<ShownCertificates> key;
   private final Factory factory;
   private volatile Built built;
 
   /** Builds the context for a certificate. */
   @FunctionalInterface
   interface Factory {
-    SslContext of(PrivateKeyEntry key) throws SSLException;
+    SslContext of(ShownCertificates key) throws SSLException;
   }
 
-  private record Built(PrivateKeyEntry key, SslContext context) {}
+  private record Built(ShownCertificates key, SslContext context) {}
 
-  RenewedSslContext(Supplier<PrivateKeyEntry> key, Factory factory) throws SSLException {
+  RenewedSslContext(Supplier<ShownCertificates> key, Factory factory) throws SSLException {
     this.key = key;
     this.factory = factory;
-    PrivateKeyEntry first = key.get();
+    ShownCertificates first = key.get();
     this.built = new Built(first, factory.of(first));
   }
 
   private SslContext current() {
-    PrivateKeyEntry latest = key.get();
+    ShownCertificates latest = key.get();
     Built last = built;
-    if (last.key() != latest) {
+    if (!last.key().equals(latest)) {
       try {
         last = new Built(latest, factory.of(latest));
       } catch (SSLException e) {

@@ -30,6 +30,11 @@ final class TermChoice {
     term = renewals.at(now);
   }
 
+  /** Returns whether {@link #choose} returned this because it doubts the clock. */
+  boolean isTimeless(X509Certificate chosen) {
+    return chosen.equals(timeless);
+  }
+
   X509Certificate choose(Instant now, long nowNanos, boolean disputed) {
     if (now.isBefore(term.getNotBefore().toInstant())
         || now.isAfter(term.getNotAfter().toInstant())) {

@@ -13,11 +13,13 @@ import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.MemberAddresses;
 import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.PublicKey;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Collection;
@@ -91,6 +93,14 @@ final class CertificateIssuer extends CertificatePeerServiceGrpc.CertificatePeer
         .toList();
   }
 
+  /** This machine renews its own terms, because it could sign them anyway. */
+  private List<PublicKey> renewersOf(Roster.Entry node) {
+    NodeId self = membership.get().self();
+    return node.id().equals(self)
+        ? List.of(node.key())
+        : new Renewers(admitted.get(), List.of(self)).of(node);
+  }
+
   /** Returns the certificate of an admitted node, as PEM; empty if the CA's key is not here. */
   Optional<String> issue(NodeId node, List<String> hosts) {
     if (!Files.exists(key)) {
@@ -98,10 +108,13 @@ final class CertificateIssuer extends CertificatePeerServiceGrpc.CertificatePeer
     }
     try {
       MeshAuthority authority = MeshAuthority.load(key);
+      List<String> permitted = hosts.stream().filter(authority::permits).toList();
       return admitted.get().stream()
           .filter(entry -> entry.id().equals(node))
           .findFirst()
-          .map(entry -> authority.certifyWithRenewals(entry.key(), hosts, wall.instant()));
+          .map(
+              entry ->
+                  authority.certify(entry.key(), permitted, renewersOf(entry), wall.instant()));
     } catch (IOException | ConfigException e) {
       log.warn("cannot certify {} with {}: {}", node.shortName(), key, e.getMessage());
       return Optional.empty();

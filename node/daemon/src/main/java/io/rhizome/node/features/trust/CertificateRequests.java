@@ -2,36 +2,38 @@
 package io.rhizome.node.features.trust;
 
 import io.rhizome.gossip.Backoff;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a node asks for its certificate: once for each set of hosts, and ever more seldom
- * while nobody has the CA's key. Not thread-safe.
+ * Decides when a node asks for a certificate: once for each need, and ever more seldom while nobody
+ * answers. Not thread-safe.
+ *
+ * @param <T> a need, such as a list of hosts
  */
-final class CertificateRequests {
+final class CertificateRequests<T> {
   private static final Backoff PAUSE_NANOS =
       new Backoff(TimeUnit.SECONDS.toNanos(1), TimeUnit.MINUTES.toNanos(5));
 
   /** The pauses double, so those before this one add up to about as much. */
   private static final long LASTING_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  private final Predicate<List<String>> request;
-  private List<String> hosts = List.of();
+  private final Predicate<T> request;
+  private @Nullable T need;
   private boolean answered;
   private long pauseNanos;
   private long askedNanos;
 
   /** Takes the action that asks for a certificate, and returns whether it got one. */
-  CertificateRequests(Predicate<List<String>> request) {
+  CertificateRequests(Predicate<T> request) {
     this.request = request;
   }
 
   /** Asks if that is due. An answer may lack some of the hosts, and is final all the same. */
-  void tick(long nowNanos, List<String> wanted) {
-    if (!wanted.equals(hosts)) {
-      hosts = wanted;
+  void tick(long nowNanos, T wanted) {
+    if (!wanted.equals(need)) {
+      need = wanted;
       pauseNanos = 0;
     } else if (answered || nowNanos - askedNanos < pauseNanos) {
       return;
@@ -43,10 +45,10 @@ final class CertificateRequests {
 
   /** Notes that the certificate lacks nothing, so that the next need is a new one. */
   void reset() {
-    hosts = List.of();
+    need = null;
   }
 
-  /** Returns whether the requests for the present hosts have failed for about two minutes. */
+  /** Returns whether the requests for the present need have failed for about two minutes. */
   boolean keepFailing() {
     return !answered && pauseNanos >= LASTING_PAUSE_NANOS;
   }

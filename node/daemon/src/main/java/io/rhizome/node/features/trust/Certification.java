@@ -32,7 +32,8 @@ final class Certification {
   private final TrustContext node;
   private final PortCertificates certificates;
   private final CertificateIssuer issuer;
-  private final CertificateRequests requests = new CertificateRequests(this::request);
+  private final CertificateRequests<List<String>> requests =
+      new CertificateRequests<>(this::request);
   private volatile boolean unanswered;
 
   Certification(TrustContext node, PortCertificates certificates, Path authority) {

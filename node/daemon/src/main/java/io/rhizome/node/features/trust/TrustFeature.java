@@ -27,6 +27,7 @@ public final class TrustFeature implements Feature {
   private final TrustContext node;
   private final PortCertificates certificates;
   private final SignatureRepair repair;
+  private final TermRenewal terms;
   private final @Nullable Certification certification;
 
   public TrustFeature(TrustContext node, ModelSource source, PortCertificates certificates) {
@@ -34,6 +35,7 @@ public final class TrustFeature implements Feature {
     this.certificates = certificates;
     repair =
         new SignatureRepair(node.models(), source, node.membership(), node.enrolled()::isOperator);
+    terms = new TermRenewal(node, certificates);
     Path authority = node.config().identity().authority();
     certification = authority == null ? null : new Certification(node, certificates, authority);
     node.enrolled()
@@ -42,7 +44,9 @@ public final class TrustFeature implements Feature {
 
   @Override
   public List<PeerService> peerServices() {
-    return certification == null ? List.of() : List.of(certification.service());
+    return certification == null
+        ? List.of(terms.service())
+        : List.of(terms.service(), certification.service());
   }
 
   @Override
@@ -90,6 +94,7 @@ public final class TrustFeature implements Feature {
     if (certification != null) {
       node.every(PERIOD, certification::tick);
     }
+    node.every(PERIOD, terms::tick);
     node.every(PERIOD, () -> repair.tick(node.runtime().nanos()));
   }
 }

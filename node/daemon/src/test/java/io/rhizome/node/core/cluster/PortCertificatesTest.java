@@ -7,14 +7,18 @@ import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.base.problem.ProblemKind;
+import io.rhizome.node.base.problem.Severity;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.discovery.SystemInterfaces;
 import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.core.identity.ShownCertificates;
 import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
 import io.rhizome.node.keys.DiskSeal;
+import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.NameScope;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyMachine;
@@ -28,11 +32,14 @@ import io.rhizome.v1.StatusResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -109,6 +116,103 @@ class PortCertificatesTest {
     assertThat(isDue(certificates)).isTrue();
   }
 
+  @Test
+  void aNodeWithoutACertificateIsDueAtOnceAndAProblemLater() throws IOException {
+    AtomicLong nanos = new AtomicLong();
+    Identity node = Identity.generate();
+    PortCertificates certificates =
+        certificatesOf(node, "", new NodeRuntime(nanos::get, Instant::now, Random::new));
+    var unused = certificates.of(null);
+    assertThat(isDue(certificates)).isTrue();
+
+    nanos.set(Duration.ofMinutes(11).toNanos());
+    assertThat(certificates.problems()).as("the mesh may have no CA").isEmpty();
+    certificates.refresh(policyWith(issue(dir, Identity.generate())), Instant.now());
+    assertThat(certificates.problems())
+        .singleElement()
+        .matches(problem -> problem.severity() == Severity.WARNING)
+        .matches(problem -> problem.text().contains("rhizome node certify"));
+
+    nanos.set(Duration.ofDays(2).toNanos());
+    certificates.refresh(PolicySnapshot.EMPTY, Instant.now());
+    assertThat(certificates.problems())
+        .singleElement()
+        .matches(problem -> problem.severity() == Severity.INFO);
+
+    certificates.install(issue(dir, node));
+    assertThat(certificates.problems()).isEmpty();
+  }
+
+  @Test
+  void aHostThatTheAuthorityCannotSignForIsNeitherDueNorAProblem() throws IOException {
+    Identity node = Identity.generate();
+    PortCertificates certificates =
+        certificatesOf(node, "mesh: {advertise: gate.example}", NodeRuntime.system());
+    certificates.install(issueWithTerms(node, node, Instant.now()));
+    var unused = certificates.of(null);
+
+    assertThat(certificates.describe(StatusResponse.getDefaultInstance()).getUncertifiedHostsList())
+        .containsExactly("gate.example");
+    assertThat(certificates.problems()).isEmpty();
+    assertThat(isDue(certificates)).isFalse();
+  }
+
+  @Test
+  void theServerNameChoosesAmongTheCertificates() throws IOException {
+    Identity node = Identity.generate();
+    PortCertificates certificates = certificatesOf(node);
+    certificates.install(issueWithTerms(node, node, Instant.now()));
+    ShownCertificates shown = certificates.of(null).get();
+    String stable = HostNames.stableName(node.nodeId());
+
+    assertThat(includes(shown, "*", "10.0.0.7") && includes(shown, "*", "a.example")).isTrue();
+    assertThat(includes(shown, "10.0.0.7", "10.0.0.7")).isTrue();
+    assertThat(includes(shown, "a.example", "a.example")).isTrue();
+    assertThat(includes(shown, "a.example", "10.0.0.7")).isFalse();
+    assertThat(includes(shown, stable, stable)).isTrue();
+    assertThat(includes(shown, stable, "a.example")).isFalse();
+  }
+
+  private static boolean includes(ShownCertificates shown, String serverName, String host) {
+    return HostNames.includes((X509Certificate) shown.forName(serverName).getCertificate(), host);
+  }
+
+  /** An admitted node cannot "get a term that has not begun". */
+  @Test
+  void aRenewerReleasesTheTermOfItsOwnTimeWhateverTheOwnerClaims() throws Exception {
+    Identity node = Identity.generate();
+    Identity renewer = Identity.generate();
+    NodeCertificate issued =
+        issueWithTerms(node, renewer, Instant.now().minus(Duration.ofDays(75)));
+    PortCertificates renewing = certificatesOf(renewer);
+    PortCertificates certificates = certificatesOf(node);
+    certificates.install(issued);
+    var unused = certificates.of(null);
+    assertThat(certificates.problems())
+        .singleElement()
+        .matches(problem -> problem.is(ProblemKind.CERTIFICATE_EXPIRY));
+    assertThat(certificates.wantedTerm().orElseThrow().number()).isEqualTo(1);
+
+    Instant claimed = Instant.now().plus(Duration.ofDays(900));
+    assertThat(certificates.installTerm(renewing.releaseTerm(issued, claimed).orElseThrow()))
+        .isTrue();
+
+    assertThat(certificates.wantedTerm()).isEmpty();
+    assertThat(certificates.problems()).isEmpty();
+  }
+
+  private NodeCertificate issueWithTerms(Identity node, Identity renewer, Instant now)
+      throws IOException {
+    return new NodeCertificate(
+        node.nodeId(),
+        MeshAuthority.create(dir, NameScope.of(List.of("a.example")))
+            .certify(
+                node.publicKey(),
+                List.of("a.example", "10.0.0.7"),
+                List.of(renewer.publicKey()),
+                now));
+  }
+
   private static boolean isDue(PortCertificates certificates) {
     StatusResponse.Builder status = StatusResponse.newBuilder();
     certificates.problems().forEach(problem -> status.addProblems(problem.toMessage()));
@@ -129,12 +233,18 @@ class PortCertificatesTest {
   }
 
   private PortCertificates certificatesOf(Identity node) throws IOException {
+    return certificatesOf(node, "", NodeRuntime.system());
+  }
+
+  private PortCertificates certificatesOf(Identity node, String yaml, NodeRuntime runtime)
+      throws IOException {
     return new PortCertificates(
         StateDirectory.open(dir),
         node,
-        new NodeAdvertisement(config(""), ownAddress, new TreeMap<>()),
+        new NodeAdvertisement(config(yaml), ownAddress, new TreeMap<>()),
         DiskSeal.NONE,
-        NodeRuntime.system());
+        false,
+        runtime);
   }
 
   private NodeConfig config(String yaml) throws IOException {

@@ -86,7 +86,7 @@ final class PortCertificateTest {
   private static PublicKey refreshed(PortCertificate shown) {
     shown.refresh();
     shown.refresh();
-    return shown.get().getCertificate().getPublicKey();
+    return shown.get().usual().getCertificate().getPublicKey();
   }
 
   @Test
@@ -98,10 +98,10 @@ final class PortCertificateTest {
 
     install(second, second.privateKey(), 1);
     shown.refresh();
-    assertThat(shown.get().getCertificate().getPublicKey()).isEqualTo(first.publicKey());
+    assertThat(shown.get().usual().getCertificate().getPublicKey()).isEqualTo(first.publicKey());
     shown.refresh();
-    assertThat(shown.get().getCertificate().getPublicKey()).isEqualTo(second.publicKey());
-    assertThat(shown.get().getPrivateKey()).isEqualTo(second.privateKey());
+    assertThat(shown.get().usual().getCertificate().getPublicKey()).isEqualTo(second.publicKey());
+    assertThat(shown.get().usual().getPrivateKey()).isEqualTo(second.privateKey());
   }
 
   @Test
@@ -142,7 +142,7 @@ final class PortCertificateTest {
 
     for (String key : List.of(sec1, pkcs8, "Bag Attributes: ä\n" + pkcs8)) {
       Files.writeString(dir.resolve("server.key"), key);
-      assertThat(((ECPrivateKey) open().get().getPrivateKey()).getS())
+      assertThat(((ECPrivateKey) open().get().usual().getPrivateKey()).getS())
           .as(key)
           .isEqualTo(((ECPrivateKey) node.privateKey()).getS());
     }
@@ -219,7 +219,7 @@ final class PortCertificateTest {
   }
 
   private static List<String> names(PortCertificate shown) throws Exception {
-    return ((X509Certificate) shown.get().getCertificate())
+    return ((X509Certificate) shown.get().usual().getCertificate())
         .getSubjectAlternativeNames().stream().map(name -> name.get(1).toString()).toList();
   }
 
@@ -241,7 +241,9 @@ final class PortCertificateTest {
     Identity node = node("node.key");
     // The operator's clock does not matter.
     String pem =
-        authority().certifyWithRenewals(node.publicKey(), List.of("a.example"), Instant.EPOCH);
+        authority()
+            .certify(
+                node.publicKey(), List.of("a.example"), List.of(node.publicKey()), Instant.EPOCH);
     return Renewals.of(new NodeCertificate(node.nodeId(), pem).decode()).orElseThrow();
   }
 

@@ -44,6 +44,10 @@ class CertificateIssuerTest {
     assertThat(issuer.issue(DESKTOP, List.of())).isEmpty();
   }
 
+  /**
+   * A member cannot "get one for another name, a public address, or the address of a member that is
+   * up".
+   */
   @Test
   void aPeerGetsNoNameNoPublicAddressAndNoAddressOfAnotherMember() {
     CertificateIssuer issuer = issuer(List.of());

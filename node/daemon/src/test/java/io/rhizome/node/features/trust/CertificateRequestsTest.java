@@ -12,8 +12,8 @@ class CertificateRequestsTest {
   private final List<List<String>> asked = new ArrayList<>();
   private boolean authorityUp;
   private long seconds;
-  private final CertificateRequests requests =
-      new CertificateRequests(hosts -> asked.add(hosts) && authorityUp);
+  private final CertificateRequests<List<String>> requests =
+      new CertificateRequests<>(hosts -> asked.add(hosts) && authorityUp);
 
   @Test
   void asksOnceForEachAddress() {

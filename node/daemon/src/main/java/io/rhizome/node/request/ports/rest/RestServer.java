@@ -18,6 +18,7 @@ import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.access.PortAuthenticator;
 import io.rhizome.node.core.engines.EnginePaths;
 import io.rhizome.node.core.identity.OperatorProofs;
+import io.rhizome.node.core.identity.ShownCertificates;
 import io.rhizome.node.request.api.ModelControl;
 import io.rhizome.node.request.api.ServedModels;
 import io.rhizome.node.request.api.VisibleModels;
@@ -32,7 +33,6 @@ import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.security.KeyStore.PrivateKeyEntry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -78,7 +78,7 @@ public final class RestServer implements AutoCloseable {
       Duration defaultTimeout,
       int maxBytes,
       List<String> corsOrigins,
-      @Nullable Supplier<PrivateKeyEntry> tls) {
+      @Nullable Supplier<ShownCertificates> tls) {
     public Settings {
       corsOrigins = List.copyOf(corsOrigins);
     }

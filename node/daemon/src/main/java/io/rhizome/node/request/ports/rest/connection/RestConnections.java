@@ -8,6 +8,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerTlsConfig;
 import io.netty.channel.ChannelOption;
 import io.rhizome.node.base.runtime.EventLoops;
+import io.rhizome.node.core.identity.ShownCertificates;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.security.KeyStore.PrivateKeyEntry;
@@ -42,7 +43,7 @@ public final class RestConnections {
    */
   public static ServerBuilder accept(
       InetSocketAddress address,
-      @Nullable Supplier<PrivateKeyEntry> tls,
+      @Nullable Supplier<ShownCertificates> tls,
       @Nullable Predicate<SocketAddress> plainFrom,
       EventLoops loops) {
     ServerBuilder server = tls == null ? plainText(address) : overTls(address, tls, plainFrom);
@@ -67,7 +68,7 @@ public final class RestConnections {
 
   private static ServerBuilder overTls(
       InetSocketAddress address,
-      Supplier<PrivateKeyEntry> tls,
+      Supplier<ShownCertificates> tls,
       @Nullable Predicate<SocketAddress> plainFrom) {
     return Server.builder()
         .port(
@@ -76,7 +77,7 @@ public final class RestConnections {
                 ? List.of(SessionProtocol.HTTPS, SessionProtocol.HTTP)
                 : List.of(SessionProtocol.HTTPS))
         .tlsProvider(
-            host -> keyPair(tls.get()),
+            host -> keyPair(tls.get().forName(host)),
             ServerTlsConfig.builder()
                 .tlsCustomizer(context -> context.protocols("TLSv1.3"))
                 .build())
