@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.client.calls;
 
-import io.rhizome.v1.GetUpgradeRequest;
-import io.rhizome.v1.UpgradeServiceGrpc;
-import io.rhizome.v1.UpgradeStatus;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -35,6 +32,7 @@ import io.rhizome.v1.ConsoleServiceGrpc;
 import io.rhizome.v1.DriftServiceGrpc;
 import io.rhizome.v1.EngineServiceGrpc;
 import io.rhizome.v1.GetPlacementRequest;
+import io.rhizome.v1.GetUpgradeRequest;
 import io.rhizome.v1.JobServiceGrpc;
 import io.rhizome.v1.JobStoreServiceGrpc;
 import io.rhizome.v1.ListEnginesRequest;
@@ -64,6 +62,8 @@ import io.rhizome.v1.StoreServiceGrpc;
 import io.rhizome.v1.SupportServiceGrpc;
 import io.rhizome.v1.TailPipelineRequest;
 import io.rhizome.v1.TailPipelineResponse;
+import io.rhizome.v1.UpgradeServiceGrpc;
+import io.rhizome.v1.UpgradeStatus;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -374,7 +374,9 @@ public final class NodeClient implements AutoCloseable {
 
   /** The state of the upgrade, as the node knows it. At a leaf, that asks the head office. */
   public UpgradeStatus upgrade() {
-    return asOperator(UpgradeServiceGrpc.newBlockingStub(channel).withDeadlineAfter(RELAYED_READ_SECONDS, TimeUnit.SECONDS))
+    return asOperator(
+            UpgradeServiceGrpc.newBlockingStub(channel)
+                .withDeadlineAfter(RELAYED_READ_SECONDS, TimeUnit.SECONDS))
         .getUpgrade(GetUpgradeRequest.getDefaultInstance());
   }
 

@@ -101,7 +101,8 @@ public record FirstRun(UserMesh mesh, PrintWriter out) {
                   "",
                   ports,
                   List.of(),
-                  true, true)
+                  true,
+                  true)
               .text());
       Files.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);
     } finally {

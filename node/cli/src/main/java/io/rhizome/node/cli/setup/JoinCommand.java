@@ -222,7 +222,10 @@ public final class JoinCommand implements Callable<Integer> {
             .join(nodeName, Map.of(), err::println);
     saveEnrollments(dir, joined.response(), identity);
     return new PairedMachine.Admitted(
-        joined.seed(), seeds(joinToken, joined), joined.response().getProxiedNeedKeys(), joined.response().getAllowsUpgrades());
+        joined.seed(),
+        seeds(joinToken, joined),
+        joined.response().getProxiedNeedKeys(),
+        joined.response().getAllowsUpgrades());
   }
 
   /** Returns the main address of each seed, and the address that has worked. */
@@ -362,7 +365,8 @@ public final class JoinCommand implements Callable<Integer> {
             host,
             new NodeYaml.Ports(apiPort, httpPort, meshPort),
             seeds,
-            response.getProxiedNeedKeys(), response.getAllowsUpgrades())
+            response.getProxiedNeedKeys(),
+            response.getAllowsUpgrades())
         .text();
   }
 }

@@ -39,7 +39,8 @@ public record PairedMachine(UserMesh mesh, PrintWriter out) {
    * @param proxiedNeedKeys true if the mesh asks the clients of a reverse proxy for keys
    * @param allowsUpgrades true if the admitting node takes upgrades from the mesh
    */
-  public record Admitted(Endpoint seed, List<Endpoint> seeds, boolean proxiedNeedKeys, boolean allowsUpgrades) {}
+  public record Admitted(
+      Endpoint seed, List<Endpoint> seeds, boolean proxiedNeedKeys, boolean allowsUpgrades) {}
 
   public static PairedMachine ofThisUser(PrintWriter out) {
     return new PairedMachine(UserMesh.ofThisUser(), out);
@@ -94,7 +95,8 @@ public record PairedMachine(UserMesh mesh, PrintWriter out) {
               host,
               FreePorts.choose(ports, FreePorts.USUAL.with(ports)),
               admitted.seeds(),
-              admitted.proxiedNeedKeys(), admitted.allowsUpgrades());
+              admitted.proxiedNeedKeys(),
+              admitted.allowsUpgrades());
       DurableFiles.replacePrivate(draft.settings(), yaml.text());
       Files.move(draft.directory(), mesh.directory(), StandardCopyOption.ATOMIC_MOVE);
       out.println("joined as " + tried + "; after a restart of this machine, run: rhizome up");

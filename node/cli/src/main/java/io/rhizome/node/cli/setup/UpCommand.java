@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.setup;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import io.rhizome.node.Node;
 import io.rhizome.node.base.config.ConfigReport;
 import io.rhizome.node.base.config.NodeConfig;
@@ -29,6 +24,11 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -205,7 +205,8 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   /** Runs the node whose settings were read from that file, until a signal ends the process. */
-  static int run(Path file, ConfigReport report, Map<String, String> flags, PrintWriter out) throws Exception {
+  static int run(Path file, ConfigReport report, Map<String, String> flags, PrintWriter out)
+      throws Exception {
     // This comes before the check of the settings, which may have keys of a later release.
     Loader loader = Loader.of(report.read().data(), file, flags);
     if (loader.isDue()) {

@@ -41,7 +41,8 @@ class JoinBindingTest {
             host,
             new NodeYaml.Ports(8001, 8000, 7700),
             List.of(seed),
-            false, false);
+            false,
+            false);
     Path file = Files.writeString(dir.resolve(NodeConfig.FILE), yaml.text());
 
     NodeConfig config = NodeConfig.load(file, Map.of(), new TreeMap<>());
