@@ -19,6 +19,7 @@ import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.mesh.v1.ModelServiceGrpc;
 import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
 import io.rhizome.mesh.v1.RaftServiceGrpc;
+import io.rhizome.mesh.v1.RevocationServiceGrpc;
 import io.rhizome.mesh.v1.SightingServiceGrpc;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -54,6 +55,7 @@ final class EnrollmentIT {
           PolicyFeedServiceGrpc.getServiceDescriptor(),
           RaftServiceGrpc.getServiceDescriptor(),
           AcquaintanceServiceGrpc.getServiceDescriptor(),
+          RevocationServiceGrpc.getServiceDescriptor(),
           JoinServiceGrpc.getServiceDescriptor());
   private static final List<String> DOOR =
       List.of(

@@ -31,8 +31,7 @@ export const randomHex = (bytes) => toHex(crypto.getRandomValues(new Uint8Array(
 export const newProposalId = () => randomHex(16);
 
 /** Returns the signed proposal that commits a plan. */
-export async function signPlan(id, { mesh, basis, changes }) {
-  const { operator } = currentKeys();
+export async function signPlan(id, { mesh, basis, changes }, operator = currentKeys().operator) {
   const proposal = {
     id,
     mesh,
@@ -43,7 +42,7 @@ export async function signPlan(id, { mesh, basis, changes }) {
 }
 
 /** Commits a plan and returns the new policy version. A retry with the same id commits at most once. */
-export async function propose(id, plan) {
+export async function propose(id, plan, operator = currentKeys().operator) {
   const signal = AbortSignal.timeout(COMMAND_TIMEOUT_MILLIS);
-  return (await fetchJson("admin/v1/policy/proposals", { json: await signPlan(id, plan), signal })).version;
+  return (await fetchJson("admin/v1/policy/proposals", { json: await signPlan(id, plan, operator), signal })).version;
 }

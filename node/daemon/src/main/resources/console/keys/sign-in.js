@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // Turns a link of `rhizome console` into a key that acts for an operator. The browser keeps it, and cannot export it.
-import { fromHex, sha256, toHex } from "../api/bytes.js";
-import { fetchJson } from "../api/client.js";
-import { setKey, STORAGE_SCOPE } from "./store.js";
+import { fromHex, sha256, toBase32, toHex } from "../api/bytes.js";
+import { newProposalId, propose } from "../api/changes.js";
+import { fetchJson, read } from "../api/client.js";
+import { currentKeys, setKey, STORAGE_SCOPE } from "./store.js";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 const IV_BYTES = 12;
+/** The place of the public key in a grant, in bytes. */
+const KEY_IN_GRANT = [8, 99];
 const STORE = "sign-ins";
 
 const otherTabs = new BroadcastChannel(`rhizome.sign-in:${STORAGE_SCOPE}`);
@@ -30,7 +33,7 @@ function inDatabase(mode, makeRequest) {
 /** Makes a stored sign-in the operator's key. Its id and its signatures are hexadecimal. */
 function adopt({ operator, grant, expires_millis, key }) {
   const sign = async (bytes) => grant + toHex(new Uint8Array(await crypto.subtle.sign(ALGORITHM, key, bytes)));
-  setKey("operator", { id: operator, expiresMillis: expires_millis, sign });
+  setKey("operator", { id: operator, expiresMillis: expires_millis, grant, sign });
 }
 
 /** Reads the sign-in that this browser has kept. The node decides whether it still holds. */
@@ -59,4 +62,22 @@ export async function signOut() {
   await inDatabase("readwrite", (store) => store.delete(STORAGE_SCOPE)).catch(() => null);
   setKey("operator", null);
   otherTabs.postMessage("changed");
+}
+
+/** Signs out at once, and then revokes the key at all nodes, so that no copy of it works on. */
+export async function revokeSignIn() {
+  const { operator } = currentKeys();
+  await signOut();
+  const name = toBase32(await sha256(fromHex(operator.grant).slice(...KEY_IN_GRANT)));
+  try {
+    const { mesh, version } = await read("admin/v1/policy/status", { keys: { operator } });
+    const changes = [{ kind: "Revoked", name, expected: 0, body: '{"name":"sign-in","reason":"signed out"}' }];
+    await propose(newProposalId(), { mesh, basis: version, changes }, operator);
+  } catch (error) {
+    // A sign-in that has ended needs no revocation.
+    if (error.status === 403) return;
+    throw new Error(`Signed out here (${error.message}). To end any copy, run: rhizome console --revoke ${name}`, {
+      cause: error,
+    });
+  }
 }

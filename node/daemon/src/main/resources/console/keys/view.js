@@ -9,7 +9,7 @@ import { useAction } from "../ui/requests.js";
 import { link } from "../ui/route.js";
 import { Copyable, Field, Form, Problem } from "../ui/widgets.js";
 import { ApiKeys } from "./api-keys.js";
-import { signIn, signOut } from "./sign-in.js";
+import { revokeSignIn, signIn } from "./sign-in.js";
 import { setDeviceKey, setKey, useKeys } from "./store.js";
 
 export function ReadOnlyNotice() {
@@ -65,10 +65,10 @@ export function KeysView() {
 
 export function SignInCard() {
   const { operator } = useKeys();
-  function leave() {
+  const leave = useAction(async () => {
     forgetChats();
-    signOut();
-  }
+    await revokeSignIn();
+  });
   return html`
     <section class="card" aria-label="Sign-in">
       ${
@@ -76,7 +76,7 @@ export function SignInCard() {
           ? html`
               <div class="row spread">
                 <h2 class="status good">Signed in until ${dateTime(operator.expiresMillis)}</h2>
-                <button onClick=${leave}>Sign out</button>
+                <button onClick=${leave.run}>Sign out</button>
               </div>
               <p class="muted">This browser can manage the mesh and chat. Signing out also deletes its saved chats.</p>
             `
@@ -86,6 +86,7 @@ export function SignInCard() {
               <${Copyable} label="command" text="rhizome console" />
             `
       }
+      <${Problem} error=${leave.error} />
       <${ApiKeyEntry} />
     </section>
   `;

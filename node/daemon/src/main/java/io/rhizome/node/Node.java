@@ -48,6 +48,7 @@ import io.rhizome.node.features.placement.PlacementFeature;
 import io.rhizome.node.features.quorum.PolicyFeature;
 import io.rhizome.node.features.recall.FrozenPolicy;
 import io.rhizome.node.features.recall.MembersFeature;
+import io.rhizome.node.features.revocations.RevocationsFeature;
 import io.rhizome.node.features.rollout.RolloutFeature;
 import io.rhizome.node.features.sites.SiteTerms;
 import io.rhizome.node.features.sites.SitesFeature;
@@ -198,6 +199,8 @@ public final class Node implements AutoCloseable {
    */
   private void addFeatures(SharedParts node, OwnProcess process) throws IOException {
     PolicyFeature quorum = add(policy.feature());
+    quorum.applyRevocations(policy.revocations::current);
+    add(new RevocationsFeature(node, policy.store()));
     add(new MembersFeature(node, cluster.sightingsFile));
     SitesFeature sites = add(new SitesFeature(node));
     cluster.peerAddresses.setFurther(add(new DirectoryFeature(node))::leads);
@@ -263,6 +266,7 @@ public final class Node implements AutoCloseable {
         cluster.outbound,
         cluster.traffic,
         policy.store(),
+        policy.revocations,
         policy.access,
         cluster.proofs,
         requests.routing,

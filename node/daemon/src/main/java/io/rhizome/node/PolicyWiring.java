@@ -22,6 +22,8 @@ import io.rhizome.node.core.identity.enrollment.VotingRights;
 import io.rhizome.node.core.identity.origins.AdmissionExchange;
 import io.rhizome.node.core.identity.origins.MeshVerifier;
 import io.rhizome.node.core.identity.origins.RefusedPolicy;
+import io.rhizome.node.core.identity.revocations.Revocations;
+import io.rhizome.node.core.identity.revocations.RevokingStore;
 import io.rhizome.node.core.mesh.MeshServer;
 import io.rhizome.node.core.resources.KnownRules;
 import io.rhizome.node.core.resources.ResourceRules;
@@ -45,6 +47,7 @@ import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.NodePolicyStore;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.ProposalGuard;
 import io.rhizome.node.policy.raft.AtomixPolicyStore;
 import io.rhizome.node.policy.raft.FencedTransport;
 import io.rhizome.node.policy.raft.VoterConfig;
@@ -77,12 +80,13 @@ final class PolicyWiring {
   final FirstPolicy first;
   final VoterSearch voterSearch;
   final MeshVerifier verifier;
+  final Revocations revocations;
   private final GrpcVoterTransport voters;
   private final Epochs epochs;
   private final RefusedPolicy refused;
   private final VotingRights votingRights;
   private final QuorumMember quorum;
-  private final PolicyStore store;
+  private final RevokingStore store;
   private final ClusterWiring cluster;
   private final Executor blocking;
 
@@ -99,11 +103,19 @@ final class PolicyWiring {
             refused::add);
     votingRights = new VotingRights(cluster.enrolled::current, epochs::current);
     voters = new GrpcVoterTransport(cluster.channels, votingRights::accepts);
-    quorum = cluster.shutdown.add(openQuorum());
+    revocations =
+        new Revocations(
+            cluster.state.in("policy"),
+            cluster.enrolled,
+            verifier::signatures,
+            cluster.runtime::wallMillis,
+            blocking);
+    ProposalGuard rules = leaderRules();
+    quorum = cluster.shutdown.add(openQuorum(rules));
     // Only the first start of an initial node may precede the mesh's first policy.
     long leastVersion =
         Math.max(cluster.enrollments.known().policy().version(), cluster.isFirstStart() ? 0 : 1);
-    store =
+    PolicyStore shown =
         cluster.shutdown.add(
             new NodePolicyStore(
                 quorum.store(),
@@ -111,10 +123,20 @@ final class PolicyWiring {
                 cluster.enrolled::name,
                 quorum.thread(),
                 cluster.runtime::nanos));
+    revocations.follow(shown);
+    store =
+        new RevokingStore(
+            cluster.id,
+            shown,
+            revocations,
+            rules,
+            verifier,
+            delay -> task -> cluster.runtime.delayed(delay).execute(() -> blocking.execute(task)));
     access =
         cluster.shutdown.add(
             Access.watching(
                 store(), cluster.region(), cluster.runtime::nanos, cluster.runtime::wallMillis));
+    access.refuseDeleted(revocations::isDeleted);
     httpCallers =
         new LocalCallers(
             cluster.config.http().containers()
@@ -149,6 +171,7 @@ final class PolicyWiring {
         cluster.enrolled,
         new AdmissionExchange(cluster.enrolled, store, verifier),
         epochs,
+        revocations,
         cluster.state,
         new VoterSearch.Ports(
             quorum.store()::status,
@@ -162,7 +185,7 @@ final class PolicyWiring {
         cluster.runtime.nanos());
   }
 
-  PolicyStore store() {
+  RevokingStore store() {
     return store;
   }
 
@@ -211,7 +234,7 @@ final class PolicyWiring {
     return reserve;
   }
 
-  private QuorumMember openQuorum() throws IOException {
+  private ProposalGuard leaderRules() {
     ResourceRules resources = new ResourceRules();
     MeshRules rules =
         new MeshRules(
@@ -219,6 +242,13 @@ final class PolicyWiring {
             cluster.enrollments.founding(),
             resources::check,
             cluster.runtime::wallMillis);
+    return (policy, proposal) -> {
+      rules.check(policy, proposal);
+      revocations.check(proposal);
+    };
+  }
+
+  private QuorumMember openQuorum(ProposalGuard rules) throws IOException {
     ReserveFile reserve = openVoterReserve();
     QuorumDependencies.VoterOpening opening =
         (directory, label, otherVoters, welcome, gone, thread) -> {
@@ -274,10 +304,11 @@ final class PolicyWiring {
             cluster.peerAddresses.inTurn());
     MeshKeySeeker seeker =
         new MeshKeySeeker(
-            cluster.loops, cluster.tls, cluster.tunnels, keys::offer, revocation::onRevoked);
+            cluster.loops, cluster.tls, cluster.tunnels, keys::offer, voterSearch::onCalledRevoked);
     cluster.enrolled.onChange(keys::onEnrollments);
     cluster.enrolled.onChange(now -> mesh.closeRevoked());
     cluster.enrolled.onChange(now -> now.revocation(cluster.id).ifPresent(revocation::onRevoked));
+    cluster.enrolled.current().revocation(cluster.id).ifPresent(revocation::onRevoked);
     EnrollmentsWriter writer =
         new EnrollmentsWriter(
             cluster.enrollmentFile,

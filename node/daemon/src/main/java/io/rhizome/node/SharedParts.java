@@ -17,6 +17,7 @@ import io.rhizome.node.core.cluster.NodeAdvertisement;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.identity.revocations.Revocations;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.MeshChannels;
@@ -41,6 +42,7 @@ import io.rhizome.node.features.pairing.PairingContext;
 import io.rhizome.node.features.pipelines.PipelinesContext;
 import io.rhizome.node.features.placement.PlacementContext;
 import io.rhizome.node.features.recall.MembersContext;
+import io.rhizome.node.features.revocations.RevocationsContext;
 import io.rhizome.node.features.rollout.RolloutContext;
 import io.rhizome.node.features.sites.SitesContext;
 import io.rhizome.node.features.support.SupportContext;
@@ -71,6 +73,7 @@ import org.jspecify.annotations.Nullable;
  * @param members all admitted nodes, also the absent ones that {@code membership} has forgotten
  * @param peers makes unary calls to peers; streams use {@code channels}
  * @param outbound makes HTTP requests that leave the mesh
+ * @param revocations the signed revocations that this node obeys, also beyond its policy
  * @param proofs issues this node's challenges and verifies the proofs of operators
  * @param workers the number of requests that the executor runs at once
  * @param status the node's current status, with the problems of all features
@@ -96,6 +99,7 @@ record SharedParts(
     OutboundHttp outbound,
     LinkTraffic traffic,
     PolicyStore policy,
+    Revocations revocations,
     Access access,
     OperatorProofs proofs,
     PolicyRouting routing,
@@ -127,6 +131,7 @@ record SharedParts(
         PipelinesContext,
         PlacementContext,
         MembersContext,
+        RevocationsContext,
         RolloutContext,
         SupportContext,
         SitesContext,

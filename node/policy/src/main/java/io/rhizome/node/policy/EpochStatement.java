@@ -32,6 +32,11 @@ public record EpochStatement(
     }
   }
 
+  /** Returns whether a later version of policy belongs to a later epoch. */
+  public static boolean isRecoveredBetween(long version, long later) {
+    return version / VERSIONS < later / VERSIONS;
+  }
+
   /** Returns the bytes that the operator signs. */
   public Bytes signedBytes() {
     return PolicyCodec.signedBytes(this);

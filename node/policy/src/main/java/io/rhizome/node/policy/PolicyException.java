@@ -7,6 +7,9 @@ import java.util.concurrent.CompletionException;
 public class PolicyException extends Exception {
   private static final long serialVersionUID = 1;
 
+  /** Ends the message of a write that found no majority, and reached no leader. */
+  public static final String NOTHING_CHANGED = "; nothing was changed";
+
   private static final String UNSURE = "the change may or may not be committed; ";
 
   /**

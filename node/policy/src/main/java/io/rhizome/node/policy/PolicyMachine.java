@@ -67,33 +67,7 @@ public final class PolicyMachine {
    * version number; each log entry names its version.
    */
   public Decision decide(Proposal proposal, long stampMillis) {
-    Long before = recent.get(proposal.id());
-    if (before != null) {
-      return new Decision.Repeated(before);
-    }
-    if (proposal.basis() > version || proposal.basis() < oldestBasis()) {
-      return new Decision.Refused(
-          Code.CONFLICT,
-          "made at policy version %d, which is now %d; look again"
-              .formatted(proposal.basis(), version));
-    }
-    String why = tooLarge(proposal);
-    if (why != null) {
-      return new Decision.Refused(Code.INVALID, why);
-    }
-    for (Change change : proposal.changes()) {
-      why = conflict(change);
-      if (why != null) {
-        return new Decision.Refused(Code.CONFLICT, why);
-      }
-    }
-    return new Decision.Commit(
-        new PolicyRecord(
-            version + 1,
-            proposal.id(),
-            proposal.proof().author(),
-            stampMillis,
-            proposal.changes()));
+    return decideFrom(oldestBasis(), proposal, stampMillis);
   }
 
   /**
@@ -101,7 +75,11 @@ public final class PolicyMachine {
    * a mesh, so their logs are decided as before.
    */
   public Decision decide(Proposal proposal, long stampMillis, PolicyVerifier verifier) {
-    Decision decision = decide(proposal, stampMillis);
+    boolean outlasts =
+        resources.containsKey(PolicySnapshot.PROTECTION)
+            && EpochStatement.isRecoveredBetween(proposal.basis(), version)
+            && verifier.outlastsRecovery(proposal);
+    Decision decision = decideFrom(outlasts ? 0 : oldestBasis(), proposal, stampMillis);
     if (!(decision instanceof Decision.Commit commit)) {
       return decision;
     }
@@ -132,6 +110,36 @@ public final class PolicyMachine {
     } catch (IllegalArgumentException e) {
       return new Decision.Refused(Code.INVALID, String.valueOf(e.getMessage()));
     }
+  }
+
+  private Decision decideFrom(long oldestBasis, Proposal proposal, long stampMillis) {
+    Long before = recent.get(proposal.id());
+    if (before != null) {
+      return new Decision.Repeated(before);
+    }
+    if (proposal.basis() > version || proposal.basis() < oldestBasis) {
+      return new Decision.Refused(
+          Code.CONFLICT,
+          "made at policy version %d, which is now %d; look again"
+              .formatted(proposal.basis(), version));
+    }
+    String why = tooLarge(proposal);
+    if (why != null) {
+      return new Decision.Refused(Code.INVALID, why);
+    }
+    for (Change change : proposal.changes()) {
+      why = conflict(change);
+      if (why != null) {
+        return new Decision.Refused(Code.CONFLICT, why);
+      }
+    }
+    return new Decision.Commit(
+        new PolicyRecord(
+            version + 1,
+            proposal.id(),
+            proposal.proof().author(),
+            stampMillis,
+            proposal.changes()));
   }
 
   private boolean changesNothing(Change change) {

@@ -32,6 +32,15 @@ public interface PolicyVerifier {
   Optional<Origin> originOf(PolicyImage held, Proposal proposal);
 
   /**
+   * Returns whether a protected mesh takes a proposal that was made before a recovery. Its id may
+   * be forgotten, so its changes must conflict with themselves. The answer must be the same in
+   * every release.
+   */
+  default boolean outlastsRecovery(Proposal proposal) {
+    return false;
+  }
+
+  /**
    * Checks the state that a proposal leads to. The result depends only on the arguments, because
    * all voters must agree, and it must be the same in every release.
    *

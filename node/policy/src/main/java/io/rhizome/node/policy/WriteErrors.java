@@ -43,7 +43,7 @@ final class WriteErrors {
       text = text.replace(voter.toString(), voter.shortName()).replace(voter.shortName(), name);
     }
     if (failed.code() == Code.NO_QUORUM) {
-      text += "; nothing was changed";
+      text += PolicyException.NOTHING_CHANGED;
     }
     long outageNanos = Math.min(status.overdueNanos(), nanoTime.getAsLong() - startNanos);
     if (outageNanos >= LASTING_NANOS) {

@@ -3,11 +3,19 @@ package io.rhizome.node.cli.access;
 
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.Expiry;
 import io.rhizome.node.cli.options.NodeChoice;
+import io.rhizome.node.cli.policy.CommittedLine;
+import io.rhizome.node.cli.policy.PolicyView;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.RevokedBody;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.OfferSignInResponse;
 import io.rhizome.v1.PolicyStatusRequest;
@@ -15,7 +23,9 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,10 +37,10 @@ import picocli.CommandLine.Spec;
     name = "console",
     description = {
       "Print a link that signs one browser in to a node's web console.",
-      "The browser gets a key of its own, which acts for you until it expires or you are revoked."
+      "The browser gets a key of its own, which acts for you until it expires, or it or you are revoked."
     })
 public final class ConsoleCommand implements Callable<Integer> {
-  /** A sign-in cannot be revoked by itself, so it must end soon. */
+  /** The theft of a sign-in may go unnoticed, so it must end soon. */
   private static final Duration LONGEST = Duration.ofDays(30);
 
   @Spec CommandSpec spec = CommandSpec.create();
@@ -42,8 +52,18 @@ public final class ConsoleCommand implements Callable<Integer> {
       description = "The sign-in ends after this long, at most 30d (default: 12h).")
   String expires = "12h";
 
+  @Option(
+      names = "--revoke",
+      paramLabel = "ID",
+      description = "End the sign-in with this id at all nodes, and print no link.")
+  @Nullable String revoked;
+
   @Override
   public Integer call() throws IOException, StatusException {
+    if (revoked != null) {
+      revoke(revoked);
+      return 0;
+    }
     Duration lifetime = Expiry.after(expires);
     if (lifetime.isZero() || lifetime.compareTo(LONGEST) > 0) {
       throw new ConfigException(
@@ -61,6 +81,38 @@ public final class ConsoleCommand implements Callable<Integer> {
       boolean here = NodeAddress.isLoopback(client.address().endpoint().host());
       print(link, offer(client, operator, link), here);
       return 0;
+    }
+  }
+
+  private void revoke(String id) throws IOException {
+    ResourceKey key;
+    try {
+      key = EnrollmentKind.REVOKED.key(NodeId.parse(id));
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException(
+          "--revoke: '%s' is not the id of a sign-in; pass all 52 characters that `rhizome console` printed"
+              .formatted(id),
+          e);
+    }
+    try (PolicyView view =
+        PolicyView.read(
+            target.node,
+            target.node.operator.load(),
+            CallRetries.sleeping(spec.commandLine().getErr()::println),
+            true)) {
+      if (view.find(EnrollmentKind.NODE.key(id)).isPresent()
+          || view.find(EnrollmentKind.OPERATOR.key(id)).isPresent()) {
+        throw new ConfigException(
+            "--revoke: '%s' is a member, not a sign-in; use `rhizome node revoke` or `rhizome operator rm`"
+                .formatted(id));
+      }
+      long version =
+          view.find(key).isPresent()
+              ? view.snapshot().version()
+              : view.propose(
+                  List.of(Change.put(key, new RevokedBody("sign-in", "").text(), Change.ABSENT)));
+      CommittedLine.print(
+          key, "sign-in " + id, "revoked", version, false, spec.commandLine().getOut());
     }
   }
 
@@ -88,6 +140,7 @@ public final class ConsoleCommand implements Callable<Integer> {
     err.printf(
         "The link works once, within %d minutes. It signs a browser in for %s.%n",
         Duration.ofMillis(node.getKeptMillis()).toMinutes(), expires);
+    err.println("To end it early: rhizome console --revoke " + link.id());
     if (network.isEmpty() && !here) {
       err.println("That node serves its console only to its own machine: open the link there.");
     } else if (url.equals(network) && url.startsWith("http:")) {

@@ -100,10 +100,24 @@ final class Revocation {
     return unfinished.isPresent();
   }
 
-  /** Revokes an operator in one commit, because its own key may be the one that signs. */
-  static long ofOperator(PolicyView view, List<Change> changes) {
-    return view.propose(
-        Stream.concat(changes.stream(), Stream.of(RotateKeyCommand.rotation())).toList());
+  /**
+   * Revokes an operator. A revocation travels further without a mesh key in it, so the key gets a
+   * commit of its own, unless the revoked key is the one that signs.
+   */
+  static long ofOperator(PolicyView view, List<Change> changes, boolean signsItself) {
+    if (signsItself) {
+      return view.propose(
+          Stream.concat(changes.stream(), Stream.of(RotateKeyCommand.rotation())).toList());
+    }
+    view.propose(changes);
+    try {
+      return view.propose(List.of(RotateKeyCommand.rotation()));
+    } catch (StatusRuntimeException e) {
+      throw new ConfigException(
+          "the operator is revoked, but the mesh key is not rotated (%s); run: rhizome mesh rotate-key"
+              .formatted(ErrorText.of(e)),
+          e);
+    }
   }
 
   /**

@@ -115,7 +115,8 @@ public final class RevokeCommand implements Callable<Integer> {
   private long commit(PolicyView view, List<NodeInfo> nodes, String id, List<Change> changes)
       throws IOException {
     if (operator) {
-      return Revocation.ofOperator(view, changes);
+      return Revocation.ofOperator(
+          view, changes, id.equals(policy.node.operator.load().nodeId().toString()));
     }
     Revocation.avoid(policy.node, nodes, id);
     try (PolicyView elsewhere = policy.openExcerpt()) {

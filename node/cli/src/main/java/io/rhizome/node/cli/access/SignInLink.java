@@ -3,6 +3,7 @@ package io.rhizome.node.cli.access;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.core.identity.Delegation;
 import io.rhizome.node.keys.Identity;
@@ -24,10 +25,11 @@ import javax.crypto.spec.SecretKeySpec;
  * A sign-in to the console, in two halves. The node keeps a new key and its grant, encrypted, and
  * the link has the secret that opens them. The console's {@code keys/sign-in.js} joins the halves.
  *
+ * @param id the id of the new key, by which the sign-in is revoked
  * @param fragment follows the console's address; browsers do not send it
  * @param offer the half for the node
  */
-record SignInLink(String fragment, OfferSignInRequest offer) {
+record SignInLink(NodeId id, String fragment, OfferSignInRequest offer) {
   private static final int SECRET_BYTES = 16;
   private static final int TAG_BITS = 128;
   private static final int IV_BYTES = 12;
@@ -53,6 +55,7 @@ record SignInLink(String fragment, OfferSignInRequest offer) {
     byte[] secret = new byte[SECRET_BYTES];
     new SecureRandom().nextBytes(secret);
     return new SignInLink(
+        delegate.nodeId(),
         "#/sign-in?link=" + hex.formatHex(secret),
         OfferSignInRequest.newBuilder()
             .setId(ByteString.copyFrom(Digest.sha256(secret).bytes()))

@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
       PolicyProtectCommand.class,
       PolicyBackupCommand.class,
       PolicyRestoreCommand.class,
-      PolicyRecoverCommand.class
+      PolicyRecoverCommand.class,
+      PolicyReconcileCommand.class
     })
 public final class PolicyCommand extends CommandGroup {}

@@ -4,6 +4,7 @@ package io.rhizome.node.cli.policy;
 import io.rhizome.client.calls.CallRetries;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
+import io.rhizome.v1.GetPolicyRequest;
 import java.io.IOException;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -38,10 +39,14 @@ public final class PolicyOption {
   }
 
   private PolicyView read(boolean takesExcerpt) throws IOException {
+    return read(GetPolicyRequest.newBuilder().setTakesExcerpt(takesExcerpt).build());
+  }
+
+  PolicyView read(GetPolicyRequest request) throws IOException {
     return PolicyView.read(
         node,
         node.operator.load(),
         CallRetries.sleeping(spec.commandLine().getErr()::println),
-        takesExcerpt);
+        request);
   }
 }

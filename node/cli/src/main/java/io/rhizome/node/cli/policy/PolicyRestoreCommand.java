@@ -8,6 +8,7 @@ import io.rhizome.node.cli.output.ProgressBar;
 import io.rhizome.node.cli.policy.MissingCredentials.Cause;
 import io.rhizome.node.policy.Change;
 import io.rhizome.text.ConfigException;
+import io.rhizome.v1.GetPolicyRequest;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -56,7 +57,8 @@ final class PolicyRestoreCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     plugins.load();
     PolicyBackup backup = PolicyBackup.read(file);
-    try (PolicyView view = policy.open()) {
+    try (PolicyView view =
+        policy.read(GetPolicyRequest.newBuilder().setListsDeleted(true).build())) {
       boolean sameMesh = backup.mesh().equals(view.mesh());
       if (!sameMesh && !otherMesh) {
         throw new ConfigException(
@@ -64,7 +66,8 @@ final class PolicyRestoreCommand implements Callable<Integer> {
                 .formatted(file, backup.mesh(), view.mesh()));
       }
       RestorePlan plan =
-          RestorePlan.of(backup.image().snapshot(), view.image(), sameMesh, credentials);
+          RestorePlan.of(backup.image().snapshot(), view.image(), sameMesh, credentials)
+              .without(view.deleted());
       if (plan.replaced() > 0 && !replace && !dryRun) {
         throw new ConfigException(
             ("policy has %d resources that the backup would change or delete: look with --dry-run,"

@@ -40,9 +40,11 @@ import io.rhizome.v1.StatusRequest;
 import java.io.ByteArrayOutputStream;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -55,6 +57,7 @@ public final class PolicyView implements AutoCloseable {
   private final Identity operator;
   private final PolicyStatusResponse status;
   private final PolicyImage image;
+  private final List<String> deleted;
   private final CallRetries founding;
 
   /** The version in which this view has last written each resource. */
@@ -65,11 +68,13 @@ public final class PolicyView implements AutoCloseable {
       Identity operator,
       PolicyStatusResponse status,
       PolicyImage image,
+      List<String> deleted,
       CallRetries founding) {
     this.client = client;
     this.operator = operator;
     this.status = status;
     this.image = image;
+    this.deleted = deleted;
     this.founding = founding;
   }
 
@@ -79,20 +84,31 @@ public final class PolicyView implements AutoCloseable {
    * @param founding waits while a new mesh has no policy yet
    * @param takesExcerpt true if a node at a leaf need not fetch what it lacks
    */
-  static PolicyView read(
+  public static PolicyView read(
       NodeOption node, Identity operator, CallRetries founding, boolean takesExcerpt) {
+    return read(
+        node,
+        operator,
+        founding,
+        GetPolicyRequest.newBuilder().setTakesExcerpt(takesExcerpt).build());
+  }
+
+  static PolicyView read(
+      NodeOption node, Identity operator, CallRetries founding, GetPolicyRequest request) {
     NodeClient client = node.connect();
     try {
       PolicyStatusResponse status =
           client.policyWithProof(operator).policyStatus(PolicyStatusRequest.getDefaultInstance());
-      var parts =
-          client
-              .policyWithProof(operator)
-              .getPolicy(GetPolicyRequest.newBuilder().setTakesExcerpt(takesExcerpt).build());
+      var parts = client.policyWithProof(operator).getPolicy(request);
       ByteArrayOutputStream image = new ByteArrayOutputStream();
-      parts.forEachRemaining(part -> image.writeBytes(part.getPart().toByteArray()));
+      List<String> deleted = new ArrayList<>();
+      parts.forEachRemaining(
+          part -> {
+            image.writeBytes(part.getPart().toByteArray());
+            deleted.addAll(part.getDeletedList());
+          });
       return new PolicyView(
-          client, operator, status, PolicyCodec.image(image.toByteArray()), founding);
+          client, operator, status, PolicyCodec.image(image.toByteArray()), deleted, founding);
     } catch (RuntimeException e) {
       client.close();
       throw e;
@@ -116,6 +132,11 @@ public final class PolicyView implements AutoCloseable {
 
   PolicyImage image() {
     return image;
+  }
+
+  /** The keys and tokens that can never return, as KIND/NAME; empty unless they were asked for. */
+  Set<String> deleted() {
+    return Set.copyOf(deleted);
   }
 
   public PolicySnapshot snapshot() {

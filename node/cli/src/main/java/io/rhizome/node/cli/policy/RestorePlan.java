@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -88,6 +89,20 @@ record RestorePlan(
       }
     }
     return new RestorePlan(steps, same, withheld, sameMesh ? readmitted(backup, now) : List.of());
+  }
+
+  /** Returns this plan without the credentials that the node knows as deleted, by KIND/NAME. */
+  RestorePlan without(Set<String> deleted) {
+    SortedMap<ResourceKey, Step> kept = new TreeMap<>(steps);
+    SortedMap<ResourceKey, Cause> left = new TreeMap<>(withheld);
+    Stream.concat(steps.keySet().stream(), withheld.keySet().stream())
+        .filter(key -> deleted.contains(key.toString()))
+        .forEach(
+            key -> {
+              kept.remove(key);
+              left.put(key, Cause.DELETED);
+            });
+    return new RestorePlan(kept, same, left, readmitted);
   }
 
   private static List<ResourceKey> readmitted(PolicySnapshot backup, PolicySnapshot now) {

@@ -96,6 +96,12 @@ public enum ProblemKind {
   POLICY_UNPROTECTED(
       Severity.INFO,
       "all members could verify policy, but the mesh is not [protected](protection.md) yet"),
+  REVOCATION_UNCOMMITTED(
+      Severity.WARNING,
+      "for a minute with the voters in reach, a node has obeyed a [revocation](revocations.md#if-policy-lacks-a-revocation) that they cannot commit by themselves"),
+  MESH_KEY_EXPOSED(
+      Severity.WARNING,
+      "a minute after the revocation of a node or an operator, the mesh key is not replaced"),
   POLICY_INCOMPLETE(
       Severity.WARNING, "the node refuses requests, because it has no complete policy yet"),
   CLOCK_WRONG(

@@ -9,6 +9,7 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.ResourceKey;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.Comparator;
@@ -19,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +44,7 @@ public final class Access implements AutoCloseable {
   private final Map<String, TenantUsage> uses = new ConcurrentHashMap<>();
   private volatile AccessIndex index = AccessIndex.EMPTY;
   private volatile BooleanSupplier policyAwaited = () -> false;
+  private volatile Predicate<ResourceKey> deleted = key -> false;
   private volatile @Nullable String refusal;
   private volatile AgeSample age = new AgeSample(0, 0, Long.MIN_VALUE);
   private Runnable stop = () -> {};
@@ -99,6 +102,11 @@ public final class Access implements AutoCloseable {
    */
   public void closeWhile(BooleanSupplier awaited) {
     policyAwaited = awaited;
+  }
+
+  /** Also refuses the keys that policy still has, but whose signed deletion this node has seen. */
+  public void refuseDeleted(Predicate<ResourceKey> keys) {
+    deleted = keys;
   }
 
   /** Refuses all further inference and jobs, because this node's copy of the keys stays old. */
@@ -174,7 +182,7 @@ public final class Access implements AutoCloseable {
   /** Returns the keys that pairing codes have given to computers. */
   public List<ApiKey> pairedKeys() {
     return index.keys().values().stream()
-        .filter(ApiKey::isPaired)
+        .filter(key -> key.isPaired() && !deleted.test(key.key()))
         .sorted(Comparator.comparing(ApiKey::id))
         .toList();
   }
@@ -235,10 +243,9 @@ public final class Access implements AutoCloseable {
     return Caller.anonymous(region);
   }
 
-  private static ApiKey ofCertificate(AccessIndex policy, Bytes certificate)
-      throws AccessException {
+  private ApiKey ofCertificate(AccessIndex policy, Bytes certificate) throws AccessException {
     ApiKey key = policy.certificates().get(certificate);
-    if (key == null) {
+    if (key == null || deleted.test(key.key())) {
       throw new AccessException(
           Reason.NO_KEY,
           "no API key is registered for this client certificate; an operator makes one with: rhizome key create NAME --tenant T --certificate FILE");
@@ -250,7 +257,7 @@ public final class Access implements AutoCloseable {
       throws AccessException {
     Optional<KeyText> text = KeyText.parse(shown);
     Optional<ApiKey> known = text.flatMap(key -> keyCheck.find(policy.keys(), key));
-    if (known.isPresent()) {
+    if (known.isPresent() && !deleted.test(known.get().key())) {
       return known.get();
     }
     // Throttle only invalid keys: valid keys may come through the same proxy.

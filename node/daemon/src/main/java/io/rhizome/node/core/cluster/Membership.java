@@ -96,14 +96,14 @@ public final class Membership implements Supplier<MembershipView> {
     Latest known = latest;
     if (known != null
         && known.gossiped() == gossiped.version()
-        && known.enrolled() == now.policy().version()
+        && known.enrolled() == now.revision()
         && known.fetched() == fetched.version()) {
       return known.view();
     }
     Latest made =
         new Latest(
             gossiped.version(),
-            now.policy().version(),
+            now.revision(),
             fetched.version(),
             admittedOnly(withFetched(gossiped, fetched), now));
     latest = made;
@@ -119,7 +119,9 @@ public final class Membership implements Supplier<MembershipView> {
     return new MembershipView(gossiped.self(), gossiped.version() + fetched.version(), members);
   }
 
-  /** The gossip and policy versions only increase, so their sum identifies the view. */
+  /**
+   * The gossip version and the members' revision only increase, so their sum identifies the view.
+   */
   static MembershipView admittedOnly(MembershipView gossiped, Enrollments now) {
     SortedMap<NodeId, Member> members = new TreeMap<>();
     gossiped
@@ -132,8 +134,7 @@ public final class Membership implements Supplier<MembershipView> {
                 members.put(id, limited == null ? known : withinRights(known, limited.rights()));
               }
             });
-    return new MembershipView(
-        gossiped.self(), gossiped.version() + now.policy().version(), members);
+    return new MembershipView(gossiped.self(), gossiped.version() + now.revision(), members);
   }
 
   private static Member withinRights(Member member, NodeRights rights) {

@@ -16,8 +16,8 @@ import java.util.function.BiPredicate;
 /**
  * The signature of a key that acts for an operator until a set time, as a browser's key does. It
  * stands in for the operator's own signature in a proof or a proposal, but not in a manifest, a
- * recovery or another grant. No node stores a grant, so it ends when the operator is revoked.
- * Immutable.
+ * recovery or another grant. No node stores a grant, so it ends when the operator or the delegate's
+ * key is revoked. Immutable.
  *
  * <pre>
  * bytes  field
@@ -33,6 +33,10 @@ public final class Delegation {
 
   /** The length of a delegated signature, which no other signature has. */
   public static final int BYTES = GRANT_BYTES + PlainSignatures.BYTES;
+
+  /** The refusal for the user of a delegate whose key is revoked. */
+  public static final String REVOKED =
+      "the sign-in was revoked; run `rhizome console` for a new link";
 
   private final byte[] bytes;
 

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +49,8 @@ public final class OperatorProofs {
   private final Nonces nonces;
   private volatile @Nullable DelegationScope delegations;
 
-  private record DelegationScope(Supplier<String> mesh, LongSupplier wallMillis) {}
+  private record DelegationScope(
+      Supplier<String> mesh, LongSupplier wallMillis, Predicate<NodeId> revoked) {}
 
   public OperatorProofs(NodeId self, EnrolledMembers enrolled, LongSupplier nanoClock) {
     this.self = self;
@@ -56,9 +58,13 @@ public final class OperatorProofs {
     this.nonces = new Nonces(nanoClock);
   }
 
-  /** Also accepts each {@link Delegation} for this mesh, until it expires by this clock. */
-  public void acceptDelegations(Supplier<String> mesh, LongSupplier wallMillis) {
-    delegations = new DelegationScope(mesh, wallMillis);
+  /**
+   * Also accepts each {@link Delegation} for this mesh, until it expires by this clock or its key
+   * is revoked.
+   */
+  public void acceptDelegations(
+      Supplier<String> mesh, LongSupplier wallMillis, Predicate<NodeId> revoked) {
+    delegations = new DelegationScope(mesh, wallMillis, revoked);
   }
 
   /** The node that these proofs are for. */
@@ -133,6 +139,9 @@ public final class OperatorProofs {
     }
     if (!delegation.signs(message, scope.mesh().get(), signedByOperator)) {
       return MISMATCH;
+    }
+    if (scope.revoked().test(delegation.delegate())) {
+      return Status.PERMISSION_DENIED.withDescription(Delegation.REVOKED);
     }
     return delegation
         .expiry(scope.wallMillis().getAsLong())

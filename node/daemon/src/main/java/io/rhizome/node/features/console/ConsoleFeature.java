@@ -39,7 +39,9 @@ public final class ConsoleFeature extends ConsoleServiceGrpc.ConsoleServiceImplB
     this.node = node;
     this.httpPort = httpPort;
     signIns = new WaitingSignIns(() -> ClockReading.of(node.runtime()));
-    node.proofs().acceptDelegations(this::mesh, this::nowMillis);
+    node.proofs()
+        .acceptDelegations(
+            this::mesh, this::nowMillis, key -> node.enrolled().current().revoked(key).isPresent());
   }
 
   private String mesh() {

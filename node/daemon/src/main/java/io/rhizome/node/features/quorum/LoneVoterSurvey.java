@@ -85,9 +85,11 @@ final class LoneVoterSurvey {
         answers.stream()
             .filter(answer -> answer.voters().stream().anyMatch(voter -> !voter.equals(self)))
             .max(Comparator.comparingLong(PeerPolicy::version));
-    if (differing.isPresent()) {
+    // In a protected mesh, only the warrants that this node has signed lead it to other voters.
+    if (differing.isPresent() && !copy.isProtected()) {
       stores.follower().onNewVoters(List.copyOf(differing.get().voters()));
-    } else if (!copy.isExcerpt()
+    } else if (differing.isEmpty()
+        && !copy.isExcerpt()
         && answers.size() == others
         && answers.stream().allMatch(answer -> answer.version() <= copy.version())) {
       confirm.run();

@@ -5,6 +5,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.fleet.FleetNode;
+import io.rhizome.node.core.identity.revocations.RevocationSet;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
@@ -88,6 +89,11 @@ public final class PolicyFeature implements Feature {
   @Override
   public List<PublicService> publicServices() {
     return List.of(PublicService.of(service, PolicyService.PERMISSIONS));
+  }
+
+  /** See {@link PolicyService#applyRevocations}. */
+  public void applyRevocations(Supplier<RevocationSet> known) {
+    service.applyRevocations(known);
   }
 
   /** See {@link PolicyService#refuseLosses}. */

@@ -9,6 +9,8 @@ import io.grpc.stub.StreamObserver;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.origins.RevokedCredentials;
+import io.rhizome.node.core.identity.revocations.RevocationSet;
 import io.rhizome.node.core.resources.PolicyErrors;
 import io.rhizome.node.core.resources.ResourceRules;
 import io.rhizome.node.features.quorum.peers.ProposalResponder;
@@ -42,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * The mesh's policy for operators and their tools, on the public port. {@code GetPolicy} and {@code
@@ -73,6 +76,8 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
   private final PolicyRecoveryPort recovery;
   private final ResourceRules rules = new ResourceRules();
   private volatile Losses losses = proposal -> CompletableFuture.completedFuture(List.of());
+
+  private volatile Supplier<RevocationSet> revocations = () -> RevocationSet.EMPTY;
 
   /** Names the data that a proposal would strand. */
   @FunctionalInterface
@@ -125,6 +130,11 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
     losses = found;
   }
 
+  /** Shows policy with these revocations applied, so that no list has a revoked credential. */
+  public void applyRevocations(Supplier<RevocationSet> known) {
+    revocations = known;
+  }
+
   private CompletableFuture<List<String>> lossesOf(ProposeRequest request) {
     try {
       Proposal proposal = PolicyCodec.proposal(request.getProposal().toByteArray());
@@ -156,7 +166,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
   public void getPolicy(GetPolicyRequest request, StreamObserver<GetPolicyResponse> observer) {
     PolicyImage own;
     try {
-      own = readable();
+      own = committed();
     } catch (StatusRuntimeException e) {
       observer.onError(e);
       return;
@@ -169,17 +179,37 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
             .whenComplete(
                 (image, failure) -> {
                   if (failure == null) {
-                    sender.start(PolicyCodec.encode(withoutSecrets(image)));
+                    PolicyImage shown = request.getAsCommitted() ? image : withRevocations(image);
+                    sender.start(
+                        PolicyCodec.encode(withoutSecrets(shown)),
+                        request.getListsDeleted() ? listDeleted() : List.of());
                   } else {
                     observer.onError(PolicyErrors.toStatus(failure));
                   }
                 });
   }
 
+  private List<String> listDeleted() {
+    return revocations.get().credentials().stream()
+        .filter(RevokedCredentials::endsByDeletion)
+        .sorted()
+        .map(ResourceKey::toString)
+        .toList();
+  }
+
+  private PolicyImage withRevocations(PolicyImage image) {
+    return new PolicyImage(revocations.get().applyTo(image.snapshot()), image.records());
+  }
+
+  /** Returns the policy that this node obeys; throws as {@link #committed} does. */
+  PolicyImage readable() {
+    return withRevocations(committed());
+  }
+
   /**
    * Returns the policy, or throws, so that no backup or plan takes a missing one for an empty one.
    */
-  PolicyImage readable() {
+  private PolicyImage committed() {
     if (awaited.getAsBoolean()) {
       throw Status.UNAVAILABLE
           .withDescription(
@@ -194,13 +224,15 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
 
     private final ServerCallStreamObserver<GetPolicyResponse> out;
     private byte[] image = new byte[0];
+    private List<String> deleted = List.of();
     private int sent;
 
     ImageSender(ServerCallStreamObserver<GetPolicyResponse> out) {
       this.out = out;
     }
 
-    synchronized void start(byte[] encoded) {
+    synchronized void start(byte[] encoded, List<String> deletedKeys) {
+      deleted = deletedKeys;
       image = encoded;
       run();
     }
@@ -215,6 +247,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
         out.onNext(
             GetPolicyResponse.newBuilder()
                 .setPart(UnsafeByteOperations.unsafeWrap(image, from, size))
+                .addAllDeleted(from == 0 ? deleted : List.of())
                 .build());
         if (from + size == image.length) {
           out.onCompleted();

@@ -22,6 +22,7 @@ import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.JoinDenial;
 import io.rhizome.node.core.identity.enrollment.JoinHandler;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.identity.enrollment.RevokedBody;
 import io.rhizome.node.core.identity.origins.AdmissionExchange;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.EnrolledPeerInterceptor;
@@ -83,6 +84,14 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
       joiner = MeshTls.peerKey(CallingPeer.SESSION.get());
     } catch (SSLPeerUnverifiedException e) {
       observer.onError(Status.UNAUTHENTICATED.withDescription(e.getMessage()).asRuntimeException());
+      return;
+    }
+    // Policy may still admit this key, and the answer would then give it the mesh key.
+    RevokedBody revoked =
+        enrolled.current().revoked(NodeId.ofPublicKey(joiner.getEncoded())).orElse(null);
+    if (revoked != null) {
+      String why = "the key of '%s' was revoked; give it a new one".formatted(revoked.name());
+      observer.onError(status(new PolicyException(PolicyException.Code.DENIED, why)));
       return;
     }
     var unused =
@@ -158,12 +167,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     if (enrolled.isNode(caller)) {
       observer.onNext(voters.answer(request));
     } else if (revocation.isPresent()) {
-      // Without the epoch, a former voter would take its own policy for current, and serve on.
-      observer.onNext(
-          FindVotersResponse.newBuilder()
-              .setEpoch(voters.epoch())
-              .setRevocation(revocation.get())
-              .build());
+      observer.onNext(voters.answerRevoked(caller, revocation.get()));
     } else {
       observer.onError(EnrolledPeerInterceptor.refusal(caller).asRuntimeException());
       return;

@@ -13,7 +13,6 @@ import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.identity.MeshTls;
 import java.util.Collection;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,20 +33,21 @@ public final class MeshKeySeeker {
 
   private final AddressCalls calls;
   private final BiConsumer<Long, Bytes> onKey;
-  private final Consumer<String> revoked;
+  private final BiConsumer<Endpoint, String> revoked;
 
   /**
    * Creates the client.
    *
    * @param onKey receives each returned key with its policy version
-   * @param revoked receives the reason if a peer rejects this node as revoked
+   * @param revoked receives the address and the unproven reason if a peer rejects this node as
+   *     revoked
    */
   public MeshKeySeeker(
       EventLoops loops,
       MeshTls tls,
       Tunnels tunnels,
       BiConsumer<Long, Bytes> onKey,
-      Consumer<String> revoked)
+      BiConsumer<Endpoint, String> revoked)
       throws SSLException {
     this.calls = new AddressCalls(loops, tls.clientOfAny(), tunnels);
     this.onKey = onKey;
@@ -88,7 +88,7 @@ public final class MeshKeySeeker {
                   Metadata trailers = Status.trailersFromThrowable(error);
                   String why = Status.fromThrowable(error).getDescription();
                   if (trailers != null && trailers.containsKey(REVOKED) && why != null) {
-                    revoked.accept(why);
+                    revoked.accept(address, why);
                   }
                 });
   }

@@ -20,6 +20,7 @@ import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.identity.enrollment.VotingRights;
 import io.rhizome.node.core.identity.origins.AdmissionExchange;
+import io.rhizome.node.core.identity.revocations.Revocations;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.Epochs;
@@ -74,6 +75,7 @@ public final class VoterSearch {
   private final PolicyEnrolledMembers enrolled;
   private final AdmissionExchange admissions;
   private final Epochs epochs;
+  private final Revocations revocations;
   private final VotingRights rights;
   private final Ports ports;
   private final StateFile<VoterWarrants> file;
@@ -98,7 +100,7 @@ public final class VoterSearch {
    *
    * @param leads gives addresses at which members that are out of contact may be
    * @param referral receives voters that are usable members, and that the store should try
-   * @param revoked receives an admitted node's report that this one is revoked
+   * @param revoked receives a report that this node is revoked, if it is believed
    * @param blocking runs what follows an answer, and writes the file
    */
   public record Ports(
@@ -118,6 +120,7 @@ public final class VoterSearch {
       PolicyEnrolledMembers enrolled,
       AdmissionExchange admissions,
       Epochs epochs,
+      Revocations revocations,
       StateDirectory state,
       Ports ports,
       long nowNanos) {
@@ -125,6 +128,7 @@ public final class VoterSearch {
     this.enrolled = enrolled;
     this.admissions = admissions;
     this.epochs = epochs;
+    this.revocations = revocations;
     rights = new VotingRights(enrolled::current, epochs::current);
     this.ports = ports;
     file = state.in("policy").file("warrants", FILE);
@@ -256,7 +260,14 @@ public final class VoterSearch {
   }
 
   private void onAnswer(NodeId peer, FindVotersResponse answer, boolean withAdmissions) {
-    if (epochs.learnEpoch(answer.getEpoch().toByteArray()) != Epochs.Standing.SAME) {
+    Epochs.Standing standing = epochs.learnEpoch(answer.getEpoch().toByteArray());
+    if (!answer.getRevocation().isEmpty() && enrolled.current().isProtected()) {
+      revocations
+          .verifyReport(self.nodeId(), answer.getSignedRevocation().toByteArray())
+          .ifPresent(ports.revoked());
+      return;
+    }
+    if (standing != Epochs.Standing.SAME) {
       return;
     }
     PolicyStatus status = ports.status().get();
@@ -307,6 +318,25 @@ public final class VoterSearch {
 
   private synchronized void onFound(NodeId voter) {
     found.add(voter);
+  }
+
+  /** Takes a peer's word that this node is revoked. In a protected mesh, asks it for the proof. */
+  public void onCalledRevoked(Endpoint peer, String why) {
+    if (enrolled.current().isProtected()) {
+      askAt(peer, false);
+    } else {
+      ports.revoked().accept(why);
+    }
+  }
+
+  /** Answers a revoked node. Without the epoch, a former voter would serve on. */
+  FindVotersResponse answerRevoked(NodeId caller, String why) {
+    return FindVotersResponse.newBuilder()
+        .setEpoch(epoch())
+        .setRevocation(why)
+        .setSignedRevocation(
+            revocations.proofFor(caller).map(ByteString::copyFrom).orElse(ByteString.EMPTY))
+        .build();
   }
 
   /** The newest epoch, encoded; empty before the first recovery. */

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 /** The mesh's members at one policy version. Immutable. */
 public final class Enrollments implements EnrolledMembers {
   /** No members. */
-  public static final Enrollments NONE = new Enrollments(PolicySnapshot.EMPTY);
+  public static final Enrollments NONE = new Enrollments(PolicySnapshot.EMPTY, 0);
 
   private static final Logger log = LoggerFactory.getLogger(Enrollments.class);
 
@@ -39,7 +39,11 @@ public final class Enrollments implements EnrolledMembers {
   /** Null until it is first asked for. Each chat needs it, to hash its prompt. */
   private volatile @Nullable Bytes meshKey;
 
-  private Enrollments(PolicySnapshot policy) {
+  /** The number of changes that these members have had without a new version of policy. */
+  private final long amendments;
+
+  private Enrollments(PolicySnapshot policy, long amendments) {
+    this.amendments = amendments;
     this.policy = policy;
   }
 
@@ -54,7 +58,10 @@ public final class Enrollments implements EnrolledMembers {
     kept.keySet()
         .removeIf(
             key -> EnrollmentKind.of(key.kind()).isEmpty() || PolicyExcerpt.mayLack(key.kind()));
-    Enrollments made = new Enrollments(new PolicySnapshot(next.version(), kept));
+    Enrollments made =
+        new Enrollments(
+            new PolicySnapshot(next.version(), kept),
+            amendments + (next.version() > 0 && next.version() == policy.version() ? 1 : 0));
     kept.forEach(
         (key, resource) -> {
           try {
@@ -124,6 +131,11 @@ public final class Enrollments implements EnrolledMembers {
   /** Returns a snapshot with only the enrollment resources, without join tokens. */
   public PolicySnapshot policy() {
     return policy;
+  }
+
+  /** A number that grows with each change of the members, also if policy has not committed it. */
+  public long revision() {
+    return policy.version() + amendments;
   }
 
   /** The mesh that proposals must name; empty if none was founded yet. */

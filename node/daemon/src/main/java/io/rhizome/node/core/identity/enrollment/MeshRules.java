@@ -137,6 +137,9 @@ public final class MeshRules implements ProposalGuard {
     }
     Delegation delegation = Delegation.in(proposal.proof().signature().toArray()).orElse(null);
     if (delegation != null) {
+      if (resource(policy, EnrollmentKind.REVOKED.key(delegation.delegate())).isPresent()) {
+        throw denied(Delegation.REVOKED);
+      }
       Optional<String> expiry =
           delegation.expiry(
               ExpiryClock.nowMillis(wallMillis.getAsLong(), ExpiryClock.stampMillis(policy)));

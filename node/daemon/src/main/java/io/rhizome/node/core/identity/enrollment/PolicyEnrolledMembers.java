@@ -13,11 +13,16 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 
-/** The current membership according to this node's policy. Thread-safe and non-blocking. */
+/**
+ * The current membership according to this node's policy and revocations. Thread-safe and
+ * non-blocking.
+ */
 public final class PolicyEnrolledMembers implements EnrolledMembers {
   private final List<Consumer<Enrollments>> listeners = new CopyOnWriteArrayList<>();
   private volatile Enrollments current;
+  private UnaryOperator<PolicySnapshot> filter = policy -> policy;
 
   /** Starts from the saved membership. */
   public PolicyEnrolledMembers(Enrollments known) {
@@ -48,7 +53,28 @@ public final class PolicyEnrolledMembers implements EnrolledMembers {
         || !policy.resources().containsKey(EnrollmentKind.FOUNDING.only())) {
       return;
     }
-    Enrollments next = current.after(policy);
+    publish(current.after(filter.apply(policy)));
+  }
+
+  /**
+   * Sets a filter that applies the revocations which a policy lacks, and returns the same instance
+   * if there are none.
+   */
+  public synchronized void filterBy(UnaryOperator<PolicySnapshot> revocations) {
+    filter = revocations;
+    filterAgain();
+  }
+
+  /** Applies revocations that the filter has gained. */
+  @SuppressWarnings("ReferenceEquality") // See filterBy.
+  public synchronized void filterAgain() {
+    PolicySnapshot filtered = filter.apply(current.policy());
+    if (filtered != current.policy()) {
+      publish(current.after(filtered));
+    }
+  }
+
+  private void publish(Enrollments next) {
     current = next;
     listeners.forEach(listener -> listener.accept(next));
   }

@@ -137,6 +137,11 @@ public final class MeshVerifier implements PolicyVerifier {
   }
 
   @Override
+  public boolean outlastsRecovery(Proposal proposal) {
+    return RevokedCredentials.onlyRevokes(proposal);
+  }
+
+  @Override
   public void checkDecision(PolicyImage held, PolicyImage next) throws PolicyException {
     String protection = protectionOf(next.snapshot());
     if (protection == null && held.snapshot().isProtected()) {

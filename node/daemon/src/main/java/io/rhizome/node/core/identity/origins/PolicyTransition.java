@@ -7,6 +7,7 @@ import static io.rhizome.node.core.identity.origins.OriginSignatures.signerKey;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.Origins;
 import io.rhizome.node.policy.PolicyException;
@@ -206,7 +207,7 @@ final class PolicyTransition {
       Proposal proposal = link.proposal();
       ResourceKey signer = signerKey(proposal.proof());
       if (proposal.proof().by() == Proof.By.OPERATOR) {
-        if (proposal.basis() < oldestBasis() || proposal.basis() >= next.version()) {
+        if (isOutdated(proposal) || proposal.basis() >= next.version()) {
           throw conflict(
               "it was made at version %d, which is not recent".formatted(proposal.basis()));
         }
@@ -217,6 +218,13 @@ final class PolicyTransition {
         return;
       }
     }
+  }
+
+  /** A revocation that a recovery has lost may be committed again. */
+  private boolean isOutdated(Proposal proposal) {
+    return proposal.basis() < oldestBasis()
+        && !(EpochStatement.isRecoveredBetween(proposal.basis(), next.version())
+            && RevokedCredentials.onlyRevokes(proposal));
   }
 
   /** Checks a join or a node's proposal against the held state of its signer. */

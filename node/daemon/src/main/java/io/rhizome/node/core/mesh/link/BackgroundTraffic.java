@@ -16,6 +16,7 @@ import io.rhizome.mesh.v1.LinkUsageServiceGrpc;
 import io.rhizome.mesh.v1.PlacementPeerServiceGrpc;
 import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
 import io.rhizome.mesh.v1.RaftServiceGrpc;
+import io.rhizome.mesh.v1.RevocationServiceGrpc;
 import io.rhizome.mesh.v1.RolloutPeerServiceGrpc;
 import io.rhizome.mesh.v1.RollupServiceGrpc;
 import io.rhizome.mesh.v1.SightingServiceGrpc;
@@ -67,7 +68,10 @@ public final class BackgroundTraffic {
         GossipServiceGrpc.SERVICE_NAME,
         SightingServiceGrpc.SERVICE_NAME,
         DirectoryServiceGrpc.SERVICE_NAME),
-    POLICY(PolicyFeedServiceGrpc.SERVICE_NAME, AcquaintanceServiceGrpc.SERVICE_NAME),
+    POLICY(
+        PolicyFeedServiceGrpc.SERVICE_NAME,
+        AcquaintanceServiceGrpc.SERVICE_NAME,
+        RevocationServiceGrpc.SERVICE_NAME),
     VOTES(RaftServiceGrpc.SERVICE_NAME),
     PLACEMENT(PlacementPeerServiceGrpc.SERVICE_NAME),
     ROLLOUTS(RolloutPeerServiceGrpc.SERVICE_NAME, UpgradePeerServiceGrpc.SERVICE_NAME),

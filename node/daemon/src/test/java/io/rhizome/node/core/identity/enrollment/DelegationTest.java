@@ -23,6 +23,7 @@ import java.security.Signature;
 import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,7 +57,10 @@ final class DelegationTest {
 
   private Status call(Identity delegate) throws GeneralSecurityException {
     OperatorProofs proofs = new OperatorProofs(mesh.first.nodeId(), mesh.enrollments(), () -> 0);
-    proofs.acceptDelegations(mesh.founding::mesh, mesh.wallMillis::get);
+    proofs.acceptDelegations(
+        mesh.founding::mesh,
+        mesh.wallMillis::get,
+        key -> mesh.enrollments().revoked(key).isPresent());
     byte[] nonce = proofs.issueNonce();
     byte[] signature = sign(delegate, ProofFormat.message("call", proofs.self(), nonce, CALL));
     return proofs.verify("call", nonce, mesh.operator.nodeId().bytes(), signature, CALL);
@@ -118,6 +122,21 @@ final class DelegationTest {
         revoke(EnrollmentKind.OPERATOR, mesh.operator).toArray(Change[]::new));
 
     assertRefused(browser, Status.Code.PERMISSION_DENIED, "no operator of this mesh signed");
+  }
+
+  @Test
+  @DisplayName("a browser that is signed in cannot act once its sign-in is revoked")
+  void endsAloneWhenItsKeyIsRevoked() throws Exception {
+    propose(
+        browser,
+        List.of(
+            Change.put(
+                EnrollmentKind.REVOKED.key(browser.nodeId()),
+                new RevokedBody("sign-in", "").text(),
+                Change.ABSENT)));
+
+    assertRefused(browser, Status.Code.PERMISSION_DENIED, "the sign-in was revoked");
+    mesh.propose(mesh.operator, Proof.By.OPERATOR, TENANT);
   }
 
   @Test

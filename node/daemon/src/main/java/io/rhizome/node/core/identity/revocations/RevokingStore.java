@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity.revocations;
+
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.origins.RevokedCredentials;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.Decision;
+import io.rhizome.node.policy.Origin;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyException.Code;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyMachine;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.PolicyVerifier;
+import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.Proof;
+import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.ProposalGuard;
+import io.rhizome.node.policy.ResourceKey;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/**
+ * Policy for the proposals that enter the mesh at this node. It refuses those that rest on a
+ * revoked credential. If the voters do not commit an operator's revocation that this node's own
+ * policy allows, the revocation joins the node's {@link Revocations} all the same. Thread-safe.
+ *
+ * @param rules the rules that a leader applies
+ * @param delayed gives threads that may block, and that run a task after a time
+ */
+public record RevokingStore(
+    NodeId self,
+    PolicyStore store,
+    Revocations revocations,
+    ProposalGuard rules,
+    PolicyVerifier verifier,
+    Function<Duration, Executor> delayed)
+    implements PolicyStore {
+  /** An honest refusal follows from a change that reaches this node within this time. */
+  private static final Duration REFUSAL_DELAY = Duration.ofSeconds(5);
+
+  @Override
+  public CompletionStage<Long> propose(Proposal proposal) {
+    try {
+      revocations.check(proposal);
+    } catch (PolicyException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    CompletionStage<Long> proposed =
+        proposal.changes().stream().anyMatch(RevokingStore::isMeshKey)
+            ? commitMissing().thenCompose(done -> store.propose(proposal))
+            : store.propose(proposal);
+    return mayHold(proposal)
+        ? proposed.exceptionallyCompose(failure -> onFailure(proposal, failure))
+        : proposed;
+  }
+
+  /**
+   * Proposes the revocations that policy lacks again, one by one, unless they change anything else.
+   * A new mesh key waits for this, or the revoked nodes could receive it.
+   *
+   * @return false if one may still be committed by another attempt; never fails
+   */
+  public CompletionStage<Boolean> commitMissing() {
+    CompletionStage<Boolean> decided = CompletableFuture.completedFuture(true);
+    for (Origin origin : revocations.current().missingFrom(snapshot())) {
+      if (RevokedCredentials.onlyRevokes(origin.proposal())) {
+        decided =
+            decided.thenComposeAsync(
+                goesOn ->
+                    goesOn
+                        ? store
+                            .propose(origin.proposal())
+                            .handle((version, failure) -> failure == null || isRefusal(failure))
+                        : CompletableFuture.completedFuture(false),
+                delayed.apply(Duration.ZERO));
+      }
+    }
+    return decided;
+  }
+
+  private static boolean isMeshKey(Change change) {
+    return change.key().equals(EnrollmentKind.MESH_KEY.only());
+  }
+
+  /** Other changes must not take effect in part. A node that is revoked could spread nothing. */
+  private boolean mayHold(Proposal proposal) {
+    Set<ResourceKey> revoked = RevokedCredentials.of(proposal);
+    return proposal.proof().by() == Proof.By.OPERATOR
+        && !revoked.isEmpty()
+        && !revoked.contains(EnrollmentKind.REVOKED.key(self))
+        && proposal.changes().stream()
+            .allMatch(change -> RevokedCredentials.isPartOfRevocation(change) || isMeshKey(change));
+  }
+
+  private static boolean isRefusal(Throwable failure) {
+    return PolicyException.cause(failure) instanceof PolicyException failed
+        && (failed.code() == Code.INVALID
+            || failed.code() == Code.DENIED
+            || failed.code() == Code.CONFLICT);
+  }
+
+  /** A stolen leader could refuse its own revocation, so this node decides for itself too. */
+  private CompletionStage<Long> onFailure(Proposal proposal, Throwable failure) {
+    Throwable cause = PolicyException.cause(failure);
+    return CompletableFuture.supplyAsync(() -> decide(proposal), delayed.apply(Duration.ZERO))
+        .thenCompose(
+            origin ->
+                origin.isPresent() && isRefusal(cause)
+                    ? CompletableFuture.supplyAsync(
+                        () -> decide(proposal), delayed.apply(REFUSAL_DELAY))
+                    : CompletableFuture.completedFuture(origin))
+        .thenCompose(
+            origin ->
+                CompletableFuture.failedFuture(
+                    origin
+                        .map(revocations::hold)
+                        .filter(outcome -> outcome != Revocations.Outcome.REFUSED)
+                        .<Throwable>map(outcome -> pending(outcome, cause))
+                        .orElse(cause)));
+  }
+
+  /** Returns the proposal's origin if a leader with this node's policy would commit it. */
+  private Optional<Origin> decide(Proposal proposal) {
+    PolicyImage own = image();
+    try {
+      rules.check(own.snapshot(), proposal);
+    } catch (PolicyException e) {
+      return Optional.empty();
+    }
+    return new PolicyMachine(own).decide(proposal, 0, verifier) instanceof Decision.Commit commit
+        ? Optional.ofNullable(commit.record().origin())
+        : Optional.empty();
+  }
+
+  private static PolicyException pending(Revocations.Outcome outcome, Throwable cause) {
+    String why = String.valueOf(cause.getMessage());
+    return new PolicyException(
+        Code.UNKNOWN,
+        "the revocation holds at this node%s and spreads to all that it meets, but its commit is pending: %s"
+            .formatted(
+                outcome == Revocations.Outcome.SAVED ? "" : " (in memory, since its disk fails)",
+                why.replace(PolicyException.NOTHING_CHANGED, "")),
+        cause);
+  }
+
+  @Override
+  public PolicyImage image() {
+    return store.image();
+  }
+
+  @Override
+  public CompletionStage<PolicyImage> whole() {
+    return store.whole();
+  }
+
+  @Override
+  public CompletionStage<PolicySnapshot> snapshotWith(ResourceKey key) {
+    return store.snapshotWith(key);
+  }
+
+  @Override
+  public Runnable watch(long after, PolicyWatcher watcher) {
+    return store.watch(after, watcher);
+  }
+
+  @Override
+  public PolicyStatus status() {
+    return store.status();
+  }
+
+  @Override
+  public void close() {
+    store.close();
+  }
+}

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Passes revocations between nodes, and brings the log of policy in line with them.
+ *
+ * <p>Start at {@link io.rhizome.node.features.revocations.RevocationsFeature}. {@code
+ * ExchangeSchedule} says which peers are due, and {@code RevocationExchange} is one conversation
+ * with a peer's {@code RevocationService}.
+ */
+@NullMarked
+package io.rhizome.node.features.revocations;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity.revocations;
+
+import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.MeshRules;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.identity.origins.SignedMesh;
+import io.rhizome.node.policy.Origin;
+import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyFeed;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyStatus;
+import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.Proposal;
+import io.rhizome.store.state.StateDirectory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A node of a {@link SignedMesh} that gets policy only when a test says so. */
+public final class RevokingNode {
+  public final PolicyEnrolledMembers enrolled;
+  public final Revocations revocations;
+  final AtomicLong wallMillis = new AtomicLong(1_800_000_000_000L);
+  final RevokingStore store;
+
+  /** The voters' answer to every proposal; null if they decide honestly. */
+  @Nullable PolicyException answer = PolicyException.undecided(false, "no quorum");
+
+  private final SignedMesh mesh;
+  private final PolicyFeed feed;
+
+  /** Starts the node with the mesh's present policy, and with the revocations in a directory. */
+  public RevokingNode(SignedMesh mesh, Path directory) throws IOException {
+    this.mesh = mesh;
+    feed = new PolicyFeed(mesh.store.image());
+    enrolled = new PolicyEnrolledMembers(Enrollments.of(mesh.store.snapshot()));
+    revocations =
+        new Revocations(
+            StateDirectory.open(directory),
+            enrolled,
+            mesh.verifier::signatures,
+            wallMillis::get,
+            Runnable::run);
+    PolicyStore copy = new Copy();
+    revocations.follow(copy);
+    enrolled.watchPolicy(copy);
+    store =
+        new RevokingStore(
+            mesh.first.nodeId(),
+            copy,
+            revocations,
+            new MeshRules(mesh.id, null, change -> {}, wallMillis::get),
+            mesh.verifier,
+            delay -> Runnable::run);
+  }
+
+  public void catchUp() {
+    show(mesh.store.image());
+  }
+
+  void show(PolicyImage image) {
+    feed.publish(image);
+  }
+
+  /** Offers revocations as a peer does, and returns how many the node takes. */
+  public int offer(Origin... origins) {
+    return revocations.merge(Stream.of(origins).map(PolicyCodec::encode).toList());
+  }
+
+  private final class Copy implements PolicyStore {
+    @Override
+    public CompletionStage<Long> propose(Proposal proposal) {
+      return answer == null ? mesh.store.propose(proposal) : CompletableFuture.failedFuture(answer);
+    }
+
+    @Override
+    public PolicyImage image() {
+      return feed.image();
+    }
+
+    @Override
+    public Runnable watch(long after, PolicyWatcher watcher) {
+      return feed.watch(after, watcher);
+    }
+
+    @Override
+    public PolicyStatus status() {
+      return mesh.store.status();
+    }
+
+    @Override
+    public void close() {}
+  }
+}
