@@ -81,12 +81,12 @@ final class PolicyWiring {
   final VoterSearch voterSearch;
   final MeshVerifier verifier;
   final Revocations revocations;
+  final RevokingStore store;
   private final GrpcVoterTransport voters;
   private final Epochs epochs;
   private final RefusedPolicy refused;
   private final VotingRights votingRights;
   private final QuorumMember quorum;
-  private final RevokingStore store;
   private final ClusterWiring cluster;
   private final Executor blocking;
 
@@ -131,7 +131,9 @@ final class PolicyWiring {
             revocations,
             rules,
             verifier,
-            delay -> task -> cluster.runtime.delayed(delay).execute(() -> blocking.execute(task)));
+            delay ->
+                task ->
+                    cluster.runtime.delayed(delay).execute(() -> cluster.blocking.execute(task)));
     access =
         cluster.shutdown.add(
             Access.watching(
@@ -185,7 +187,7 @@ final class PolicyWiring {
         cluster.runtime.nanos());
   }
 
-  RevokingStore store() {
+  PolicyStore store() {
     return store;
   }
 

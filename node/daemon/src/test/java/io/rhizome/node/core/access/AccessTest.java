@@ -72,6 +72,18 @@ class AccessTest {
   }
 
   @Test
+  void refusesAKeyWhoseDeletionPolicyLacks() throws Exception {
+    String paired = policy.pairedKey();
+    String other = policy.key("acme", Role.CLIENT);
+
+    access.refuseDeleted(key -> paired.contains(key.name()));
+
+    refused(Reason.NO_KEY, "may have been deleted", () -> infer(paired));
+    assertThat(access.pairedKeys()).isEmpty();
+    assertThat(infer(other).tenant()).isEqualTo("acme");
+  }
+
+  @Test
   void aPairedComputerObservesOnlyAtAPairedNode() throws Exception {
     PortAuthenticator atHome = new PortAuthenticator(access, true, true);
     String paired = policy.pairedKey();

@@ -29,6 +29,9 @@ import java.util.Set;
  * wins, so a revoked key revokes nothing there.
  */
 record RevocationRules(RevocationSet set, Enrollments members) {
+  private static final String LAST_OPERATOR =
+      "the last operator cannot be taken away; admit another first";
+
   /**
    * Checks that a revocation is signed by a key that this node trusts now. Ignores its age.
    *
@@ -76,20 +79,20 @@ record RevocationRules(RevocationSet set, Enrollments members) {
     if (expiry.isPresent()) {
       throw denied(expiry.get());
     }
-    requireLastOperatorStays(proposal);
+    if (takesLastOperator(proposal)) {
+      throw denied(LAST_OPERATOR);
+    }
     if (takesAll(proposal, EnrollmentKind.NODE, EnrollmentKind.REVOKED, members.nodes())) {
       throw denied("the last node cannot be taken away; admit another first");
     }
   }
 
   /** A signer that does not revoke itself remains, even if this node does not know it yet. */
-  private void requireLastOperatorStays(Proposal proposal) throws PolicyException {
-    if (proposal.proof().by() == Proof.By.OPERATOR
+  private boolean takesLastOperator(Proposal proposal) {
+    return proposal.proof().by() == Proof.By.OPERATOR
         && RevokedCredentials.of(proposal).contains(RevocationSet.signersOf(proposal).get(0))
         && takesAll(
-            proposal, EnrollmentKind.OPERATOR, EnrollmentKind.OPERATOR, members.operators())) {
-      throw denied("the last operator cannot be taken away; admit another first");
-    }
+            proposal, EnrollmentKind.OPERATOR, EnrollmentKind.OPERATOR, members.operators());
   }
 
   private boolean takesAll(
@@ -128,9 +131,9 @@ record RevocationRules(RevocationSet set, Enrollments members) {
         throw denied("%s was revoked for good; give it a new key".formatted(change.key()));
       }
     }
-    if (!RevokedCredentials.of(proposal).isEmpty()
-        && !set.missingFrom(policy.snapshot()).isEmpty()) {
-      requireLastOperatorStays(proposal);
+    // The members may lag behind a leader's policy, which decides unless it lacks a revocation.
+    if (takesLastOperator(proposal) && !set.missingFrom(policy.snapshot()).isEmpty()) {
+      throw denied(LAST_OPERATOR);
     }
   }
 

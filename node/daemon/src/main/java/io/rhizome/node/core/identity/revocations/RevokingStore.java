@@ -55,7 +55,7 @@ public record RevokingStore(
       return CompletableFuture.failedFuture(e);
     }
     CompletionStage<Long> proposed =
-        proposal.changes().stream().anyMatch(RevokingStore::isMeshKey)
+        proposal.changes().stream().anyMatch(RevokingStore::isMeshKey) && isAllowed(proposal)
             ? commitMissing().thenCompose(done -> store.propose(proposal))
             : store.propose(proposal);
     return mayHold(proposal)
@@ -130,15 +130,20 @@ public record RevokingStore(
 
   /** Returns the proposal's origin if a leader with this node's policy would commit it. */
   private Optional<Origin> decide(Proposal proposal) {
-    PolicyImage own = image();
-    try {
-      rules.check(own.snapshot(), proposal);
-    } catch (PolicyException e) {
-      return Optional.empty();
-    }
-    return new PolicyMachine(own).decide(proposal, 0, verifier) instanceof Decision.Commit commit
+    return isAllowed(proposal)
+            && new PolicyMachine(image()).decide(proposal, 0, verifier)
+                instanceof Decision.Commit commit
         ? Optional.ofNullable(commit.record().origin())
         : Optional.empty();
+  }
+
+  private boolean isAllowed(Proposal proposal) {
+    try {
+      rules.check(snapshot(), proposal);
+      return true;
+    } catch (PolicyException e) {
+      return false;
+    }
   }
 
   private static PolicyException pending(Revocations.Outcome outcome, Throwable cause) {
