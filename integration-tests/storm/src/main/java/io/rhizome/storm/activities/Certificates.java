@@ -15,8 +15,8 @@ import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.storm.stage.Activity;
 import io.rhizome.storm.stage.Outage;
 import io.rhizome.storm.stage.Stage;
-import io.rhizome.storm.world.MeshNode;
 import io.rhizome.storm.world.Mesh;
+import io.rhizome.storm.world.MeshNode;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.cert.CertificateExpiredException;
@@ -101,17 +101,15 @@ public final class Certificates implements Activity {
   }
 
   /** Returns the failure of a call that verifies a node as {@code host}, or null. */
-  public static @Nullable Throwable connect(Mesh mesh, MeshNode node, String host) throws IOException {
+  public static @Nullable Throwable connect(Mesh mesh, MeshNode node, String host)
+      throws IOException {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress(new InetSocketAddress(node.address(), NodeAddress.PORT))
             .overrideAuthority(host)
             .sslContext(
                 GrpcSslContexts.forClient()
                     .trustManager(
-                        mesh
-                            .operatorKey()
-                            .resolveSibling(MeshAuthority.CERTIFICATE_FILE)
-                            .toFile())
+                        mesh.operatorKey().resolveSibling(MeshAuthority.CERTIFICATE_FILE).toFile())
                     .build())
             .build();
     try {

@@ -43,8 +43,14 @@ public final class RevocationSet {
   /** Further room for what an operator's own key revokes, so that no sign-in can use it all. */
   private static final int RESERVED_BYTES = 4 << 20;
 
-  /** Holds the longest chain of replaced keys, and still fits into one message. */
-  static final int MAX_ORIGIN_BYTES = 256 << 10;
+  /**
+   * Each replacement of a node's key repeats all earlier ones, so a stolen node could fill the set.
+   * Further ones are only in policy.
+   */
+  private static final int MAX_REPLACED_KEYS = 16;
+
+  /** Holds the longest chain of operators, and still fits into one message. */
+  private static final int MAX_ORIGIN_BYTES = 256 << 10;
 
   /** The memory that is counted for each credential. */
   private static final int CREDENTIAL_BYTES = 200;
@@ -84,7 +90,7 @@ public final class RevocationSet {
 
   /** Adds a verified origin. Returns false if it is nothing new, or has no room. */
   boolean add(Origin origin) {
-    if (!lacks(origin)) {
+    if (!lacks(origin) || predecessors(origin).size() > MAX_REPLACED_KEYS) {
       return false;
     }
     Proposal proposal = origin.proposal();

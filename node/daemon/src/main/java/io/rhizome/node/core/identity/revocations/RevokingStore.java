@@ -128,13 +128,35 @@ public record RevokingStore(
                         .orElse(cause)));
   }
 
-  /** Returns the proposal's origin if a leader with this node's policy would commit it. */
+  /**
+   * Returns the proposal's origin if a leader with this node's policy would commit it, or would
+   * have before a new key. {@link Revocations} verifies it.
+   */
   private Optional<Origin> decide(Proposal proposal) {
+    PolicyImage own = image();
+    if (isOvertakenByNewKey(own, proposal)) {
+      try {
+        return verifier.originOf(own, proposal);
+      } catch (IllegalArgumentException signerIsGone) {
+        return Optional.empty();
+      }
+    }
     return isAllowed(proposal)
-            && new PolicyMachine(image()).decide(proposal, 0, verifier)
+            && new PolicyMachine(own).decide(proposal, 0, verifier)
                 instanceof Decision.Commit commit
         ? Optional.ofNullable(commit.record().origin())
         : Optional.empty();
+  }
+
+  /** Returns whether a node that the proposal revokes has replaced its key. */
+  private static boolean isOvertakenByNewKey(PolicyImage policy, Proposal proposal) {
+    String node = EnrollmentKind.NODE.text();
+    return RevokedCredentials.of(proposal).stream()
+        .filter(credential -> credential.kind().equals(node))
+        .map(credential -> policy.origins().get(EnrollmentKind.REVOKED.key(credential.name())))
+        .filter(origin -> origin != null && origin.proposal().proof().by() == Proof.By.NODE)
+        .flatMap(origin -> origin.proposal().changes().stream())
+        .anyMatch(change -> change.body() != null && change.key().kind().equals(node));
   }
 
   private boolean isAllowed(Proposal proposal) {

@@ -304,6 +304,37 @@ final class RevocationsTest {
   }
 
   @Test
+  @DisplayName("a revoked node cannot escape by replacing its key, as the leader either")
+  void aRevocationThatLosesTheRaceWithANewKeyEndsThatKey() {
+    Identity next = mesh.identity("next");
+    Proposal revocation = revocation(mesh.operator, EnrollmentKind.NODE, mesh.second);
+    Proposal forged = revocation(mesh.identity("stranger"), EnrollmentKind.NODE, mesh.second);
+    mesh.commit(mesh.succession(mesh.second, next));
+    node.catchUp();
+    node.answer = null;
+
+    assertThat(failureOf(forged)).doesNotContain(HOLDS);
+    assertThat(node.enrolled.isNode(next.nodeId())).isTrue();
+    assertThat(failureOf(revocation)).contains(HOLDS);
+    assertThat(node.enrolled.isNode(next.nodeId())).isFalse();
+  }
+
+  @Test
+  @DisplayName("an admitted node cannot fill the set of revocations, with committed keys either")
+  void keepsOnlyTheFirstReplacementsOfOneNode() {
+    Identity key = mesh.second;
+    for (int i = 0; i < 20; i++) {
+      Identity next = Identity.generate();
+      mesh.commit(mesh.succession(key, next));
+      key = next;
+    }
+    node.catchUp();
+
+    assertThat(node.revocations.current().origins()).hasSize(16);
+    assertThat(node.revocations.current().bytes()).isLessThan(RevocationSet.MAX_BYTES / 50);
+  }
+
+  @Test
   void aReplacedKeyEndsAndItsSuccessorStays() {
     Identity next = mesh.identity("next");
     mesh.commit(mesh.succession(mesh.second, next));
