@@ -210,6 +210,7 @@ test("builds the same signed bytes as the node", async () => {
   }
 });
 
+/** Threat model: a signed-in browser cannot "export its key". */
 test("a link signs one browser in, through a reload, with a key that cannot be exported", async () => {
   await openAsOperator();
   assert.ok(operatorLink.startsWith(`${nodeUrl}#/sign-in?link=`), operatorLink);

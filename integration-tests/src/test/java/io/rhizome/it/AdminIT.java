@@ -26,6 +26,10 @@ final class AdminIT {
   private static final LoadModelRequest LOAD =
       LoadModelRequest.newBuilder().setName(Digits.MODEL).build();
 
+  /**
+   * Threat model: a caller of an open port cannot "make an admin call that changes anything without
+   * an operator's signature".
+   */
   @Test
   void changesRequireAnOperatorSignature(LocalMesh mesh) {
     PublicPortClient node = mesh.client(BYSTANDER);

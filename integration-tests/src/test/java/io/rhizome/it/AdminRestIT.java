@@ -106,6 +106,7 @@ final class AdminRestIT {
     mesh.close();
   }
 
+  /** Threat model: the holder of a client key cannot "read status, metrics or policy". */
   @Test
   void readingNeedsAViewerKeyOrAProofForThatPath() throws Exception {
     for (String path :

@@ -186,6 +186,7 @@ final class EnrollmentIT {
     assertThat(up.err()).contains("is not admitted to this mesh");
   }
 
+  /** Threat model: anyone who reaches the mesh port cannot "call anything else". */
   @Test
   void anUnadmittedKeyMayOnlyCallTheJoinService() throws IOException, InterruptedException {
     Path strange = mesh.directory().resolve("strange");

@@ -371,6 +371,7 @@ final class GuardTableIT {
         .doesNotContain(WRONG_PASSWORD, Mosquitto.PASSWORD);
   }
 
+  /** Threat model: the holder of a viewer key cannot "run inference". */
   @TestFactory
   Stream<DynamicNode> everyGuardHoldsOnEveryWayIn() throws Exception {
     List<Row> table = table();

@@ -736,6 +736,7 @@ final class WorstBodyIT {
         .isEqualTo(node.methods());
   }
 
+  /** Threat model: whoever knows an operator's id cannot "have a larger first message read". */
   @Test
   void aPushIsLimitedToAManifestUntilItsSignatureIsChecked() throws Exception {
     var push = AdminServiceGrpc.getPushModelMethod();
@@ -825,12 +826,20 @@ final class WorstBodyIT {
         .collect(Collectors.joining());
   }
 
+  /**
+   * Threat model: a caller of a port that needs keys cannot "do anything else without an API key or
+   * client certificate".
+   */
   @TestFactory
   Stream<DynamicTest> everyRouteSurvivesItsWorstBodies() throws IOException {
     return routes().stream()
         .map(row -> dynamicTest(row.method() + " " + row.path(), () -> check(row)));
   }
 
+  /**
+   * Threat model: a caller of a port that needs keys cannot "do anything else without an API key or
+   * client certificate".
+   */
   @TestFactory
   Stream<DynamicTest> everyMethodSurvivesItsWorstMessages() {
     return methods().stream()

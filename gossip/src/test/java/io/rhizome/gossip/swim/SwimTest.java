@@ -171,6 +171,10 @@ class SwimTest {
     assertThat(begun).isBetween(1, 8);
   }
 
+  /**
+   * Threat model: an admitted node cannot "get a member that responds declared dead" or "speak as
+   * another, in gossip either".
+   */
   @Test
   void oneHostileMemberCanNeitherKillNorImpersonateAnother() {
     meet(1, 2, 3);

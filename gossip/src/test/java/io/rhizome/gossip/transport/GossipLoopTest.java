@@ -135,7 +135,7 @@ class GossipLoopTest {
         .hasMessageContaining("models has 600 entries");
   }
 
-  /** An admitted node cannot "isolate another with a false mesh key". */
+  /** Threat model: an admitted node cannot "isolate another with a false mesh key". */
   @Test
   void membersMeetWhateverMeshKeysTheyHave() throws Exception {
     int port = freePort();
@@ -203,7 +203,7 @@ class GossipLoopTest {
     assertThat(one.view().members()).hasSize(1);
   }
 
-  /** Anyone who reaches the mesh port cannot "read or forge gossip". */
+  /** Threat model: anyone who reaches the mesh port cannot "read or forge gossip". */
   @Test
   void noUnsealedPacketIsEverAnswered() throws Exception {
     int port = freePort();

@@ -112,7 +112,10 @@ class MeshKeyHolderTest {
     elsewhere.close();
   }
 
-  /** The holder of the mesh key cannot "speak as a node that never ran release 0.4". */
+  /**
+   * Threat model: the holder of the mesh key cannot "speak as a node that never ran release 0.4 or
+   * earlier".
+   */
   @Test
   void aPacketUnderTheMeshKeyDoesNothingInTheNameOfAMemberWithPairKeys() throws Exception {
     sendAs(2, new Message.Join(alive(2, 1)));
@@ -132,7 +135,7 @@ class MeshKeyHolderTest {
     assertThat(answered.toCompletableFuture()).isNotDone();
   }
 
-  /** A node that has left cannot "read new gossip". */
+  /** Threat model: a node that has left cannot "read new gossip". */
   @Test
   void theNameOfAnAbsentMemberGetsNoNews() throws Exception {
     sendAs(2, new Message.Join(alive(2, 1)));
@@ -149,7 +152,7 @@ class MeshKeyHolderTest {
     assertThat(node.view().members()).containsOnlyKeys(id(1), id(2));
   }
 
-  /** A node that has left cannot "read new gossip". */
+  /** Threat model: a node that has left cannot "read new gossip". */
   @Test
   void aNodeThatHasLeftGetsNoPacketUnderAnyKey() throws Exception {
     sendAs(2, new Message.Join(alive(2, 1)));
@@ -168,7 +171,7 @@ class MeshKeyHolderTest {
     assertThat(drain()).isEmpty();
   }
 
-  /** A node that has left cannot "read new gossip", also at the address of a seed. */
+  /** Threat model: a node that has left cannot "read new gossip", also at the address of a seed. */
   @Test
   void aSeedsAddressGetsOnlyARandomIdWhateverNameItAnswersIn() throws Exception {
     Message.Have greeting = (Message.Have) decode(meshKey.open(greet()).orElseThrow()).get(0);
@@ -238,6 +241,9 @@ class MeshKeyHolderTest {
 
   /**
    * The holder of the mesh key cannot, "in a protected mesh, speak as a node that was upgraded".
+   *
+   * <p>Threat model: the holder of the mesh key cannot "in a protected mesh, speak as a node that
+   * was upgraded, unless the receiver has missed the upgrade".
    */
   @Test
   void aRecordFromBeforeAnUpgradeProvesNothingInAProtectedMesh() throws Exception {

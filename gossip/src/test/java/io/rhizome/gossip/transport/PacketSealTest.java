@@ -90,6 +90,7 @@ class PacketSealTest {
     assertThat(receiver.drops().notAuthentic).isEqualTo(1);
   }
 
+  /** Threat model: anyone who reaches the mesh port cannot "read or forge gossip". */
   @Test
   void dropsAPacketSealedInAnotherMesh() {
     PacketSeal named =
@@ -155,7 +156,7 @@ class PacketSealTest {
     }
   }
 
-  /** An admitted node cannot "speak as another, in gossip either". */
+  /** Threat model: an admitted node cannot "speak as another, in gossip either". */
   @Test
   void aThirdMemberCannotSealInTheSendersName() {
     PacketSeal forger =
@@ -164,7 +165,7 @@ class PacketSealTest {
     assertThat(receiver.drops().notAuthentic).isEqualTo(1);
   }
 
-  /** An admitted node cannot "read the gossip between two others". */
+  /** Threat model: an admitted node cannot "read the gossip between two others". */
   @Test
   void aThirdMemberCannotOpenAPacketAsItselfOrAsTheReceiver() {
     byte[] packet = seal(sender, CONTENT);

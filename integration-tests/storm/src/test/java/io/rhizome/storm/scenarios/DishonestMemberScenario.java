@@ -15,8 +15,10 @@ import java.util.List;
 
 /**
  * A thief who has the leader takes over a mesh of an earlier release. After {@code policy protect},
- * the threat model holds: a voter cannot "forge policy, put an older record back, or delete one, as
- * a follower's source or as the leader", and an admitted node cannot "write policy".
+ * it fails as the leader and as a follower's source.
+ *
+ * <p>Threat model: a voter cannot "forge policy", "put an older record back" or "delete a record on
+ * its own". An admitted node cannot "write policy, except to replace its key or to leave".
  */
 final class DishonestMemberScenario implements Scenario {
   private static final int FORGERIES = 6;

@@ -14,8 +14,9 @@ import java.util.List;
  * A head office of one node has two ships, which get votes and the lead. The operator takes those
  * away. A third ship joins for one tenant and one model. In the end the head office is lost.
  *
- * <p>A node with limited rights cannot "vote, lead or be followed without the right to vote",
- * "speak for another tenant or model", or "get a request, a job item or a model file beyond them".
+ * <p>Threat model: a node with limited rights cannot "vote, lead or be followed without the right
+ * to vote", "speak for another tenant or model", or "get a request, a job item or a model file
+ * beyond them".
  */
 final class RightsScenario implements Scenario {
   private static final int OFFICE = 1;

@@ -73,6 +73,7 @@ class KeyCommandsTest {
         .contains("role client is not for status");
   }
 
+  /** Threat model: the holder of a viewer key cannot "change anything". */
   @Test
   void aViewerCannotApplyPolicy() throws Exception {
     String viewer = create("--role", "viewer");

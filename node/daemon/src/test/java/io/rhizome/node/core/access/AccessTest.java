@@ -245,6 +245,7 @@ class AccessTest {
     assertThat(authenticator.require(Permission.INFER, HERE, key, null).tenant()).isEqualTo("acme");
   }
 
+  /** Threat model: a caller without a key cannot "tell an unknown key id from a wrong secret". */
   @Test
   void anUnknownIdTakesTheSameStepsAndGetsTheSameAnswerAsAWrongSecret() {
     String key = policy.key("acme", Role.CLIENT);
@@ -266,6 +267,7 @@ class AccessTest {
     }
   }
 
+  /** Threat model: a caller without a key cannot "lock out valid keys from the same address". */
   @Test
   void throttlesInvalidKeysButAcceptsAValidKeyFromTheSameAddress() throws Exception {
     String good = policy.key("acme", Role.CLIENT);

@@ -94,6 +94,7 @@ class MeshTlsTest {
     assertThat(OpenSsl.isAvailable()).as("%s", OpenSsl.unavailabilityCause()).isTrue();
   }
 
+  /** Threat model: the holder of the mesh key cannot "open a connection as a node". */
   @Test
   void identifiesAnUnadmittedCallerByItsKey() throws Exception {
     check(new MeshTls(stranger, roster), serving.nodeId());
@@ -101,6 +102,7 @@ class MeshTlsTest {
     assertThat(MeshTls.peer(Objects.requireNonNull(session.get()))).isEqualTo(stranger.nodeId());
   }
 
+  /** Threat model: the holder of the mesh key cannot "open a connection as a node". */
   @Test
   void aPeerWithAnotherKeyThanExpectedIsRefusedWithAClearMessage() {
     assertThatThrownBy(() -> check(new MeshTls(calling, roster), stranger.nodeId()))

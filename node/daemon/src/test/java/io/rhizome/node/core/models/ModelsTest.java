@@ -151,6 +151,10 @@ class ModelsTest {
     assertThat(models.isPinned(digits.id())).isTrue();
   }
 
+  /**
+   * Threat model: an admitted node cannot "make another run a stored model that no operator
+   * signed".
+   */
   @Test
   void anUntrustedSignerIsRefusedBeforeAnyFileIsFetched() {
     SignedManifest foreign = signedByAStranger("digits", 1, "weights");

@@ -98,7 +98,10 @@ class JobExchangeTest {
     return EnrollmentFixtures.of(new Roster(List.of(entry), List.of()));
   }
 
-  /** A node with limited rights cannot "get a request, a job item or a model file beyond them". */
+  /**
+   * Threat model: a node with limited rights cannot "get a request, a job item or a model file
+   * beyond them".
+   */
   @Test
   void noItemGoesToASiteWithANodeThatMayNotServeTheJob() throws Exception {
     ofSender = limiting(3, "bridge");
@@ -112,7 +115,7 @@ class JobExchangeTest {
     assertThat(jobs.items(PART)).hasSize(40);
   }
 
-  /** A node with limited rights cannot "speak for another tenant or model". */
+  /** Threat model: a node with limited rights cannot "speak for another tenant or model". */
   @Test
   void aNodeNeitherHandsOverNorReadsTheJobOfAnotherTenant() throws Exception {
     ofReceiver = limiting(NORTH, "bridge");

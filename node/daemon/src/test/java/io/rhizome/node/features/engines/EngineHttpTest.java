@@ -106,6 +106,7 @@ class EngineHttpTest {
     }
   }
 
+  /** Threat model: an attached engine cannot "see clients' keys". */
   @Test
   void sendsTheBytesOfTheClientWithTheKeyOfTheEngine() throws Exception {
     try (ScriptedServer server =

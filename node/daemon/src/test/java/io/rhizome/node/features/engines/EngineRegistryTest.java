@@ -555,6 +555,9 @@ class EngineRegistryTest {
         .hasMessage("--only: the engine has no model 'qwen'; it has: a-b, llama3.2-3b, qwen3-8b");
   }
 
+  /**
+   * Threat model: an attached engine cannot "get prompts that location rules keep from its site".
+   */
   @Test
   void skipsOnlyTheEnginesAtSitesThatPolicyExcludes() throws Exception {
     EngineRegistry engines = engines();
@@ -666,6 +669,28 @@ class EngineRegistryTest {
     assertThat(engines.ownNames("llama3.2-3b")).containsExactly("llama3.2:3b");
     engines.detach(server.address().toString());
     assertThat(engines.models()).isEmpty();
+  }
+
+  /**
+   * Threat model: an attached engine cannot "take the name of a stored model while a node that
+   * holds it is up".
+   */
+  @Test
+  void offersNoModelUnderTheNameOfAStoredOneThatAMemberHolds() throws Exception {
+    members =
+        membersWith(
+            List.of(new Residency("llama3.2-3b", 1, "ab".repeat(32), Residency.State.STORED)));
+    EngineRegistry engines = engines();
+    attach(engines, engine("one"));
+
+    assertThat(engines.models()).isEmpty();
+    assertThat(engines.list().get(0).models().get(0).hidden())
+        .startsWith("a stored model has this name");
+
+    members = new MembershipView(SELF, 3, new TreeMap<>());
+    engines.tick();
+
+    assertThat(engines.models()).extracting(Residency::model).containsExactly("llama3.2-3b");
   }
 
   @Test

@@ -20,7 +20,10 @@ class ForeignEventsTest {
   private static final long HOUR = 500_000;
   private static final long NOW = HOUR * Minutes.PER_HOUR * Minutes.MILLIS;
 
-  /** An admitted node cannot "add events or live reports to its feeds in another site's name". */
+  /**
+   * Threat model: an admitted node cannot "add events or live reports to its feeds in another
+   * site's name".
+   */
   @Test
   void aFeedBringsOnlyTheEventsThatItsSiteRecorded(@TempDir Path directory) throws IOException {
     ReportingNode owner =

@@ -92,7 +92,10 @@ class LiveReportsTest implements LiveReports.Source {
     assertThat(live.latest(site -> true).getReports(0).getNodeMinutes()).isEqualTo(2);
   }
 
-  /** An admitted node cannot "add events or live reports to its feeds in another site's name". */
+  /**
+   * Threat model: an admitted node cannot "add events or live reports to its feeds in another
+   * site's name".
+   */
   @Test
   void aSiteAnswersOnlyForItselfAndItsNodes() {
     add("rome", 1, true);

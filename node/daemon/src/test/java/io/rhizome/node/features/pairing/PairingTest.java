@@ -268,6 +268,7 @@ final class PairingTest {
     assertThat(grant.response().hasToken()).isFalse();
   }
 
+  /** Threat model: the holder of a pairing code cannot "use it after another machine has". */
   @Test
   void aCodeWorksOnceAlthoughTwoMachinesHaveBegun() throws Exception {
     Machine first = begin("laptop", JOIN);
@@ -326,6 +327,7 @@ final class PairingTest {
     assertThatThrownBy(() -> begin("laptop", JOIN).finish()).hasMessageContaining("has ended");
   }
 
+  /** Threat model: the holder of a pairing code cannot "get both". */
   @Test
   void theSameMachineRepeatsAnInterruptedPairingButGetsNothingElse() throws Exception {
     JoinToken token = begin("laptop", JOIN).finish().token();

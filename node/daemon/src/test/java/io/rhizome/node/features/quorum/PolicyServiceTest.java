@@ -76,6 +76,7 @@ class PolicyServiceTest {
     server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
   }
 
+  /** Threat model: the holder of a viewer key cannot "read the mesh key". */
   @Test
   void aLargePolicyArrivesWholeAndWithoutItsSecrets() {
     String large = "\"" + "x".repeat(30_000) + "\"";

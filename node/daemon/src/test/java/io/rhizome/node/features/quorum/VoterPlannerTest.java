@@ -168,7 +168,10 @@ final class VoterPlannerTest {
     assertThat(DesiredVoterCount.of(new PolicySnapshot(1, resources))).isEqualTo(5);
   }
 
-  /** A node with limited rights cannot "vote, lead or be followed without the right to vote". */
+  /**
+   * Threat model: a node with limited rights cannot "vote, lead or be followed without the right to
+   * vote".
+   */
   @Test
   void aNodeWithoutTheRightIsNeitherInvitedNorAccepted() {
     limit(Vote.NO, 1, 2);

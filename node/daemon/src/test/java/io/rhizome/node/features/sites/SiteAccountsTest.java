@@ -283,7 +283,10 @@ final class SiteAccountsTest {
     assertThat(office.accounts.mayCall(IDS.get(0))).isFalse();
   }
 
-  /** A node at a leaf cannot "report traffic on a link that does not end at its site". */
+  /**
+   * Threat model: an admitted node cannot "at a leaf, report traffic on a link that does not end at
+   * its site".
+   */
   @Test
   void aLeafSpendsOnlyTheCapsOfItsOwnLinks() {
     UsageCounts.Builder claimed = UsageCounts.newBuilder().setMonth("2026-12");

@@ -24,6 +24,10 @@ class ModelControlTest {
     assertThat(done).containsExactly("load digits", "unload digits");
   }
 
+  /**
+   * Threat model: the holder of a client key cannot "order a load or unload of a stored model,
+   * unless the node allows model control".
+   */
   @Test
   void namesTheSettingAndRemedyIfModelControlIsOff() throws Exception {
     for (CompletableFuture<Void> refused :

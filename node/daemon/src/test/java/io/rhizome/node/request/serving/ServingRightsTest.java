@@ -52,7 +52,7 @@ final class ServingRightsTest {
     enrollments = EnrollmentFixtures.of(new Roster(List.of(entry), List.of()));
   }
 
-  /** A node with limited rights cannot "speak for another tenant or model". */
+  /** Threat model: a node with limited rights cannot "speak for another tenant or model". */
   @Test
   void aForwardedRequestIsRefusedIfANodeOnItsWayLacksTheRights() {
     node.holdsHere(1);
@@ -77,7 +77,10 @@ final class ServingRightsTest {
     assertThat(node.runs).hasSize(1);
   }
 
-  /** A node with limited rights cannot "get a request, a job item or a model file beyond them". */
+  /**
+   * Threat model: a node with limited rights cannot "get a request, a job item or a model file
+   * beyond them".
+   */
   @Test
   void noRequestGoesToAHolderWithoutTheRights() {
     node.holds(ship, Member.Status.ALIVE, 1);
@@ -90,7 +93,10 @@ final class ServingRightsTest {
     assertThat(node.sent).extracting(ServingFixture.Forwarded::to).containsExactly(ship);
   }
 
-  /** A node with limited rights cannot "get a request, a job item or a model file beyond them". */
+  /**
+   * Threat model: a node with limited rights cannot "get a request, a job item or a model file
+   * beyond them".
+   */
   @Test
   void noPromptGoesToAnEngineWithoutTheRights() {
     node.attaches(ship);

@@ -203,6 +203,7 @@ class GuardsTest {
     assertThat(answers).containsOnlyOnce(RaftResponse.Status.OK);
   }
 
+  /** Threat model: an admitted node cannot "give itself a vote". */
   @Test
   void anAdmittedNodeWithoutAVoteIsRefusedWhateverItSends() {
     long term = voters.store(node(1)).status().term() + 1;
@@ -233,6 +234,7 @@ class GuardsTest {
     refused(STRANGER, "publish-1", append(STRANGER, term));
   }
 
+  /** Threat model: an admitted node cannot "vote, append, lead or leave in another node's name". */
   @Test
   void aVoterCannotImpersonateAnother() {
     long term = voters.store(node(1)).status().term() + 1;

@@ -78,7 +78,10 @@ class WarrantsTest {
         .containsExactly(id("a"));
   }
 
-  /** A node with limited rights cannot "vote, lead or be followed without the right to vote". */
+  /**
+   * Threat model: a node with limited rights cannot "vote, lead or be followed without the right to
+   * vote".
+   */
   @Test
   void neitherLeadToANodeThatMayNotVoteNorThroughIt() throws IOException {
     NodeId ship = id("ship");

@@ -81,7 +81,10 @@ final class AdmittedRightsTest {
     assertThat(mesh.enrollments().limitsRequests()).isFalse();
   }
 
-  /** A seed, and the holder of a join token, cannot "widen the token's rights". */
+  /**
+   * Threat model: the holder of a join token cannot "widen the token's rights". A seed cannot
+   * "widen the rights of a joining node".
+   */
   @Test
   void neitherTheSeedNorTheJoinerWidensTheRights() {
     TokenKey token = mesh.token(SHIP, 1);
@@ -111,7 +114,10 @@ final class AdmittedRightsTest {
     assertThat(mesh.enrollments().isNode(ship.nodeId())).isFalse();
   }
 
-  /** A node with limited rights cannot "widen them, also by replacing its key". */
+  /**
+   * Threat model: a node with limited rights cannot "widen them, also by replacing its key". An
+   * admitted node cannot "give itself a vote".
+   */
   @Test
   void aNewKeyKeepsTheRights() throws IOException {
     mesh.join(mesh.token(SHIP, 1), ship, "ship");

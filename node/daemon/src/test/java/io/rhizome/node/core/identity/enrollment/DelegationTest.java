@@ -124,6 +124,7 @@ final class DelegationTest {
     assertRefused(browser, Status.Code.PERMISSION_DENIED, "no operator of this mesh signed");
   }
 
+  /** Threat model: a signed-in browser cannot "extend its grant". */
   @Test
   @DisplayName("a browser that is signed in cannot act once its sign-in is revoked")
   void endsAloneWhenItsKeyIsRevoked() throws Exception {
@@ -150,6 +151,7 @@ final class DelegationTest {
     assertRefused(browser, Status.Code.UNAUTHENTICATED, "no operator");
   }
 
+  /** Threat model: a signed-in browser cannot "make another grant". */
   @Test
   void neitherADelegateNorANodeCanMakeAGrant() throws Exception {
     for (Identity signer : List.of(browser, mesh.first)) {
@@ -158,6 +160,7 @@ final class DelegationTest {
     }
   }
 
+  /** Threat model: a signed-in browser cannot "add or revoke operators". */
   @Test
   void removesANodeButChangesNoOperatorAndAdmitsNoNodeItself() throws Exception {
     for (List<Change> changes :
@@ -173,6 +176,7 @@ final class DelegationTest {
     assertThat(mesh.enrollments().revoked(mesh.second.nodeId())).isPresent();
   }
 
+  /** Threat model: a signed-in browser cannot "sign models" or "recover policy". */
   @Test
   void isNoSignatureForManifestsAndRecoveries() throws Exception {
     assertThat(mesh.enrollments().verify(mesh.operator.nodeId(), CALL, sign(browser, CALL)))

@@ -35,6 +35,7 @@ final class JoinHandlerTest {
     joiner = mesh.identity("joiner");
   }
 
+  /** Threat model: the holder of a join token cannot "add more nodes than it has uses". */
   @Test
   void aTokenAdmitsOneNodePerUse() throws Exception {
     TokenKey token = mesh.token(2, "region", "eu,us");
@@ -94,6 +95,10 @@ final class JoinHandlerTest {
         .hasMessageContaining("the token did not sign the join statement");
   }
 
+  /**
+   * Threat model: the holder of a join token cannot "replay a join statement" or "use a join
+   * statement at another seed".
+   */
   @Test
   void aJoinStatementIsValidOnceAtOneNodeForOneMinute() throws Exception {
     TokenKey token = mesh.token(3);
@@ -144,6 +149,7 @@ final class JoinHandlerTest {
         .hasMessageContaining("the token expired at");
   }
 
+  /** Threat model: the holder of a join token cannot "use a join statement for another key". */
   @Test
   void aJoinStatementIsBoundToTheJoinersKey() throws Exception {
     TokenKey token = mesh.token(1);
@@ -154,6 +160,7 @@ final class JoinHandlerTest {
         .hasMessageContaining("does not match the signed join statement");
   }
 
+  /** Threat model: the holder of a join token cannot "claim another region". */
   @Test
   void rejectsARegionThatTheTokenDoesNotAllow() {
     TokenKey token = mesh.token(1, "region", "eu");
@@ -165,6 +172,10 @@ final class JoinHandlerTest {
         .hasMessageContaining("does not allow site=berlin, but nothing");
   }
 
+  /**
+   * Threat model: a seed cannot "change the name or labels that a joining node signed". The holder
+   * of a join token cannot "change other policy with it".
+   */
   @Test
   void aSeedCannotAlterTheJoinStatement() {
     TokenKey token = mesh.token(1, "region", "eu,us");

@@ -82,6 +82,10 @@ final class MeshRulesTest {
     assertThatThrownBy(mesh::found).hasMessageContaining("expected version 0, found 1");
   }
 
+  /**
+   * Threat model: a caller of an open port cannot "write policy without an operator's signature".
+   * An admitted node cannot "write policy, except to replace its key or to leave".
+   */
   @Test
   void onlyOperatorsOfThisMeshWrite() throws Exception {
     mesh.found();
@@ -129,6 +133,7 @@ final class MeshRulesTest {
         .hasMessageContaining("no operator of this mesh signed");
   }
 
+  /** Threat model: an operator cannot "remove the last operator". */
   @Test
   void theLastOperatorAndTheMeshKeyCannotBeDeleted() {
     mesh.found();
@@ -153,6 +158,19 @@ final class MeshRulesTest {
         .hasMessageContaining("has 1 bytes, not 32");
   }
 
+  /** Threat model: an operator cannot "change the mesh's bootstrap record". */
+  @Test
+  void theBootstrapRecordCannotBeChangedOrDeleted() {
+    mesh.found();
+    ResourceKey key = EnrollmentKind.FOUNDING.only();
+
+    for (Change change :
+        List.of(Change.put(key, "{}", Change.ANY), Change.delete(key, Change.ANY))) {
+      assertThatThrownBy(() -> mesh.propose(mesh.operator, Proof.By.OPERATOR, change))
+          .hasMessageContaining("not how the mesh is founded");
+    }
+  }
+
   @Test
   void readsNonCanonicalBodiesButRejectsWritingThem() {
     mesh.found();
@@ -171,6 +189,7 @@ final class MeshRulesTest {
         .hasMessageContaining("should be written as");
   }
 
+  /** Threat model: a revoked node cannot "rejoin with the same key". */
   @Test
   void revocationIsPermanent() {
     mesh.found();
@@ -232,6 +251,27 @@ final class MeshRulesTest {
     assertThat(now.labels(next.nodeId())).containsEntry("region", "eu");
   }
 
+  /** Threat model: an admitted node cannot "change its own labels". */
+  @Test
+  void aNodeChangesItsLabelsNeitherDirectlyNorWithANewKey() throws Exception {
+    mesh.found();
+    Roster.Entry moved = Roster.Entry.of("node-1", mesh.first, FoundedMesh.labels("region", "us"));
+    ResourceKey key = EnrollmentKind.NODE.key(moved.id());
+    Change direct = Change.put(key, EntryBody.of(moved), mesh.version(key));
+    List<Change> withNewKey =
+        SuccessionRules.changes(moved, mesh.version(key), mesh.identity("next").publicKey());
+
+    for (List<Change> changes : List.of(List.of(direct), withNewKey)) {
+      assertThatThrownBy(
+              () -> mesh.propose(mesh.first, Proof.By.NODE, changes.toArray(new Change[0])))
+          .hasMessageContaining("nothing else");
+    }
+    assertThat(mesh.enrollments().labels(moved.id())).containsEntry("region", "eu");
+  }
+
+  /**
+   * Threat model: an admitted node cannot "write policy, except to replace its key or to leave".
+   */
   @Test
   void aNodeRevokesItselfAndNoOtherAndChangesNothingBeside() throws Exception {
     mesh.found();

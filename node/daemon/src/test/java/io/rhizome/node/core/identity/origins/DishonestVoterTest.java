@@ -38,8 +38,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The threat model: a voter cannot "forge policy, put an older record back, or delete one", in a
- * log, a record or a snapshot. The voter here has its own key, and everything that was ever signed.
+ * A voter sends false logs, records and snapshots. It has its own key, and everything that was ever
+ * signed.
  */
 class DishonestVoterTest {
   private static final ResourceKey ROUTE = new ResourceKey("Route", "private");
@@ -96,6 +96,7 @@ class DishonestVoterTest {
     assertRefused(held, snapshotAt(held.snapshot().version() + 9, forged), why);
   }
 
+  /** Threat model: a voter cannot "forge policy". */
   @Test
   void cannotAddAnOperatorWithAnyKeyThatItHas() {
     List<Change> admission = List.of(SignedMesh.admission(OPERATOR, "thief", thief));
@@ -131,6 +132,7 @@ class DishonestVoterTest {
     assertRefused(PolicyImage.EMPTY, altered, "Route/private: it is not what was signed");
   }
 
+  /** Threat model: a voter cannot "put an older record back". */
   @Test
   void cannotPutAnOlderRecordBack() {
     Proposal older = mesh.byOperator(Change.put(ROUTE, "{\"open\":true}", Change.ANY));
@@ -156,6 +158,7 @@ class DishonestVoterTest {
         .hasMessageContaining("protected mesh");
   }
 
+  /** Threat model: a voter cannot "delete a record on its own". */
   @Test
   void cannotDeleteARecordByLeavingItOut() {
     PolicyImage held = mesh.put(ROUTE, "{}");
@@ -311,7 +314,10 @@ class DishonestVoterTest {
     assertRefused(held, snapshotAt(9, held.select(key -> !key.equals(ROUTE))), "it is missing");
   }
 
-  /** The threat model: a seed cannot "give a joining node members that nobody admitted". */
+  /**
+   * Threat model: a seed cannot "give a joining node members that nobody admitted, unless it made
+   * the token or the pairing code".
+   */
   @Test
   void aSeedCannotGiveAJoinerFalseMembers() {
     PolicyImage held = mesh.store.image();

@@ -98,8 +98,11 @@ class RelaysTest {
 
   private record Arrived(NodeId from, StreamObserver<FetchChunkResponse> reply) {
     void answer(int bytes) {
-      reply.onNext(
-          FetchChunkResponse.newBuilder().setData(ByteString.copyFrom(new byte[bytes])).build());
+      answer(ByteString.copyFrom(new byte[bytes]));
+    }
+
+    void answer(ByteString data) {
+      reply.onNext(FetchChunkResponse.newBuilder().setData(data).build());
       reply.onCompleted();
     }
   }
@@ -249,6 +252,7 @@ class RelaysTest {
     Awaitility.await().atMost(Duration.ofMinutes(1)).until(condition);
   }
 
+  /** Threat model: a relay cannot "pose as either of them". */
   @Test
   void theTargetSeesTheCallerAndBytesCountOnTheLinksThatTheyCross() throws Exception {
     var answer = caller.call(Lane.BULK, ONCE);
@@ -424,6 +428,71 @@ class RelaysTest {
     assertThatThrownBy(answer::get).hasMessageContaining("UNAVAILABLE");
     assertThatThrownBy(this::openCircuit).hasMessageContaining("PERMISSION_DENIED");
     assertThat(first.relays.circuits()).isZero();
+  }
+
+  /** Threat model: a revoked node cannot "make calls to members" or "receive updates". */
+  @Test
+  void theTargetRefusesARevokedCallerWhoseRelayKeepsTheCircuit() throws Exception {
+    var answer = caller.call(Lane.REQUESTS, ONCE);
+    Arrived running = arrived.take();
+
+    revoked.add(caller.id);
+    running.answer(1);
+
+    assertThatThrownBy(answer::get).hasMessageContaining("is not admitted");
+    assertThatThrownBy(caller.call(Lane.REQUESTS, ONCE)::get)
+        .hasMessageContaining("is not admitted");
+    assertThat(arrived).isEmpty();
+  }
+
+  /** Threat model: a revoked node cannot "keep a connection". */
+  @Test
+  void aNodeClosesTheDirectAndRelayedConnectionsOfARevokedCaller() throws Exception {
+    for (Side called : List.of(second, target)) {
+      revoked.clear();
+      var answer = caller.call(called.id, Lane.REQUESTS, ONCE);
+      arrived.take();
+
+      revoked.add(caller.id);
+      called.server.closeRevoked();
+
+      assertThatThrownBy(answer::get).hasMessageContaining("UNAVAILABLE");
+    }
+  }
+
+  /** Threat model: a relay cannot "read what they send" or "change what they send". */
+  @Test
+  void aCircuitCarriesNoPlainTextAndAChangedBitEndsTheCall() throws Exception {
+    BlockingQueue<RelayTicket> invitations = new LinkedBlockingQueue<>();
+    target.streams.onTicket((relay, ticket) -> invitations.add(ticket));
+    var answer = caller.call(Lane.REQUESTS, ONCE);
+
+    try (Wiretap tap = new Wiretap(connect(invitations.take()), target.server.localAddress())) {
+      arrived.take().answer(ByteString.copyFromUtf8("a private answer"));
+      assertThat(answer.get().getData().toStringUtf8()).isEqualTo("a private answer");
+      assertThat(tap.text()).isNotEmpty().doesNotContain("a private answer");
+
+      var changed = caller.call(Lane.REQUESTS, ONCE);
+      Arrived call = arrived.take();
+      tap.changeAnswers();
+      call.answer(1_000);
+      assertThatThrownBy(changed::get).hasStackTraceContaining("SSL");
+    }
+  }
+
+  /** Threat model: a relay cannot "pose as either of them". */
+  @Test
+  void aCallerRefusesARelayThatAnswersInTheTargetsPlace() throws Exception {
+    BlockingQueue<RelayTicket> invitations = new LinkedBlockingQueue<>();
+    target.streams.onTicket((relay, ticket) -> invitations.add(ticket));
+    var answer = caller.call(Lane.REQUESTS, ONCE);
+
+    try (Wiretap tap = new Wiretap(connect(invitations.take()), first.server.localAddress())) {
+      assertThatThrownBy(answer::get)
+          .hasStackTraceContaining("expected node " + target.id.shortName());
+      assertThat(tap.text()).isNotEmpty();
+    }
+    assertThat(arrived).isEmpty();
   }
 
   @Test

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class GrpcVoterTransportTest {
-  /** A node with limited rights cannot "vote, lead or be followed without the right to vote". */
+  /**
+   * Threat model: a node with limited rights cannot "vote, lead or be followed without the right to
+   * vote".
+   */
   @Test
   void noRaftMessagePassesToOrFromANodeWithoutTheRight(@TempDir Path dir) throws Exception {
     try (GossipMembers nodes = new GossipMembers(dir, 3);

@@ -382,7 +382,10 @@ class PolicyFeedServiceTest {
     }
   }
 
-  /** A node with limited rights cannot "vote, lead or be followed without the right to vote". */
+  /**
+   * Threat model: a node with limited rights cannot "vote, lead or be followed without the right to
+   * vote".
+   */
   @Test
   void aVoterWithoutTheRightIsNotFollowedAndGetsNoProposal() throws IOException {
     AtomicBoolean mayVote = new AtomicBoolean(true);

@@ -202,6 +202,10 @@ class AccessGuardTest {
             StatusRuntimeException.class, e -> assertThat(e.getStatus().getCode()).isEqualTo(code));
   }
 
+  /**
+   * Threat model: a caller of a port that needs keys cannot "do anything else without an API key or
+   * client certificate".
+   */
   @Test
   void withoutAKeyNothingButLivenessAnswers() {
     assertThat(inference(null).serverLive(ServerLiveRequest.getDefaultInstance())).isNotNull();
@@ -215,6 +219,7 @@ class AccessGuardTest {
         Status.Code.UNAUTHENTICATED, () -> admin(null).status(StatusRequest.getDefaultInstance()));
   }
 
+  /** Threat model: the holder of a client key cannot "make an admin call". */
   @Test
   void aClientKeyAllowsInferenceAndIdentifiesTheCaller() {
     String key = policy.key("acme", Role.CLIENT);
@@ -223,6 +228,9 @@ class AccessGuardTest {
     assertThat(inferred.get()).isEqualTo(new Caller("acme", "eu", Role.CLIENT));
     refused(
         Status.Code.PERMISSION_DENIED, () -> admin(key).status(StatusRequest.getDefaultInstance()));
+    refused(
+        Status.Code.UNAUTHENTICATED,
+        () -> admin(key).loadModel(LoadModelRequest.getDefaultInstance()).hasNext());
   }
 
   @Test
@@ -247,6 +255,7 @@ class AccessGuardTest {
     await().untilAsserted(() -> assertThat(streamEvents).containsExactly("before", "cancelled"));
   }
 
+  /** Threat model: the holder of a viewer key cannot "run inference" or "change anything". */
   @Test
   void aViewerKeyIsReadOnly() {
     String key = policy.key("acme", Role.VIEWER);

@@ -5,8 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -50,6 +55,7 @@ class AdminGuardTest {
   @TempDir Path dir;
   private final AtomicLong now = new AtomicLong();
   private final AtomicInteger handled = new AtomicInteger();
+  private final AtomicInteger requestedMessages = new AtomicInteger();
   private Identity node;
   private Identity operator;
   private Server server;
@@ -69,6 +75,7 @@ class AdminGuardTest {
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(new Admin(proofs))
             .intercept(new AdminGuard(proofs, AdminService.PERMISSIONS))
+            .intercept(new RequestCounter())
             .build()
             .start();
     channel = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext().build();
@@ -96,6 +103,10 @@ class AdminGuardTest {
     assertThat(admin().status(StatusRequest.getDefaultInstance()).getName()).isEqualTo("node-1");
   }
 
+  /**
+   * Threat model: a caller of an open port cannot "make an admin call that changes anything without
+   * an operator's signature".
+   */
   @Test
   void changingNeedsAProofAndSaysWhatToPass() {
     assertThatThrownBy(() -> admin().unloadModel(UNLOAD))
@@ -186,6 +197,30 @@ class AdminGuardTest {
     assertThat(answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS).getVersion()).isEqualTo(20);
   }
 
+  /**
+   * Threat model: whoever knows an operator's id cannot "have a second message read" or "have the
+   * call started".
+   */
+  @Test
+  void aStreamWithAWrongSignatureEndsAfterItsFirstMessage() {
+    ChallengeResponse ofAnotherNode =
+        challenge().toBuilder().setNodeId(ByteString.copyFrom(operator.nodeId().bytes())).build();
+    requestedMessages.set(0);
+    CompletableFuture<PushModelResponse> answer = new CompletableFuture<>();
+
+    StreamObserver<PushModelRequest> stream =
+        AdminServiceGrpc.newStub(channel)
+            .withInterceptors(new OperatorProof(operator, ofAnotherNode))
+            .pushModel(complete(answer));
+    stream.onNext(PushModelRequest.getDefaultInstance());
+    stream.onNext(PushModelRequest.getDefaultInstance());
+
+    assertThatThrownBy(() -> answer.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS))
+        .hasMessageContaining("UNAUTHENTICATED");
+    assertThat(requestedMessages).hasValue(1);
+    assertThat(handled).hasValue(0);
+  }
+
   @Test
   void aStreamWithoutAProofNeverReachesItsHandler() {
     CompletableFuture<PushModelResponse> answer = new CompletableFuture<>();
@@ -223,6 +258,23 @@ class AdminGuardTest {
       @Override
       public void onCompleted() {}
     };
+  }
+
+  /** Counts the messages that the guard and the handlers ask the transport to read. */
+  private final class RequestCounter implements ServerInterceptor {
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      return next.startCall(
+          new SimpleForwardingServerCall<>(call) {
+            @Override
+            public void request(int messages) {
+              requestedMessages.addAndGet(messages);
+              super.request(messages);
+            }
+          },
+          headers);
+    }
   }
 
   /** A node that counts what reached its handlers. */

@@ -347,6 +347,7 @@ class EngineEndpointTest {
     assertThat(RestFixture.json(jobs).get("error").asText()).contains("no such path");
   }
 
+  /** Threat model: an attached engine cannot "run a page or a script at the console's origin". */
   @Test
   void givesBrowsersAnEnginesPagesAndScriptsAsPlainText() throws Exception {
     for (String type :

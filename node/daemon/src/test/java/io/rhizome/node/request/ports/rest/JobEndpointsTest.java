@@ -312,6 +312,24 @@ class JobEndpointsTest {
     node.policy.delete(ApiKey.KIND, key.split("[.]", -1)[1]);
   }
 
+  /**
+   * Threat model: the holder of a viewer key cannot "read a job's items or results" or "change
+   * anything".
+   */
+  @Test
+  void aViewerNeitherReadsNorCancelsAJobOfItsOwnTenant() throws Exception {
+    String client = node.policy.key("acme", Role.CLIENT);
+    String viewer = node.policy.key("acme", Role.VIEWER);
+    node.post(
+        "/v1/jobs?model=echo&id=a", ITEM.getBytes(StandardCharsets.UTF_8), "x-api-key", client);
+
+    assertThat(get("/v1/jobs/a/results", client).statusCode()).isEqualTo(200);
+    refused(get("/v1/jobs/a/results", viewer), 403, "role viewer");
+    refused(get("/v1/jobs/a/upload", viewer), 403, "role viewer");
+    refused(node.post("/v1/jobs/a/cancel", new byte[0], "x-api-key", viewer), 403, "role viewer");
+    assertThat(text(get("/admin/v1/jobs", viewer))).contains("acme").doesNotContain("inputs");
+  }
+
   @Test
   void anUploadIsNotAcceptedAfterItsKeyIsDeleted() throws Exception {
     String key = node.policy.key("acme", Role.CLIENT);

@@ -72,6 +72,10 @@ class RestAccessTest {
     }
   }
 
+  /**
+   * Threat model: a caller of a port that needs keys cannot "do anything else without an API key or
+   * client certificate".
+   */
   @Test
   void onlyHealthIsOpenIfTheMeshRequiresKeys() throws Exception {
     assertThat(infer(null).statusCode()).isEqualTo(200);
@@ -88,6 +92,25 @@ class RestAccessTest {
     assertThat(get("/v2/health/ready", null).statusCode()).isEqualTo(200);
   }
 
+  /**
+   * Threat model: a caller without a key cannot "send a REST body over 256 KiB, except to the
+   * camera route".
+   */
+  @Test
+  void aBodyThatCarriesItsOwnProofIsLimited() throws Exception {
+    node.policy.put("Mesh", "mesh", "{\"clients\":\"keys\"}");
+    String path = "/admin/v1/policy/proposals";
+
+    assertThat(node.post(path, new byte[256 << 10]).statusCode()).isEqualTo(400);
+    HttpResponse<byte[]> refused = node.post(path, new byte[(256 << 10) + 1]);
+    assertThat(refused.statusCode()).isEqualTo(413);
+    assertThat(text(refused)).contains("the most that this path takes");
+  }
+
+  /**
+   * Threat model: the holder of a client key cannot "read status, metrics or policy". The holder of
+   * a viewer key cannot "run inference".
+   */
   @Test
   void eachRoleSeesItsPaths() throws Exception {
     node.policy.put("Mesh", "mesh", "{\"clients\":\"keys\"}");
@@ -103,6 +126,10 @@ class RestAccessTest {
     assertThat(text(refused)).contains("role viewer is not for inference");
   }
 
+  /**
+   * Threat model: the holder of a client key cannot "learn the names or request counts of other
+   * models".
+   */
   @Test
   void aTenantSeesOnlyItsOwnModels() throws Exception {
     assertThat(infer(null).statusCode()).isEqualTo(200);

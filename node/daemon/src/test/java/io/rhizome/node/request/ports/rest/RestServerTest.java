@@ -304,6 +304,10 @@ class RestServerTest {
             .build());
   }
 
+  /**
+   * Threat model: a caller of an open port cannot "call a loopback REST port from another site's
+   * web page".
+   */
   @Test
   void rejectsForeignOriginsAndHostsOnALoopbackPort() throws Exception {
     assertError(node.post(INFER, GOOD, "Origin", "https://elsewhere.example"), 403, "corsOrigins");
