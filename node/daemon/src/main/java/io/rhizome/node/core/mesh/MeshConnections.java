@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -38,6 +39,9 @@ final class MeshConnections {
    * The silence of a peer that is not admitted yet. Covers two lost packets behind queues of 2 s.
    */
   private static final Duration SILENCE = Duration.ofSeconds(30);
+
+  /** The time for the last answer to a node that leaves or replaces its key. */
+  private static final Duration LAST_ANSWER = Duration.ofSeconds(5);
 
   private final EnrolledMembers enrolled;
   private final LinkProfiles links;
@@ -60,6 +64,7 @@ final class MeshConnections {
     final @Nullable NodeId relay;
     final AtomicBoolean inHandshake = new AtomicBoolean(true);
     volatile boolean known;
+    volatile boolean wasAdmitted;
     volatile NodeId peer = NodeId.of(new byte[NodeId.BYTES]);
 
     Connection(Channel channel, InetAddress from, @Nullable NodeId relay) {
@@ -187,6 +192,7 @@ final class MeshConnections {
     connection.known = true;
     ConnectionTimeouts.install(connection.channel, () -> links.to(peer));
     if (enrolled.isNode(peer)) {
+      connection.wasAdmitted = true;
       NodeId firstHop = connection.relay == null ? peer : connection.relay;
       links
           .traffic()
@@ -205,12 +211,25 @@ final class MeshConnections {
   }
 
   private void closeUnlessAdmitted(Connection connection) {
-    if (!enrolled.isNode(connection.peer)) {
-      var unused = connection.channel.close();
+    if (enrolled.isNode(connection.peer)) {
+      connection.wasAdmitted = true;
+      return;
+    }
+    Channel channel = connection.channel;
+    // gRPC delays this close for as long as the peer keeps a call open, so a running join survives.
+    var unused = channel.close();
+    if (connection.wasAdmitted) {
+      var unusedTimer =
+          channel
+              .eventLoop()
+              .schedule(
+                  () -> channel.unsafe().close(channel.voidPromise()),
+                  LAST_ANSWER.toMillis(),
+                  TimeUnit.MILLISECONDS);
     }
   }
 
-  /** Closes the connections of nodes that are no longer admitted. */
+  /** Closes the connections of nodes that are no longer admitted, at the latest after 5 s. */
   void closeRevoked() {
     open.values().stream()
         .filter(connection -> connection.known)

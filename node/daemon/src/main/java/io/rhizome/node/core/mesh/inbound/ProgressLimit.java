@@ -75,7 +75,10 @@ public final class ProgressLimit extends ChannelInboundHandlerAdapter {
     spentMillis += TICK_MILLIS;
     if (finished.test(context.pipeline())) {
       context.pipeline().remove(this);
-    } else if (leftMillis <= 0 || spentMillis >= MAX_TIME.toMillis()) {
+    } else if (spentMillis >= MAX_TIME.toMillis()) {
+      // Bypasses gRPC's handler, which delays a close for as long as the peer keeps a call open.
+      var unused = context.close();
+    } else if (leftMillis <= 0) {
       var unused = context.channel().close();
     }
   }

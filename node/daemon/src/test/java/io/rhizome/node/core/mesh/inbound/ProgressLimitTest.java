@@ -4,6 +4,10 @@ package io.rhizome.node.core.mesh.inbound;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -14,13 +18,15 @@ import org.junit.jupiter.api.Test;
 class ProgressLimitTest {
   private static final int STILL_OPEN = 600;
 
-  private static int secondsOpen(IntUnaryOperator bytesAtSecond, int finishSecond) {
+  private static int secondsOpen(
+      IntUnaryOperator bytesAtSecond, int finishSecond, ChannelHandler... later) {
     EmbeddedChannel channel = new EmbeddedChannel();
     channel.freezeTime();
     int[] second = {0};
     channel
         .pipeline()
-        .addLast(new ProgressLimit(Duration.ofSeconds(10), any -> second[0] >= finishSecond));
+        .addLast(new ProgressLimit(Duration.ofSeconds(10), any -> second[0] >= finishSecond))
+        .addLast(later);
     while (channel.isOpen() && second[0] < STILL_OPEN) {
       channel.writeInbound(Unpooled.wrappedBuffer(new byte[bytesAtSecond.applyAsInt(second[0])]));
       second[0]++;
@@ -51,5 +57,16 @@ class ProgressLimitTest {
   @Test
   void closesAPeerThatKeepsSendingAfterTwoMinutes() {
     assertThat(secondsOpen(second -> 200, STILL_OPEN)).isEqualTo(120);
+  }
+
+  @Test
+  void closesAPeerAfterTwoMinutesAlthoughGrpcWaitsForItsOpenCall() {
+    var waiting =
+        new ChannelOutboundHandlerAdapter() {
+          @Override
+          public void close(ChannelHandlerContext context, ChannelPromise promise) {}
+        };
+
+    assertThat(secondsOpen(second -> 200, STILL_OPEN, waiting)).isEqualTo(120);
   }
 }

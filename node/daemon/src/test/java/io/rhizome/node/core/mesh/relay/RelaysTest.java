@@ -447,17 +447,17 @@ class RelaysTest {
 
   /** Threat model: a revoked node cannot "keep a connection". */
   @Test
-  void aNodeClosesTheDirectAndRelayedConnectionsOfARevokedCaller() throws Exception {
-    for (Side called : List.of(second, target)) {
-      revoked.clear();
-      var answer = caller.call(called.id, Lane.REQUESTS, ONCE);
-      arrived.take();
+  void aNodeClosesTheConnectionsOfARevokedCallerThatKeepsCallsOpen() throws Exception {
+    var direct = caller.call(second.id, Lane.REQUESTS, ONCE);
+    var relayed = caller.call(Lane.REQUESTS, ONCE);
+    await(() -> arrived.size() == 2);
 
-      revoked.add(caller.id);
-      called.server.closeRevoked();
+    revoked.add(caller.id);
+    second.server.closeRevoked();
+    target.server.closeRevoked();
 
-      assertThatThrownBy(answer::get).hasMessageContaining("UNAVAILABLE");
-    }
+    assertThatThrownBy(direct::get).hasMessageContaining("UNAVAILABLE");
+    assertThatThrownBy(relayed::get).hasMessageContaining("UNAVAILABLE");
   }
 
   /** Threat model: a relay cannot "read what they send" or "change what they send". */
@@ -483,15 +483,14 @@ class RelaysTest {
   /** Threat model: a relay cannot "pose as either of them". */
   @Test
   void aCallerRefusesARelayThatAnswersInTheTargetsPlace() throws Exception {
-    BlockingQueue<RelayTicket> invitations = new LinkedBlockingQueue<>();
-    target.streams.onTicket((relay, ticket) -> invitations.add(ticket));
-    var answer = caller.call(Lane.REQUESTS, ONCE);
+    target.streams.onTicket(
+        (relay, ticket) -> {
+          MeshServer own = Objects.requireNonNull(sides.get(relay)).server;
+          own.acceptThrough(relay, own.localAddress(), ticket);
+        });
 
-    try (Wiretap tap = new Wiretap(connect(invitations.take()), first.server.localAddress())) {
-      assertThatThrownBy(answer::get)
-          .hasStackTraceContaining("expected node " + target.id.shortName());
-      assertThat(tap.text()).isNotEmpty();
-    }
+    assertThatThrownBy(caller.call(Lane.REQUESTS, ONCE)::get)
+        .hasStackTraceContaining("expected node " + target.id.shortName());
     assertThat(arrived).isEmpty();
   }
 
