@@ -15,8 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A mesh whose CA key is only with its operator is off for three years, and returns with no
- * command. A revoked node cannot "show a valid certificate for its addresses and host names after
- * 90 days".
+ * command.
+ *
+ * <p>Threat model: a revoked node cannot "show a valid certificate for its addresses and host names
+ * after 90 days".
  */
 final class CertificateTermsScenario implements Scenario {
   private static final Duration YEARS = Duration.ofDays(3 * 365);

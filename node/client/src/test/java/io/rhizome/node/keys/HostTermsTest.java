@@ -16,7 +16,6 @@ import org.bouncycastle.asn1.ASN1Sequence;
 import org.bouncycastle.asn1.DERSequence;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,9 +49,11 @@ class HostTermsTest {
         .toList();
   }
 
+  /**
+   * Threat model: a revoked node cannot "show a valid certificate for its addresses and host names
+   * after 90 days".
+   */
   @Test
-  @DisplayName(
-      "a revoked node cannot show a valid certificate for its addresses and host names after 90 days")
   void aNodeAloneHasOnlyItsStableNameBeyondItsTerm() throws Exception {
     Renewals renewals = Renewals.of(issued).orElseThrow();
     for (X509Certificate farAhead : List.of(issued, renewals.at(LATER), renewals.timeless())) {
@@ -81,15 +82,15 @@ class HostTermsTest {
     }
   }
 
+  /** Threat model: an admitted node cannot "get a term of another node". */
   @Test
-  @DisplayName("an admitted node cannot get a term of another node")
   void aRenewerReleasesNoTermToAnotherNode() {
     assertThatThrownBy(() -> terms.release(RENEWER, SECOND.nodeId(), LATER))
         .hasMessageContaining("another node");
   }
 
+  /** Threat model: an admitted node cannot "get a term that has not begun". */
   @Test
-  @DisplayName("an admitted node cannot get a term that has not begun")
   void aNodeThatBackdatesItsFirstTermGetsNoLaterOne() throws Exception {
     ASN1Sequence parts =
         ASN1Sequence.getInstance(

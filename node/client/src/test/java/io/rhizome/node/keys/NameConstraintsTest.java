@@ -26,13 +26,10 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.bouncycastle.util.IPAddress;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Signs with {@code ca.key} past the product's own checks, and asks clients' verifiers. */
-@DisplayName(
-    "the holder of the CA key cannot issue a certificate that clients accept for any other name or address")
 class NameConstraintsTest {
   private static final List<String> INSIDE =
       List.of("k3v7q2o3fhm5a6zd.local", "a.mesh.example", "192.168.1.9", "fd00::9", "203.0.113.7");
@@ -50,6 +47,10 @@ class NameConstraintsTest {
     root = dir.resolve(MeshAuthority.CERTIFICATE_FILE);
   }
 
+  /**
+   * Threat model: the holder of the CA key cannot "issue a certificate that clients accept for any
+   * other name or address".
+   */
   @Test
   void javaEnforcesTheConstraints() throws Exception {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -72,6 +73,10 @@ class NameConstraintsTest {
         "name constraints");
   }
 
+  /**
+   * Threat model: the holder of the CA key cannot "issue a certificate that clients accept for any
+   * other name or address".
+   */
   @Test
   void openSslEnforcesTheConstraints() throws Exception {
     assumeTrue(

@@ -129,6 +129,7 @@ final class RestorePlanTest {
     assertThat(plan(false).steps()).isEmpty();
   }
 
+  /** Threat model: an operator cannot "undo a revocation, by a recovery or a restore". */
   @Test
   void doesNotRestoreARevokedNode() {
     put(now, EnrollmentKind.REVOKED.key(node.name()), new RevokedBody("node-4", "lost").text());

@@ -305,6 +305,7 @@ class AccessTest {
     assertThat(wrong.exhausted(one, nanos + SECOND)).isFalse();
   }
 
+  /** Threat model: the holder of the CA key cannot "get a right in the mesh by a certificate". */
   @Test
   void aClientCertificateAuthenticatesOnlyAsItsRegisteredKey() throws Exception {
     Bytes certificate = ApiKey.sha256(Bytes.of(new byte[] {1}));

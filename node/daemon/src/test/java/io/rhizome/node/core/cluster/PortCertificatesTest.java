@@ -177,7 +177,7 @@ class PortCertificatesTest {
     return HostNames.includes((X509Certificate) shown.forName(serverName).getCertificate(), host);
   }
 
-  /** An admitted node cannot "get a term that has not begun". */
+  /** Threat model: an admitted node cannot "get a term that has not begun". */
   @Test
   void aRenewerReleasesTheTermOfItsOwnTimeWhateverTheOwnerClaims() throws Exception {
     Identity node = Identity.generate();

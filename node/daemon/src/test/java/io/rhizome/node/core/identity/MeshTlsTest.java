@@ -14,20 +14,27 @@ import io.grpc.ServerInterceptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
+import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.Patience;
+import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.Pem;
 import io.rhizome.node.keys.Roster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -112,6 +119,35 @@ class MeshTlsTest {
                 + " there, found "
                 + serving.nodeId().shortName());
     assertThat(session.get()).isNull();
+  }
+
+  /**
+   * Threat model: the holder of the CA key cannot "impersonate a node to other nodes" or "get a
+   * right in the mesh by a certificate".
+   */
+  @Test
+  void aCertificateOfTheMeshsAuthorityWithAMembersNameProvesOnlyItsOwnKey() throws Exception {
+    X509Certificate issued =
+        Pem.certificates(
+                MeshAuthority.loadOrCreate(dir)
+                    .certify(
+                        stranger.publicKey(),
+                        List.of(HostNames.stableName(calling.nodeId())),
+                        Instant.now()))
+            .get(0);
+    assertThat(issued.getSubjectAlternativeNames().toString())
+        .contains(HostNames.stableName(calling.nodeId()));
+
+    check(
+        GrpcSslContexts.forClient()
+            .keyManager(stranger.privateKey(), issued)
+            .trustManager(InsecureTrustManagerFactory.INSTANCE)
+            .endpointIdentificationAlgorithm(null)
+            .build());
+
+    NodeId caller = MeshTls.peer(Objects.requireNonNull(session.get()));
+    assertThat(caller).isEqualTo(stranger.nodeId());
+    assertThat(roster.isNode(caller)).isFalse();
   }
 
   @Test

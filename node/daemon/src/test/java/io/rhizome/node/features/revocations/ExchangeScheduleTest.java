@@ -17,7 +17,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 final class ExchangeScheduleTest {
@@ -63,8 +62,8 @@ final class ExchangeScheduleTest {
     return calls;
   }
 
+  /** Threat model: an admitted node cannot "keep a revocation from the others". */
   @Test
-  @DisplayName("an admitted node cannot keep a revocation from the others")
   void aRevocationCrossesAFleetInAFewStepsAndFourCallsAShip() {
     List<NodeId> office = add(3, i -> "office");
     List<NodeId> ships = add(200, i -> "ship" + i);

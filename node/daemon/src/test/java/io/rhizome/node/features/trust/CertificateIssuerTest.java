@@ -45,8 +45,8 @@ class CertificateIssuerTest {
   }
 
   /**
-   * A member cannot "get one for another name, a public address, or the address of a member that is
-   * up".
+   * Threat model: a member cannot "get one for another name, a public address, or the address of a
+   * member that is up".
    */
   @Test
   void aPeerGetsNoNameNoPublicAddressAndNoAddressOfAnotherMember() {

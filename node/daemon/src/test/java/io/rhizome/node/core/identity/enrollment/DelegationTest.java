@@ -23,7 +23,6 @@ import java.security.Signature;
 import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -100,6 +99,7 @@ final class DelegationTest {
         .changes(policy, policy.get(kind.text(), key.nodeId().toString()).orElseThrow());
   }
 
+  /** Threat model: a signed-in browser cannot "act once it has expired". */
   @Test
   void actsInTheOperatorsNameUntilItExpires() throws Exception {
     mesh.wallMillis.set(EXPIRY_MILLIS - 1);
@@ -124,9 +124,11 @@ final class DelegationTest {
     assertRefused(browser, Status.Code.PERMISSION_DENIED, "no operator of this mesh signed");
   }
 
-  /** Threat model: a signed-in browser cannot "extend its grant". */
+  /**
+   * Threat model: a signed-in browser cannot "extend its grant". A signed-in browser cannot "act
+   * once it is revoked".
+   */
   @Test
-  @DisplayName("a browser that is signed in cannot act once its sign-in is revoked")
   void endsAloneWhenItsKeyIsRevoked() throws Exception {
     propose(
         browser,

@@ -36,11 +36,9 @@ import java.security.Signature;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The display names quote the table of the threat model. */
 final class RevocationsTest {
   private static final ResourceKey KEY = new ResourceKey("ApiKey", "k");
   private static final ResourceKey TENANT = new ResourceKey("Tenant", "a");
@@ -145,8 +143,11 @@ final class RevocationsTest {
     assertThat(node.revocations.isDeleted(KEY)).isTrue();
   }
 
+  /**
+   * Threat model: a voter cannot "keep a revocation that was sent to another node from taking
+   * effect".
+   */
   @Test
-  @DisplayName("a voter cannot keep a revocation that was sent to another node from taking effect")
   void aRevocationHoldsAlthoughTheLeaderRefusesItWithoutCause() {
     node.answer = new PolicyException(Code.DENIED, "I am staying");
 
@@ -168,8 +169,8 @@ final class RevocationsTest {
     assertThat(node.revocations.current().origins()).isEmpty();
   }
 
+  /** Threat model: an operator cannot "undo a revocation, by a recovery or a restore". */
   @Test
-  @DisplayName("an operator cannot undo a revocation, by a recovery or a restore")
   void revocationsOutlastARecoveryWhoseVoterCommitsThemAgain() throws Exception {
     PolicyImage before = mesh.store.image();
     mesh.delete(KEY);
@@ -194,8 +195,8 @@ final class RevocationsTest {
     assertThat(voter.decide(other, 0, mesh.verifier)).isInstanceOf(Decision.Refused.class);
   }
 
+  /** Threat model: an admitted node cannot "forge a revocation". */
   @Test
-  @DisplayName("an admitted node cannot forge a revocation")
   void refusesWhatNoOperatorSigned() {
     Proposal byNode =
         mesh.sign(mesh.second, Proof.By.NODE, revoking(EnrollmentKind.NODE, mesh.first));
@@ -205,8 +206,11 @@ final class RevocationsTest {
     assertThat(node.offer(originOf(deletion(alice)))).isOne();
   }
 
+  /**
+   * Threat model: a revoked operator cannot "revoke anything at a node that has seen its
+   * revocation".
+   */
   @Test
-  @DisplayName("a revoked operator cannot revoke anything at a node that has seen its revocation")
   void whatANodeHasSeenFirstWins() {
     Identity accomplice = mesh.identity("accomplice");
     Origin admission =
@@ -241,8 +245,8 @@ final class RevocationsTest {
     assertThat(node.revocations.merge(present.revocations.encode(true))).isEqualTo(3);
   }
 
+  /** Threat model: an operator cannot "remove the last operator". */
   @Test
-  @DisplayName("an operator cannot remove the last operator")
   void theLastOperatorAndTheLastNodeStay() {
     Proposal last = revocation(mesh.operator, EnrollmentKind.OPERATOR, mesh.operator);
     assertThat(node.offer(originOf(revocation(alice, EnrollmentKind.OPERATOR, alice)))).isOne();
@@ -255,9 +259,11 @@ final class RevocationsTest {
         .isZero();
   }
 
+  /**
+   * Threat model: a signed-in browser cannot "add or revoke operators", "act once it has expired"
+   * or "act once it is revoked".
+   */
   @Test
-  @DisplayName(
-      "a browser cannot add or revoke operators, nor act once it has expired or is revoked")
   void aSignInRevokesNoOperatorAndNothingAfterItsEnd() {
     Identity browser = Identity.generate();
     node.offer(originOf(bySignIn(browser, List.of(ban(alice.nodeId())))));
@@ -278,8 +284,8 @@ final class RevocationsTest {
     assertThat(node.enrolled.isOperator(alice.nodeId())).isFalse();
   }
 
+  /** Threat model: a revoked node cannot "escape by replacing its key". */
   @Test
-  @DisplayName("a revoked node cannot escape by replacing its key")
   void theSuccessorsOfARevokedNodeAreRevoked() throws IOException {
     Identity next = mesh.identity("next");
     Identity last = mesh.identity("last");
@@ -303,8 +309,8 @@ final class RevocationsTest {
         .hasValueSatisfying(text -> assertThat(text).endsWith("was revoked: stolen"));
   }
 
+  /** Threat model: a revoked node cannot "escape by replacing its key". */
   @Test
-  @DisplayName("a revoked node cannot escape by replacing its key, as the leader either")
   void aRevocationThatLosesTheRaceWithANewKeyEndsThatKey() {
     Identity next = mesh.identity("next");
     Proposal revocation = revocation(mesh.operator, EnrollmentKind.NODE, mesh.second);
@@ -319,8 +325,8 @@ final class RevocationsTest {
     assertThat(node.enrolled.isNode(next.nodeId())).isFalse();
   }
 
+  /** Threat model: an admitted node cannot "fill the set of revocations". */
   @Test
-  @DisplayName("an admitted node cannot fill the set of revocations, with committed keys either")
   void keepsOnlyTheFirstReplacementsOfOneNode() {
     Identity key = mesh.second;
     for (int i = 0; i < 20; i++) {
@@ -345,8 +351,8 @@ final class RevocationsTest {
     assertThat(node.enrolled.isNode(next.nodeId())).isTrue();
   }
 
+  /** Threat model: an admitted node cannot "fill the set of revocations". */
   @Test
-  @DisplayName("an admitted node cannot fill the set of revocations")
   void takesOnlyOneSuccessionOfAnAdmittedKey() {
     Identity next = mesh.identity("next");
     Origin first = originOf(mesh.succession(mesh.second, next));
@@ -357,8 +363,8 @@ final class RevocationsTest {
     assertThat(node.offer(first, fork, further)).isOne();
   }
 
+  /** Threat model: an admitted node cannot "make another believe that it is revoked". */
   @Test
-  @DisplayName("an admitted node cannot make another believe that it is revoked")
   void aNodeBelievesOnlyItsOwnSignedRevocation() {
     NodeId self = mesh.first.nodeId();
     Proposal byNode =
