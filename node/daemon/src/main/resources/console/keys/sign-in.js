@@ -8,7 +8,8 @@ import { currentKeys, setKey, STORAGE_SCOPE } from "./store.js";
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 const IV_BYTES = 12;
 /** The place of the public key in a grant, in bytes. */
-const KEY_IN_GRANT = [8, 99];
+const KEY_START = 8;
+const KEY_END = 99;
 const STORE = "sign-ins";
 
 const otherTabs = new BroadcastChannel(`rhizome.sign-in:${STORAGE_SCOPE}`);
@@ -68,7 +69,7 @@ export async function signOut() {
 export async function revokeSignIn() {
   const { operator } = currentKeys();
   await signOut();
-  const name = toBase32(await sha256(fromHex(operator.grant).slice(...KEY_IN_GRANT)));
+  const name = toBase32(await sha256(fromHex(operator.grant).slice(KEY_START, KEY_END)));
   try {
     const { mesh, version } = await read("admin/v1/policy/status", { keys: { operator } });
     const changes = [{ kind: "Revoked", name, expected: 0, body: '{"name":"sign-in","reason":"signed out"}' }];
