@@ -200,7 +200,7 @@ public final class Node implements AutoCloseable {
   private void addFeatures(SharedParts node, OwnProcess process) throws IOException {
     PolicyFeature quorum = add(policy.feature());
     quorum.applyRevocations(policy.revocations::current);
-    add(new RevocationsFeature(node, policy.store));
+    add(new RevocationsFeature(node, policy.store, policy.epochs));
     add(new MembersFeature(node, cluster.sightingsFile));
     SitesFeature sites = add(new SitesFeature(node));
     cluster.peerAddresses.setFurther(add(new DirectoryFeature(node))::leads);

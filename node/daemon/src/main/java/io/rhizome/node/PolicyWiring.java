@@ -80,10 +80,10 @@ final class PolicyWiring {
   final FirstPolicy first;
   final VoterSearch voterSearch;
   final MeshVerifier verifier;
+  final Epochs epochs;
   final Revocations revocations;
   final RevokingStore store;
   private final GrpcVoterTransport voters;
-  private final Epochs epochs;
   private final RefusedPolicy refused;
   private final VotingRights votingRights;
   private final QuorumMember quorum;

@@ -50,7 +50,10 @@ final class RevocationExchange {
                 .setDigest(own.index().digest(buckets))
                 .build())
         .thenCompose(
-            answer -> swap(buckets & own.index().differing(answer.getDigestsList()), List.of(), 0));
+            answer -> {
+              own.learnEpoch(answer.getEpoch());
+              return swap(buckets & own.index().differing(answer.getDigestsList()), List.of(), 0);
+            });
   }
 
   private CompletionStage<Void> swap(long buckets, List<ByteString> given, int swaps) {
@@ -65,6 +68,7 @@ final class RevocationExchange {
                 .setBuckets(buckets)
                 .addAllKnown(known)
                 .addAllOrigins(given)
+                .setEpoch(own.epoch())
                 .build())
         .thenCompose(
             answer -> {

@@ -13,6 +13,7 @@ import io.rhizome.mesh.v1.SwapRevocationsResponse;
 import io.rhizome.node.core.identity.revocations.RevocationSet;
 import io.rhizome.node.core.identity.revocations.Revocations;
 import io.rhizome.node.core.mesh.CallingPeer;
+import io.rhizome.node.policy.Epochs;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -26,12 +27,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class RevocationService extends RevocationServiceGrpc.RevocationServiceImplBase {
   private final Revocations revocations;
+  private final Epochs epochs;
   private final Consumer<NodeId> agreed;
   private volatile @Nullable RevocationIndex latest;
 
   /** Creates the service. {@code agreed} receives each caller that has the same revocations. */
-  RevocationService(Revocations revocations, Consumer<NodeId> agreed) {
+  RevocationService(Revocations revocations, Epochs epochs, Consumer<NodeId> agreed) {
     this.revocations = revocations;
+    this.epochs = epochs;
     this.agreed = agreed;
   }
 
@@ -45,6 +48,15 @@ final class RevocationService extends RevocationServiceGrpc.RevocationServiceImp
     return index;
   }
 
+  ByteString epoch() {
+    return ByteString.copyFrom(epochs.encoded());
+  }
+
+  /** Call it before {@link #merge}, after which this node may refuse the signer of the epoch. */
+  void learnEpoch(ByteString epoch) {
+    var unused = epochs.learnEpoch(epoch.toByteArray());
+  }
+
   void merge(List<ByteString> origins) {
     int unused = revocations.merge(origins.stream().map(ByteString::toByteArray).toList());
   }
@@ -53,10 +65,14 @@ final class RevocationService extends RevocationServiceGrpc.RevocationServiceImp
     RevocationIndex index = index();
     return index.digest(request.getBuckets()) == request.getDigest()
         ? CompareRevocationsResponse.getDefaultInstance()
-        : CompareRevocationsResponse.newBuilder().addAllDigests(index.digests()).build();
+        : CompareRevocationsResponse.newBuilder()
+            .addAllDigests(index.digests())
+            .setEpoch(epoch())
+            .build();
   }
 
   SwapRevocationsResponse answer(SwapRevocationsRequest request) {
+    learnEpoch(request.getEpoch());
     merge(request.getOriginsList());
     RevocationIndex index = index();
     Set<Long> known = new TreeSet<>(request.getKnownList());

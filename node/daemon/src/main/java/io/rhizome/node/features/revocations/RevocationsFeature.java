@@ -22,6 +22,7 @@ import io.rhizome.node.core.identity.revocations.RevokingStore;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
+import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyWatcher;
 import java.time.Duration;
@@ -70,10 +71,10 @@ public final class RevocationsFeature implements Feature {
   private long commitNanos;
   private long commitPauseNanos;
 
-  public RevocationsFeature(RevocationsContext node, RevokingStore policy) {
+  public RevocationsFeature(RevocationsContext node, RevokingStore policy, Epochs epochs) {
     this.node = node;
     this.policy = policy;
-    service = new RevocationService(node.revocations(), schedule::onAgreed);
+    service = new RevocationService(node.revocations(), epochs, schedule::onAgreed);
     driver = node.shutdown().add(node.runtime().rounds("revocations", new Rounds()));
     commitNanos = nanos();
   }

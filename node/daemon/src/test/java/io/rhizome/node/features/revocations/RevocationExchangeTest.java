@@ -4,6 +4,7 @@ package io.rhizome.node.features.revocations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
+import io.rhizome.gossip.Bytes;
 import io.rhizome.mesh.v1.CompareRevocationsRequest;
 import io.rhizome.mesh.v1.CompareRevocationsResponse;
 import io.rhizome.mesh.v1.SwapRevocationsRequest;
@@ -12,11 +13,15 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.origins.SignedMesh;
 import io.rhizome.node.core.identity.revocations.RevokingNode;
+import io.rhizome.node.features.quorum.PolicyCopyFile;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.EpochStatement;
+import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -26,11 +31,15 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class RevocationExchangeTest {
   private SignedMesh mesh;
   private RevokingNode caller;
   private RevokingNode callee;
+  private Epochs callerEpochs;
+  private Epochs calleeEpochs;
   private int calls;
   private int bytes;
 
@@ -39,6 +48,15 @@ final class RevocationExchangeTest {
     mesh = new SignedMesh(dir, true);
     caller = new RevokingNode(mesh, dir.resolve("caller"));
     callee = new RevokingNode(mesh, dir.resolve("callee"));
+    callerEpochs = epochsOf(caller, dir.resolve("caller"));
+    calleeEpochs = epochsOf(callee, dir.resolve("callee"));
+  }
+
+  private Epochs epochsOf(RevokingNode node, Path dir) throws IOException {
+    return new Epochs(
+        mesh.id,
+        epoch -> node.enrolled.isOperator(epoch.operator()),
+        PolicyCopyFile.epochIn(StateDirectory.open(dir)));
   }
 
   /** Signs the deletion of 64 resources, which takes about 6 kB. */
@@ -55,7 +73,7 @@ final class RevocationExchangeTest {
   private void exchange(long buckets) {
     calls = 0;
     bytes = 0;
-    RevocationService remote = new RevocationService(callee.revocations, peer -> {});
+    RevocationService remote = new RevocationService(callee.revocations, calleeEpochs, peer -> {});
     RevocationExchange.Peer peer =
         new RevocationExchange.Peer() {
           @Override
@@ -69,7 +87,8 @@ final class RevocationExchangeTest {
             return count(request, remote.answer(request));
           }
         };
-    new RevocationExchange(new RevocationService(caller.revocations, node -> {}), peer)
+    new RevocationExchange(
+            new RevocationService(caller.revocations, callerEpochs, node -> {}), peer)
         .run(buckets)
         .toCompletableFuture()
         .join();
@@ -101,6 +120,24 @@ final class RevocationExchangeTest {
     exchange(RevocationIndex.ALL_BUCKETS);
     assertThat(caller.revocations.isDeleted(key)).isTrue();
     assertThat(bytes).isLessThan(1_500);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aNodeThatReturnsTakesTheEpochBeforeTheRevocationOfItsSigner(boolean returningCalls) {
+    Identity heir = mesh.identity("heir");
+    EpochStatement epoch =
+        new EpochStatement(mesh.id, 1, mesh.first.nodeId(), mesh.operator.nodeId(), Bytes.EMPTY);
+    (returningCalls ? calleeEpochs : callerEpochs).learnEpoch(epoch);
+    mesh.commit(mesh.byOperator(SignedMesh.admission(EnrollmentKind.OPERATOR, "heir", heir)));
+    mesh.revoke(heir, EnrollmentKind.OPERATOR, mesh.operator);
+    (returningCalls ? callee : caller).catchUp();
+
+    exchange(RevocationIndex.ALL_BUCKETS);
+
+    assertThat((returningCalls ? callerEpochs : calleeEpochs).current()).contains(epoch);
+    assertThat((returningCalls ? caller : callee).enrolled.isOperator(mesh.operator.nodeId()))
+        .isFalse();
   }
 
   @Test
