@@ -24,6 +24,9 @@ final class RevocationExchange {
   /** Enough pages for a full set. It ends the conversation with a peer that never runs out. */
   private static final int MAX_SWAPS = 300;
 
+  /** About 32 kB, or four seconds at 64 kbit/s. */
+  private static final int FINGERPRINTS_PER_CALL = 4_000;
+
   private final RevocationService own;
   private final Peer peer;
 
@@ -52,8 +55,22 @@ final class RevocationExchange {
         .thenCompose(
             answer -> {
               own.learnEpoch(answer.getEpoch());
-              return swap(buckets & own.index().differing(answer.getDigestsList()), List.of(), 0);
+              return swapInParts(buckets & own.index().differing(answer.getDigestsList()));
             });
+  }
+
+  /** Halves the buckets until their fingerprints fit into a call over a thin link. */
+  private CompletionStage<Void> swapInParts(long buckets) {
+    if (Long.bitCount(buckets) < 2
+        || own.index().fingerprintsIn(buckets).size() <= FINGERPRINTS_PER_CALL) {
+      return swap(buckets, List.of(), 0);
+    }
+    long upper = buckets;
+    for (int i = 0; i < Long.bitCount(buckets) / 2; i++) {
+      upper &= upper - 1;
+    }
+    long rest = upper;
+    return swapInParts(buckets & ~rest).thenCompose(done -> swapInParts(rest));
   }
 
   private CompletionStage<Void> swap(long buckets, List<ByteString> given, int swaps) {
@@ -61,7 +78,7 @@ final class RevocationExchange {
       return CompletableFuture.completedFuture(null);
     }
     Set<Long> known = new TreeSet<>(own.index().fingerprintsIn(buckets));
-    known.addAll(passed);
+    passed.stream().filter(each -> RevocationIndex.isIn(buckets, each)).forEach(known::add);
     given.forEach(origin -> passed.addAll(RevocationIndex.fingerprintsOf(origin)));
     return peer.swap(
             SwapRevocationsRequest.newBuilder()
@@ -78,7 +95,7 @@ final class RevocationExchange {
                   .forEach(origin -> passed.addAll(RevocationIndex.fingerprintsOf(origin)));
               Set<Long> wanted = new HashSet<>(answer.getWantedList());
               wanted.removeAll(passed);
-              List<ByteString> next = own.index().page(wanted::contains).origins();
+              List<ByteString> next = own.page(wanted::contains).origins();
               return swap(next.isEmpty() && !answer.getMore() ? 0 : buckets, next, swaps + 1);
             });
   }

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -116,14 +117,15 @@ final class RevocationIndex {
 
   /**
    * Returns the first revocations that a peer lacks. Leaves out those whose signer the peer knows
-   * to be revoked, because it would refuse them at every meeting.
+   * to be revoked, or whose sign-in has expired, because it would refuse them at every meeting.
    */
-  Page page(LongPredicate peerLacks) {
+  Page page(LongPredicate peerLacks, Predicate<Origin> expired) {
     List<ByteString> page = new ArrayList<>();
     int bytes = 0;
     for (Origin origin : set.origins()) {
       if (lookUp(RevokedCredentials.of(origin.proposal())).anyMatch(peerLacks)
-          && lookUp(RevocationSet.signersOf(origin.proposal())).allMatch(peerLacks)) {
+          && lookUp(RevocationSet.signersOf(origin.proposal())).allMatch(peerLacks)
+          && !expired.test(origin)) {
         if (bytes >= PAGE_BYTES) {
           return new Page(page, true);
         }

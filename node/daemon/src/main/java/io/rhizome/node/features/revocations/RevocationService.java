@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +47,10 @@ final class RevocationService extends RevocationServiceGrpc.RevocationServiceImp
       latest = index;
     }
     return index;
+  }
+
+  RevocationIndex.Page page(LongPredicate peerLacks) {
+    return index().page(peerLacks, revocations.expired());
   }
 
   ByteString epoch() {
@@ -77,8 +82,7 @@ final class RevocationService extends RevocationServiceGrpc.RevocationServiceImp
     RevocationIndex index = index();
     Set<Long> known = new TreeSet<>(request.getKnownList());
     RevocationIndex.Page page =
-        index.page(
-            each -> RevocationIndex.isIn(request.getBuckets(), each) && !known.contains(each));
+        page(each -> RevocationIndex.isIn(request.getBuckets(), each) && !known.contains(each));
     return SwapRevocationsResponse.newBuilder()
         .addAllOrigins(page.origins())
         .setMore(page.more())

@@ -169,12 +169,23 @@ public final class MeshRules implements ProposalGuard {
       if (kind.equals(EnrollmentKind.OPERATOR.text())
           || kind.equals(EnrollmentKind.PROTECTION.text())
           || change.key().equals(Origin.ENDORSEMENT)
+          || (kind.equals(EnrollmentKind.REVOKED.text()) && !revokesNodeOrSigner(proposal, change))
           || (kind.equals(EnrollmentKind.NODE.text()) && change.body() != null)) {
         throw denied(
             "a sign-in to the console cannot change %s; use the operator's key"
                 .formatted(change.key()));
       }
     }
+  }
+
+  /** A revocation cannot be deleted, so a sign-in could otherwise fill policy for good. */
+  private static boolean revokesNodeOrSigner(Proposal proposal, Change revocation) {
+    String id = revocation.key().name();
+    return proposal.changes().stream()
+            .anyMatch(change -> change.key().equals(EnrollmentKind.NODE.key(id)))
+        || Delegation.in(proposal.proof().signature().toArray())
+            .filter(delegation -> delegation.delegate().toString().equals(id))
+            .isPresent();
   }
 
   /**

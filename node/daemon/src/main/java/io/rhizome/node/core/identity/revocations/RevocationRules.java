@@ -8,6 +8,7 @@ import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.RevokedBody;
 import io.rhizome.node.core.identity.origins.OriginSignatures;
 import io.rhizome.node.core.identity.origins.RevokedCredentials;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Origin;
@@ -73,9 +74,7 @@ record RevocationRules(RevocationSet set, Enrollments members) {
 
   /** Refuses what a leader would refuse too: an expired sign-in, and a mesh without members. */
   void requireTimely(Proposal proposal, long nowMillis) throws PolicyException {
-    Optional<String> expiry =
-        Delegation.in(proposal.proof().signature().toArray())
-            .flatMap(delegation -> delegation.expiry(nowMillis));
+    Optional<String> expiry = expiry(proposal, nowMillis);
     if (expiry.isPresent()) {
       throw denied(expiry.get());
     }
@@ -85,6 +84,21 @@ record RevocationRules(RevocationSet set, Enrollments members) {
     if (takesAll(proposal, EnrollmentKind.NODE, EnrollmentKind.REVOKED, members.nodes())) {
       throw denied("the last node cannot be taken away; admit another first");
     }
+    // An operator may have to revoke the last voter. It can then recover from any node.
+    List<Roster.Entry> voters =
+        members.nodes().stream()
+            .filter(node -> members.rights(node.id()).vote() == NodeRights.Vote.YES)
+            .toList();
+    if (OriginSignatures.signers(proposal).size() > 1
+        && !voters.isEmpty()
+        && takesAll(proposal, EnrollmentKind.NODE, EnrollmentKind.REVOKED, voters)) {
+      throw denied("a sign-in cannot revoke the last node that may vote; use the operator's key");
+    }
+  }
+
+  static Optional<String> expiry(Proposal proposal, long nowMillis) {
+    return Delegation.in(proposal.proof().signature().toArray())
+        .flatMap(delegation -> delegation.expiry(nowMillis));
   }
 
   /** A signer that does not revoke itself remains, even if this node does not know it yet. */

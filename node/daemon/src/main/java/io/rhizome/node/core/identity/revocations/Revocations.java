@@ -32,6 +32,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -260,9 +261,7 @@ public final class Revocations {
     }
     RevocationSet draft = set.copy();
     RevocationRules rules = new RevocationRules(draft, enrolled.current());
-    long nowMillis =
-        ExpiryClock.nowMillis(
-            wallMillis.getAsLong(), ExpiryClock.stampMillis(policy.get().snapshot()));
+    long nowMillis = nowMillis();
     List<Origin> accepted = new ArrayList<>();
     for (Origin origin : offered) {
       try {
@@ -278,6 +277,17 @@ public final class Revocations {
       }
     }
     return accepted;
+  }
+
+  private long nowMillis() {
+    return ExpiryClock.nowMillis(
+        wallMillis.getAsLong(), ExpiryClock.stampMillis(policy.get().snapshot()));
+  }
+
+  /** Returns a test for the revocations that peers refuse, because their sign-in has expired. */
+  public Predicate<Origin> expired() {
+    long nowMillis = nowMillis();
+    return origin -> RevocationRules.expiry(origin.proposal(), nowMillis).isPresent();
   }
 
   /** Refuses a proposal that is signed with a revoked credential, or that would revive one. */

@@ -56,7 +56,7 @@ public record RevokingStore(
     }
     CompletionStage<Long> proposed =
         proposal.changes().stream().anyMatch(RevokingStore::isMeshKey) && isAllowed(proposal)
-            ? commitMissing().thenCompose(done -> store.propose(proposal))
+            ? commitMissing().thenCompose(done -> proposeMeshKey(proposal))
             : store.propose(proposal);
     return mayHold(proposal)
         ? proposed.exceptionallyCompose(failure -> onFailure(proposal, failure))
@@ -85,6 +85,26 @@ public record RevokingStore(
       }
     }
     return decided;
+  }
+
+  /**
+   * A node that policy still admits could get the new key from a peer that lacks its revocation.
+   */
+  private CompletionStage<Long> proposeMeshKey(Proposal proposal) {
+    PolicySnapshot policy = snapshot();
+    Set<ResourceKey> revoked = RevokedCredentials.of(proposal);
+    boolean admitsRevokedNode =
+        policy.list(EnrollmentKind.NODE.text()).keySet().stream()
+            .anyMatch(
+                node ->
+                    revocations.current().ends(node)
+                        && !revoked.contains(EnrollmentKind.REVOKED.key(node.name())));
+    return admitsRevokedNode
+        ? CompletableFuture.failedFuture(
+            new PolicyException(
+                Code.FAILED,
+                "policy still admits a revoked node, which could get a new mesh key; once a majority of the voters is in reach, run: rhizome policy reconcile"))
+        : store.propose(proposal);
   }
 
   private static boolean isMeshKey(Change change) {
@@ -135,17 +155,27 @@ public record RevokingStore(
   private Optional<Origin> decide(Proposal proposal) {
     PolicyImage own = image();
     if (isOvertakenByNewKey(own, proposal)) {
-      try {
-        return verifier.originOf(own, proposal);
-      } catch (IllegalArgumentException signerIsGone) {
-        return Optional.empty();
-      }
+      return originOf(own, proposal);
     }
-    return isAllowed(proposal)
-            && new PolicyMachine(own).decide(proposal, 0, verifier)
-                instanceof Decision.Commit commit
-        ? Optional.ofNullable(commit.record().origin())
+    if (!isAllowed(proposal)) {
+      return Optional.empty();
+    }
+    Decision decision = new PolicyMachine(own).decide(proposal, 0, verifier);
+    if (decision instanceof Decision.Commit commit) {
+      return Optional.ofNullable(commit.record().origin());
+    }
+    // Whoever has filled policy must not be safe from revocation for that.
+    return decision instanceof Decision.Refused refused && refused.code() == Code.INVALID
+        ? originOf(own, proposal)
         : Optional.empty();
+  }
+
+  private Optional<Origin> originOf(PolicyImage own, Proposal proposal) {
+    try {
+      return verifier.originOf(own, proposal);
+    } catch (IllegalArgumentException signerIsGone) {
+      return Optional.empty();
+    }
   }
 
   /** Returns whether a node that the proposal revokes has replaced its key. */

@@ -21,6 +21,7 @@ import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyException.Code;
 import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicyMachine;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
@@ -35,6 +36,7 @@ import java.security.GeneralSecurityException;
 import java.security.Signature;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -263,6 +265,48 @@ final class RevocationsTest {
    * Threat model: a signed-in browser cannot "add or revoke operators", "act once it has expired"
    * or "act once it is revoked".
    */
+  @Test
+  void aSignInRevokesOnlyItselfAndNodes() {
+    Identity browser = mesh.identity("browser");
+    node.answer = null;
+
+    assertThat(failureOf(bySignIn(browser, List.of(ban(mesh.identity("invented").nodeId())))))
+        .contains("a sign-in to the console cannot change Revoked/");
+    assertThat(failureOf(bySignIn(browser, List.of(ban(browser.nodeId()))))).isEqualTo("null");
+  }
+
+  @Test
+  void aSignInIsRevokedAlthoughItHasFilledPolicy() {
+    for (int i = 0; mesh.store.snapshot().resources().size() < PolicyLimits.MAX_RESOURCES; i++) {
+      int room = PolicyLimits.MAX_RESOURCES - mesh.store.snapshot().resources().size();
+      String prefix = "t" + i + "-";
+      mesh.commit(
+          mesh.byOperator(
+              IntStream.range(0, Math.min(room, PolicyLimits.MAX_CHANGES))
+                  .mapToObj(n -> Change.put(new ResourceKey("Tenant", prefix + n), "{}", 0))
+                  .toArray(Change[]::new)));
+    }
+    node.catchUp();
+    node.answer = null;
+
+    assertThat(failureOf(mesh.byOperator(ban(mesh.identity("browser").nodeId())))).contains(HOLDS);
+  }
+
+  @Test
+  void noMeshKeyIsMadeWhilePolicyAdmitsARevokedNode() {
+    assertThat(failureOf(revocation(mesh.operator, EnrollmentKind.NODE, mesh.second)))
+        .contains(HOLDS);
+    ResourceKey second = EnrollmentKind.NODE.key(mesh.second.nodeId());
+    mesh.put(second, mesh.resource(second).body());
+    node.answer = null;
+
+    assertThat(
+            failureOf(
+                mesh.byOperator(
+                    Change.put(EnrollmentKind.MESH_KEY.only(), MeshKeyBody.random(), Change.ANY))))
+        .contains("rhizome policy reconcile");
+  }
+
   @Test
   void aSignInRevokesNoOperatorAndNothingAfterItsEnd() {
     Identity browser = Identity.generate();
