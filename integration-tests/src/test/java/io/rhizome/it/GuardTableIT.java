@@ -72,6 +72,7 @@ final class GuardTableIT {
               "rhizome\\.v1\\.(Admin|CommandRelay|Engine|Entry|Pipeline|Placement|Policy|Report|Rollout)Service/.*",
               "rhizome\\.v1\\.(JobStore|Pairing|Store|Support|Upgrade)Service/.*",
               "POST /admin/v1/pairing/codes",
+              "rhizome\\.v1\\.BundleService/.*",
               "rhizome\\.v1\\.JobService/(GetUpload|ListJobs|ReadResults|(Get|Watch|Cancel|Retry)Job)",
               "inference\\.GRPCInferenceService/Server(Live|Ready|Metadata)",
               "inference\\.GRPCInferenceService/Model(Ready|Metadata|Config|Statistics)",

@@ -261,9 +261,12 @@ final class GuidesIT {
               type(command + " &");
               return repeat("wc -l token", "1 token");
             })
+        .insteadOf(
+            "^rhizome bundle import",
+            command -> aboard.get(0).type("cp ../ship-1.bundle . && " + command))
         .before("^rhizome model push", command -> type("wait $!"));
 
-    assertThat(follow("fleet")).contains("aboard-1", "aboard-2", "digits");
+    assertThat(follow("fleet")).contains("aboard-1", "aboard-2", "digits", "policy version");
   }
 
   @Test

@@ -37,6 +37,7 @@ import io.rhizome.it.engine.MockEngine;
 import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.AlertServiceGrpc;
+import io.rhizome.v1.BundleServiceGrpc;
 import io.rhizome.v1.CommandRelayServiceGrpc;
 import io.rhizome.v1.ConsoleServiceGrpc;
 import io.rhizome.v1.DriftServiceGrpc;
@@ -111,6 +112,7 @@ final class WorstBodyIT {
 
   private static final int PREVIEW = 1 << 20;
   private static final int MANIFEST = 257 << 10;
+  private static final int BUNDLE_PIECE = 128 << 10;
   private static final int PROPOSAL = 64 << 10;
   private static final int OPEN_QUERY = 4 << 10;
 
@@ -605,6 +607,18 @@ final class WorstBodyIT {
                 "PushRelease"),
             rows(UpgradeServiceGrpc.getServiceDescriptor(), Needs.VIEWER, SMALL, "", "GetUpgrade"),
             rows(placement, Needs.OPERATOR, SMALL, spare, "PinModel"),
+            rows(
+                BundleServiceGrpc.getServiceDescriptor(),
+                Needs.OPERATOR,
+                SMALL,
+                "site: 'here' models {name: 'spare'} signer: '" + "a".repeat(32) + "'",
+                "WriteBundle"),
+            rows(
+                BundleServiceGrpc.getServiceDescriptor(),
+                Needs.NOTHING,
+                BUNDLE_PIECE,
+                "",
+                "ImportBundle"),
             rows(
                 StoreServiceGrpc.getServiceDescriptor(),
                 Needs.OPERATOR,

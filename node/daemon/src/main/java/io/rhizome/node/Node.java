@@ -30,6 +30,7 @@ import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.admin.AdminFeature;
 import io.rhizome.node.features.alerts.AlertsFeature;
 import io.rhizome.node.features.batch.JobsFeature;
+import io.rhizome.node.features.bundles.BundlesFeature;
 import io.rhizome.node.features.conflicts.ConflictsFeature;
 import io.rhizome.node.features.console.ConsoleFeature;
 import io.rhizome.node.features.diagnosis.DiagnosisFeature;
@@ -211,6 +212,7 @@ public final class Node implements AutoCloseable {
     PlacementFeature placement = add(new PlacementFeature(node, sites));
     add(new JobsFeature(node, cluster::peerHost, sites, placement.jobCopies()));
     add(new RolloutFeature(node, placement));
+    add(new BundlesFeature(node, cluster.identity, policy.delivered()));
     PipelinesFeature pipelines = add(new PipelinesFeature(node));
     quorum.refuseLosses(pipelines::lossesOf);
     add(new FrigateFeature(node));

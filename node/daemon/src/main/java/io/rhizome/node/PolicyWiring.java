@@ -29,6 +29,7 @@ import io.rhizome.node.core.resources.KnownRules;
 import io.rhizome.node.core.resources.ResourceRules;
 import io.rhizome.node.features.quorum.BootstrapDecision;
 import io.rhizome.node.features.quorum.BootstrapProposer;
+import io.rhizome.node.features.quorum.DeliveredPolicy;
 import io.rhizome.node.features.quorum.PolicyCopyFile;
 import io.rhizome.node.features.quorum.PolicyFeature;
 import io.rhizome.node.features.quorum.ProtectionAdvice;
@@ -343,6 +344,10 @@ final class PolicyWiring {
         });
     quorum.repeat(RECONCILE_MILLIS, () -> keys.seek(quorum.store().status(), seeker::ask));
     quorum.repeat(RECONCILE_MILLIS, () -> voterSearch.tick(cluster.runtime.nanos()));
+  }
+
+  DeliveredPolicy delivered() {
+    return new DeliveredPolicy(cluster.meshId, quorum, epochs, cluster.enrolled, verifier);
   }
 
   PolicyFeature feature() {

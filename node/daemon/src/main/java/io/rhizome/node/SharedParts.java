@@ -28,6 +28,7 @@ import io.rhizome.node.executor.local.LocalExecutor;
 import io.rhizome.node.features.admin.AdminContext;
 import io.rhizome.node.features.alerts.AlertsContext;
 import io.rhizome.node.features.batch.JobsContext;
+import io.rhizome.node.features.bundles.BundlesContext;
 import io.rhizome.node.features.conflicts.ConflictsContext;
 import io.rhizome.node.features.console.ConsoleContext;
 import io.rhizome.node.features.diagnosis.DiagnosisContext;
@@ -117,6 +118,7 @@ record SharedParts(
     implements AdminContext,
         AlertsContext,
         JobsContext,
+        BundlesContext,
         ConflictsContext,
         ConsoleContext,
         DiagnosisContext,

@@ -149,7 +149,7 @@ final class FleetDutiesScenario implements Scenario {
         () -> assertThat(mesh.copies(1, "m", 2, "READY")).containsExactly(1, 4, 5, 6, 7, 8));
   }
 
-  private static PolicySnapshot savedPolicy(ScriptedMesh mesh, int node) throws IOException {
+  static PolicySnapshot savedPolicy(ScriptedMesh mesh, int node) throws IOException {
     StateDirectory files = StateDirectory.inspect(mesh.node(node).directory(), Seal.PLAIN);
     return FollowerPolicyStore.savedImage(PolicyCopyFile.copyIn(files.in("policy"))).snapshot();
   }

@@ -13,6 +13,7 @@ import io.rhizome.node.cli.access.RotateKeyCommand;
 import io.rhizome.node.cli.access.SiteCommand;
 import io.rhizome.node.cli.access.TokenCommand;
 import io.rhizome.node.cli.alert.AlertCommand;
+import io.rhizome.node.cli.bundle.BundleCommand;
 import io.rhizome.node.cli.connect.ConnectCommand;
 import io.rhizome.node.cli.doctor.DoctorCommand;
 import io.rhizome.node.cli.doctor.LogsCommand;
@@ -101,6 +102,7 @@ final class CommandTree {
           PlacementCommand.class,
           RolloutCommand.class,
           UpgradeCommand.class,
+          BundleCommand.class,
           JobCommand.class,
           PipelineCommand.class,
           AlertCommand.class,

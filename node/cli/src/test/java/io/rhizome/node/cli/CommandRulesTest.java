@@ -16,7 +16,8 @@ import picocli.CommandLine.Model.OptionSpec;
 /** Walks all commands, and holds them to the rules of the command line. */
 final class CommandRulesTest {
   /** The nouns that stand for no collection. */
-  private static final Set<String> SINGULAR = Set.of("gpu", "mesh", "config", "pod", "upgrade");
+  private static final Set<String> SINGULAR =
+      Set.of("gpu", "mesh", "config", "pod", "upgrade", "bundle");
 
   /** The collections from which a user removes nothing, each with the verb that comes nearest. */
   private static final Map<String, String> WITHOUT_REMOVAL =

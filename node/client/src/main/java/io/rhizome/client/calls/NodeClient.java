@@ -26,6 +26,7 @@ import io.rhizome.node.protocol.inference.GRPCInferenceServiceGrpc;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.AdminServiceGrpc;
 import io.rhizome.v1.AlertServiceGrpc;
+import io.rhizome.v1.BundleServiceGrpc;
 import io.rhizome.v1.ChallengeRequest;
 import io.rhizome.v1.ChallengeResponse;
 import io.rhizome.v1.ConsoleServiceGrpc;
@@ -349,6 +350,11 @@ public final class NodeClient implements AutoCloseable {
   /** A stub for one call about the node's log or machine by an operator, without a deadline. */
   public SupportServiceGrpc.SupportServiceBlockingStub support(Identity by) {
     return SupportServiceGrpc.newBlockingStub(channel).withInterceptors(proof(by));
+  }
+
+  /** A stub for writing one bundle as an operator, without a deadline. */
+  public BundleServiceGrpc.BundleServiceBlockingV2Stub bundles(Identity by) {
+    return BundleServiceGrpc.newBlockingV2Stub(channel).withInterceptors(proof(by));
   }
 
   /** A stub for one placement call by an operator. */

@@ -51,7 +51,7 @@ public record EpochStatement(
   }
 
   /** Returns whether this statement replaces {@code other}. */
-  boolean supersedes(EpochStatement other) {
+  public boolean supersedes(EpochStatement other) {
     return number != other.number ? number > other.number : node.compareTo(other.node) > 0;
   }
 

@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The policy store of a non-voting node. Streams changes from one voter at a time, and accepts them
- * from voters only, and only if they pass {@link VerifiedMachine}. Saves a copy, so that the node
- * can start while no voter is reachable. Drives {@link FollowerState}. That state and the copy are
- * confined to {@code thread}.
+ * from voters or by {@link #adopt}, and only if they pass {@link VerifiedMachine}. Saves a copy, so
+ * that the node can start while no voter is reachable. Drives {@link FollowerState}. That state and
+ * the copy are confined to {@code thread}.
  *
  * <p>Voters send history record by record. The store neither shows nor saves the states that it
  * passes on the way to the version that its voter announced; see {@link CatchUp}. A store without a
@@ -191,6 +191,36 @@ public final class FollowerPolicyStore implements PolicyStore {
             following.onReferral(referred, nanoTime.getAsLong());
           }
         });
+  }
+
+  /**
+   * Verifies, saves and shows a state that no voter sent, unless this store has its version. The
+   * caller vouches for that version. Following goes on from there.
+   */
+  public CompletionStage<Void> adopt(PolicyImage delivered) {
+    CompletableFuture<Void> shown = new CompletableFuture<>();
+    post(
+        () -> {
+          try {
+            if (delivered.snapshot().version() > snapshot().version()) {
+              showDelivered(delivered);
+            }
+            shown.complete(null);
+          } catch (PolicyException | RuntimeException e) {
+            shown.completeExceptionally(e);
+          }
+        });
+    return shown;
+  }
+
+  private void showDelivered(PolicyImage delivered) throws PolicyException {
+    machine.adopt(delivered, image());
+    if (stream != null) {
+      stream.end("newer policy came in a bundle");
+    }
+    confirmed.onVersion(machine.version());
+    save(machine.image());
+    feed.publish(machine.image());
   }
 
   private void voters(List<NodeId> known) {

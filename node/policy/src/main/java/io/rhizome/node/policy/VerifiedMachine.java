@@ -79,6 +79,13 @@ final class VerifiedMachine {
     image = machine.image();
   }
 
+  /** Takes a state that no voter sent, in place of whatever has arrived since {@code shown}. */
+  void adopt(PolicyImage next, PolicyImage shown) throws PolicyException {
+    verifier.checkReceived(shown, next);
+    machine.restore(next);
+    image = machine.image();
+  }
+
   /**
    * Takes the record of the next version.
    *

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.base.memory;
 
+import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -11,12 +13,15 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.executor.Executor.Cancellable;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /** Ends calls whose request does not arrive in time, and calls that {@link CallMemory} evicts. */
 public final class CallLimits implements ServerInterceptor {
+  private static final Context.Key<RenewableLimit> LIMIT = Context.key("rhizome-arrival-limit");
+
   private final Supplier<Timers> timers;
   private final ToLongFunction<MethodDescriptor<?, ?>> arrivalNanos;
 
@@ -44,9 +49,46 @@ public final class CallLimits implements ServerInterceptor {
       return new ServerCall.Listener<>() {};
     }
     long nanos = arrivalNanos.applyAsLong(call.getMethodDescriptor());
+    if (stream && nanos != 0) {
+      RenewableLimit limit = new RenewableLimit(endable);
+      limit.renew(nanos);
+      return new ArrivalListener<>(
+          Contexts.interceptCall(Context.current().withValue(LIMIT, limit), endable, headers, next),
+          memory,
+          limit);
+    }
     Cancellable timer =
         nanos == 0 ? () -> {} : timers.get().schedule(() -> endable.end(tooLate(nanos)), nanos);
     return new ArrivalListener<>(next.startCall(endable, headers), memory, timer);
+  }
+
+  /**
+   * Gives the stream that this thread serves a new limit from now, for a caller that is trusted.
+   */
+  public static void renew(Duration limit) {
+    RenewableLimit current = LIMIT.get();
+    if (current != null) {
+      current.renew(limit.toNanos());
+    }
+  }
+
+  private final class RenewableLimit implements Cancellable {
+    private final EndableCall<?, ?> call;
+    private Cancellable timer = () -> {};
+
+    RenewableLimit(EndableCall<?, ?> call) {
+      this.call = call;
+    }
+
+    synchronized void renew(long nanos) {
+      timer.cancel();
+      timer = timers.get().schedule(() -> call.end(tooLate(nanos)), nanos);
+    }
+
+    @Override
+    public synchronized void cancel() {
+      timer.cancel();
+    }
   }
 
   private static Status tooLate(long nanos) {

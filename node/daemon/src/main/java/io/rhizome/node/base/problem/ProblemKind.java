@@ -102,6 +102,9 @@ public enum ProblemKind {
   MESH_KEY_EXPOSED(
       Severity.WARNING,
       "a minute after the revocation of a node or an operator, the mesh key is not replaced"),
+  BUNDLE_UNFINISHED(
+      Severity.WARNING,
+      "the node keeps failing to get a [bundle](bundles.md) from its site, to apply its policy, or to load one of its models"),
   POLICY_INCOMPLETE(
       Severity.WARNING, "the node refuses requests, because it has no complete policy yet"),
   CLOCK_WRONG(

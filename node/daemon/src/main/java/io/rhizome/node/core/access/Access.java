@@ -46,6 +46,7 @@ public final class Access implements AutoCloseable {
   private volatile BooleanSupplier policyAwaited = () -> false;
   private volatile Predicate<ResourceKey> deleted = key -> false;
   private volatile @Nullable String refusal;
+  private volatile LongSupplier ageByBundle = () -> Long.MAX_VALUE;
   private volatile AgeSample age = new AgeSample(0, 0, Long.MIN_VALUE);
   private Runnable stop = () -> {};
 
@@ -384,12 +385,19 @@ public final class Access implements AutoCloseable {
     return index.strictestMaxAgeNanos();
   }
 
+  /** Sets a second source of the age of policy, in nanoseconds. The lower age counts. */
+  public void setAgeByBundle(LongSupplier ageNanos) {
+    ageByBundle = ageNanos;
+  }
+
   private long ageNanos() {
     long now = nanoTime.getAsLong();
     AgeSample known = age;
     if (known.atNanos() == Long.MIN_VALUE || now - known.atNanos() >= AGE_SAMPLE_NANOS) {
       PolicyStatus status = policyStatus.get();
-      known = new AgeSample(status.ageNanos(), status.expectedAgeNanos(), now);
+      known =
+          new AgeSample(
+              Math.min(status.ageNanos(), ageByBundle.getAsLong()), status.expectedAgeNanos(), now);
       age = known;
     }
     return known.ageNanos() == Long.MAX_VALUE

@@ -60,6 +60,16 @@ public final class Signing implements RecordAuthority, Signers {
   /** Returns whether {@code signer}, a 32-byte key id, is an operator who signed the manifest. */
   @Override
   public boolean trusted(byte[] signer, Digest manifestId, byte[] signature) {
+    return trusted(enrolled, signer, manifestId, signature);
+  }
+
+  /** Returns the check of manifests against the operators among some members. */
+  public static Signers ofManifests(EnrolledMembers members) {
+    return (signer, manifestId, signature) -> trusted(members, signer, manifestId, signature);
+  }
+
+  private static boolean trusted(
+      EnrolledMembers enrolled, byte[] signer, Digest manifestId, byte[] signature) {
     if (signer.length != NodeId.BYTES) {
       return false;
     }

@@ -52,6 +52,7 @@ import io.rhizome.store.UnreferencedFile;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -279,6 +280,45 @@ public final class Models implements ReadyModels, AutoCloseable {
                 loadAndServe(manifest, inventory.device(manifest), GpuClaim.BY_USE, progress);
           } else if (!inventory.isServed(manifest)) {
             inventory.evict(manifest);
+          }
+          return manifest;
+        });
+  }
+
+  /** Begins to store models and releases whose files the caller has. */
+  public ModelIntake newIntake() {
+    return new ModelIntake(store, inventory, room, releases, downloads, operations);
+  }
+
+  /** Verifies the files of a stored manifest, and returns the directory that has them. Blocks. */
+  public Path verifiedFiles(SignedManifest manifest) throws IOException {
+    return store.materialise(manifest);
+  }
+
+  /**
+   * Fetches a version that came to the site by hand, and serves it as if it had been pushed here.
+   * It takes over the pins of earlier pushes. A node that has only standbys of the model gets one.
+   */
+  public CompletableFuture<SignedManifest> serveDelivered(String name, long version) {
+    return downloads.withFiles(
+        "load of '" + name + "' from a bundle",
+        newest(name, version, true),
+        progress -> {},
+        manifest -> {
+          List<SignedManifest> served =
+              inventory.versions(name, 0).stream().filter(inventory::isServed).toList();
+          if (served.isEmpty() || served.stream().anyMatch(inventory::isLoaded)) {
+            inventory.pinPushed(manifest);
+            var unused =
+                loadAndServe(manifest, inventory.device(manifest), GpuClaim.BY_USE, progress -> {});
+          } else if (!inventory.isServed(manifest)) {
+            inventory.setPinned(manifest, false);
+            inventory.evict(manifest);
+          }
+          for (SignedManifest other : served) {
+            if (other.manifest().version() < version && inventory.isOnlyPushed(other.id())) {
+              inventory.setPinned(other, false);
+            }
           }
           return manifest;
         });

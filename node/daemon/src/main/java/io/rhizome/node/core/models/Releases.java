@@ -215,7 +215,7 @@ public final class Releases {
     return Release.of(release.manifest()).platform();
   }
 
-  private void publish() {
+  void publish() {
     advertise.accept(ReleaseHolders.encode(all().stream().map(SignedManifest::id).toList()));
   }
 

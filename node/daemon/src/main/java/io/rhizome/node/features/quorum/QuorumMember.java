@@ -4,6 +4,7 @@ package io.rhizome.node.features.quorum;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
+import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
 import io.rhizome.node.keys.NodeRights.Vote;
 import io.rhizome.node.policy.ElapsedTime;
 import io.rhizome.node.policy.EpochStatement;
@@ -23,6 +24,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -146,6 +148,32 @@ public final class QuorumMember implements AutoCloseable {
       // The log has the state. The snapshot writer tries again, and reports the disk.
       log.debug("cannot keep a copy of policy", e);
     }
+  }
+
+  /**
+   * Shows a whole, committed policy that no voter sent, if it passes verification. A voter's log
+   * stays as it is, and the voter shows this state until the log has caught up. Blocks on disk.
+   */
+  CompletionStage<Void> adopt(PolicyImage whole) throws PolicyException {
+    VotingPolicyStore voter = stores.voter();
+    PolicyStatus status = store().status();
+    if (voter == null || status.role() == Role.FOLLOWER) {
+      return stores
+          .follower()
+          .adopt(store().snapshot().isExcerpt() ? new PolicyExcerpt(self).of(whole) : whole);
+    }
+    PolicyImage shown = voter.image();
+    if (whole.snapshot().version() > shown.snapshot().version()) {
+      ports.source().verifier().checkReceived(shown, whole);
+      keepCopy(status.voters(), whole);
+      voter.show(whole);
+    }
+    return CompletableFuture.completedFuture(null);
+  }
+
+  /** Returns whether a recovery has ended this node's vote, and the node has yet to resign. */
+  boolean votesInEarlierEpoch() {
+    return stores.voter() != null && !voterEpoch().equals(ports.epochs().label());
   }
 
   /** Returns the epoch label of this node's voter. */

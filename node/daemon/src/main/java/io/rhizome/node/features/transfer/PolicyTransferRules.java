@@ -5,7 +5,6 @@ import io.rhizome.gossip.Member;
 import io.rhizome.node.core.models.download.TransferRules;
 import io.rhizome.node.request.routing.PolicyRouting;
 import io.rhizome.scheduler.Place;
-import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.store.release.Release;
 import java.util.Optional;
@@ -33,9 +32,7 @@ record PolicyTransferRules(
     }
     return Optional.ofNullable(
         routing
-            .rules(Request.entering(model, 0, 0))
-            .forAnyTenant()
-            .closedFor("")
+            .rulesOfFiles(model)
             .objectionToRun(peer == null ? Place.UNKNOWN : routing.place(peer, peer)));
   }
 

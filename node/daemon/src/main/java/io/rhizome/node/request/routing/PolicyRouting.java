@@ -313,10 +313,7 @@ public final class PolicyRouting implements Routing {
 
   /** Returns the rule of the routes for all tenants that keeps a model from a relay, or null. */
   public @Nullable String objectionToRelay(String model, Member relay) {
-    return rules(Request.entering(model, 0, 0))
-        .forAnyTenant()
-        .closedFor("")
-        .objectionToPass(place(relay));
+    return rulesOfFiles(model).objectionToPass(place(relay));
   }
 
   /** True if routes and rights let all data that may be on a member pass through a relay. */
@@ -335,13 +332,34 @@ public final class PolicyRouting implements Routing {
         .filter(region -> !region.isEmpty());
   }
 
+  /** Returns the routing of another policy, which never changes. */
+  public PolicyRouting under(PolicySnapshot policy) {
+    Enrollments members = Enrollments.of(policy);
+    PolicyRouting other = new PolicyRouting(() -> members, routers, timeOfDay);
+    other.applyPolicy(policy);
+    return other;
+  }
+
+  /** Returns the rule that keeps a model's files from a node, which may be away; or null. */
+  public @Nullable String objectionToHold(String model, NodeId node, Map<String, String> labels) {
+    return rulesOfFiles(model).objectionToRun(place(node, labels));
+  }
+
+  /** Returns the rules for a model's files: those of the routes for all tenants, at any time. */
+  public RouteRules rulesOfFiles(String model) {
+    return rules(Request.entering(model, 0, 0)).forAnyTenant().closedFor("");
+  }
+
   private Place place(Member member) {
-    Map<String, String> labels = member.state().labels();
+    return place(member.id(), member.state().labels());
+  }
+
+  private Place place(NodeId node, Map<String, String> labels) {
     Site site = rules.sites().get(labels.getOrDefault("site", ""));
     Place place =
         (site != null ? site.place() : Places.ofLabels(labels))
             .withEncrypted(Places.isEncrypted(labels));
-    Roster.Entry limited = enrollments.get().limited(member.id());
+    Roster.Entry limited = enrollments.get().limited(node);
     return limited == null ? place : place.withRights(new AdmittedRights(limited.rights()));
   }
 }

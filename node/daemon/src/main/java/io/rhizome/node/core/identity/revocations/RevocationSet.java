@@ -84,7 +84,7 @@ public final class RevocationSet {
   }
 
   /** Returns whether an origin revokes something that this set does not. */
-  boolean lacks(Origin origin) {
+  public boolean lacks(Origin origin) {
     return !credentials.keySet().containsAll(RevokedCredentials.of(origin.proposal()));
   }
 

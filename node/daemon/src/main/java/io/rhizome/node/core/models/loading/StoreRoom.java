@@ -161,9 +161,9 @@ public final class StoreRoom {
   }
 
   /** Like {@link #makeForTrial}, on any other thread. */
-  public void awaitForTrial(SignedManifest model) throws ModelException {
-    if (shortage(model, 0, List.of()).isPresent()) {
-      onModelsThread(model, () -> makeForTrial(model, 0));
+  public void awaitForTrial(SignedManifest model, long promisedBytes) throws ModelException {
+    if (shortage(model, promisedBytes, List.of()).isPresent()) {
+      onModelsThread(model, () -> makeForTrial(model, promisedBytes));
     }
   }
 

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.bundles;
+
+import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.core.mesh.PeerService;
+import io.rhizome.node.features.Feature;
+import io.rhizome.node.features.quorum.DeliveredPolicy;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.request.ports.grpc.PublicService;
+import java.util.List;
+import java.util.concurrent.Executor;
+
+/** Writes bundles for operators, takes them in from anyone, and spreads them within the site. */
+public final class BundlesFeature implements Feature {
+  private final SiteBundles bundles;
+  private final BundleService service;
+  private final Executor threads;
+
+  /**
+   * Creates the feature. It must start after the models.
+   *
+   * @param identity opens the bundles that are written for this node
+   */
+  public BundlesFeature(BundlesContext node, Identity identity, DeliveredPolicy policy) {
+    // A bundle may hold a thread for an hour, which the shared pool cannot spare.
+    threads = node.runtime().blockingPool(node.shutdown(), "rhizome-bundles");
+    OwnSite site = new OwnSite(node.id(), node.enrolled(), node.members());
+    BundleOpener opener = new BundleOpener(identity, node.enrolled()::current, policy);
+    bundles = node.shutdown().add(new SiteBundles(node, site, opener, policy));
+    service = new BundleService(node, policy, opener, bundles);
+    node.access().setAgeByBundle(bundles::policyAgeNanos);
+  }
+
+  @Override
+  public List<PublicService> publicServices() {
+    return List.of(PublicService.of(service, BundleService.PERMISSIONS).blockingOn(threads));
+  }
+
+  @Override
+  public List<PeerService> peerServices() {
+    return List.of(PeerService.of(new BundlePeerService(bundles)).blockingOn(threads));
+  }
+
+  @Override
+  public List<Problem> problems() {
+    return bundles.problems();
+  }
+
+  @Override
+  public void start() {
+    bundles.start();
+  }
+
+  @Override
+  public void drain() {
+    service.drain();
+    bundles.close();
+  }
+}

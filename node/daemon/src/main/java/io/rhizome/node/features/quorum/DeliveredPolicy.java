@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.quorum;
+
+import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.identity.origins.MeshVerifier;
+import io.rhizome.node.core.identity.origins.OriginSignatures;
+import io.rhizome.node.policy.EpochStatement;
+import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyException.Code;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyStatus;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets this node take policy that no voter sent. Origins prove its resources, and nothing proves
+ * its version, so the caller must have an operator's signature for the whole. Thread-safe.
+ */
+public final class DeliveredPolicy {
+  private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /** A voter resigns within this time after it has learned of a recovery. */
+  private static final int RESIGNATION_POLLS = 100;
+
+  private static final long POLL_MILLIS = 100;
+
+  private final String mesh;
+  private final QuorumMember quorum;
+  private final Epochs epochs;
+  private final PolicyEnrolledMembers enrolled;
+  private final MeshVerifier verifier;
+
+  public DeliveredPolicy(
+      String mesh,
+      QuorumMember quorum,
+      Epochs epochs,
+      PolicyEnrolledMembers enrolled,
+      MeshVerifier verifier) {
+    this.mesh = mesh;
+    this.quorum = quorum;
+    this.epochs = epochs;
+    this.enrolled = enrolled;
+    this.verifier = verifier;
+  }
+
+  public String mesh() {
+    return mesh;
+  }
+
+  /** See {@link Epochs#encoded}. */
+  public byte[] encodedEpoch() {
+    return epochs.encoded();
+  }
+
+  /** See {@link MeshVerifier#signatures}. */
+  public Optional<OriginSignatures> signatures() {
+    return verifier.signatures();
+  }
+
+  /** Returns whether this node knows of a later recovery. Null stands for the time before any. */
+  public boolean isSuperseded(@Nullable EpochStatement epoch) {
+    return epochs.current().filter(own -> epoch == null || own.supersedes(epoch)).isPresent();
+  }
+
+  private boolean isNew(EpochStatement epoch) {
+    return epochs.current().map(epoch::supersedes).orElse(true);
+  }
+
+  /** Returns why this node would keep its policy in place of such a one. */
+  public Optional<String> whyNotNewer(long version, @Nullable EpochStatement epoch) {
+    PolicyStatus own = quorum.store().status();
+    if (isSuperseded(epoch)) {
+      return Optional.of("this node has the policy of a later recovery");
+    }
+    if (version <= own.version()) {
+      return Optional.of(
+          version == own.version()
+              ? "this node has it already"
+              : "this node has the newer version " + own.version());
+    }
+    // A leader that showed a later version would hide what it commits.
+    if (own.role() == PolicyStatus.Role.LEADER
+        && own.ageNanos() < CURRENT_NANOS
+        && (epoch == null || !isNew(epoch))) {
+      return Optional.of("this node leads the voters, who have only version " + own.version());
+    }
+    return Optional.empty();
+  }
+
+  /** Verifies a newer policy against this node's, and changes nothing. */
+  public void check(PolicyImage image, @Nullable EpochStatement epoch) throws PolicyException {
+    if (!image.snapshot().isProtected() || image.snapshot().isExcerpt()) {
+      throw new PolicyException(Code.DENIED, "it is not the whole policy of a protected mesh");
+    }
+    long number = epoch == null ? 0 : epoch.number();
+    new MeshVerifier(mesh, enrolled::current, () -> number, (sender, why) -> {})
+        .checkReceived(quorum.store().image(), image);
+    if (epoch != null && isNew(epoch) && !epochs.isAuthentic(epoch) && !isSignedIn(image, epoch)) {
+      throw new PolicyException(Code.DENIED, "no operator of this mesh signed its recovery");
+    }
+  }
+
+  private boolean isSignedIn(PolicyImage image, EpochStatement epoch) {
+    Enrollments members = Enrollments.of(image.snapshot());
+    return epoch.mesh().equals(mesh)
+        && members.isOperator(epoch.operator())
+        && members.verify(
+            epoch.operator(), epoch.signedBytes().toArray(), epoch.signature().toArray());
+  }
+
+  /** Takes a policy that has passed {@link #check}. Returns once the node enforces it. Blocks. */
+  public void adopt(PolicyImage image, @Nullable EpochStatement epoch) throws PolicyException {
+    if (epoch != null && epochs.learnEpoch(epoch) == Epochs.Standing.UNPROVEN) {
+      // The recovery's operator may have been admitted while this node was away.
+      enrolled.adopt(image.snapshot());
+      if (epochs.learnEpoch(epoch) == Epochs.Standing.UNPROVEN) {
+        throw new PolicyException(Code.FAILED, "the recovery's epoch cannot be saved");
+      }
+    }
+    try {
+      for (int polls = 0; quorum.votesInEarlierEpoch(); polls++) {
+        if (polls == RESIGNATION_POLLS) {
+          throw new PolicyException(Code.CONFLICT, "this node's vote is changing");
+        }
+        TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      }
+      quorum.adopt(image).toCompletableFuture().get(1, TimeUnit.MINUTES);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof PolicyException refused
+          ? refused
+          : new PolicyException(Code.FAILED, String.valueOf(e.getMessage()), e);
+    } catch (TimeoutException | RejectedExecutionException e) {
+      throw new PolicyException(Code.FAILED, "this node's policy is busy or closed", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new PolicyException(Code.FAILED, "this node is stopping", e);
+    }
+  }
+}
