@@ -48,7 +48,7 @@ final class CopyCounts {
   private long round;
   private volatile List<Problem> problems = List.of();
   private Map<MultiGauge, ToIntFunction<Count>> gauges = Map.of();
-  private List<Count> shown = List.of();
+  private volatile Map<String, Count> shown = Map.of();
 
   /**
    * The copies of a model's current version that policy allows.
@@ -217,20 +217,24 @@ final class CopyCounts {
             .sorted(
                 Comparator.comparing((Count count) -> !count.isShort()).thenComparing(Count::model))
             .limit(MAX_GAUGES)
-            .toList();
+            .collect(Collectors.toMap(Count::model, count -> count));
     updateGauges();
   }
 
+  /** Rows are never replaced, because a scrape meanwhile could find one twice, and fail. */
   private void updateGauges() {
     gauges.forEach(
         (gauge, value) ->
             gauge.register(
-                shown.stream()
+                shown.keySet().stream()
                     .<MultiGauge.Row<?>>map(
-                        count ->
-                            MultiGauge.Row.of(
-                                Tags.of("model", count.model()), value.applyAsInt(count)))
-                    .toList(),
-                true));
+                        model ->
+                            MultiGauge.Row.of(Tags.of("model", model), () -> read(model, value)))
+                    .toList()));
+  }
+
+  private int read(String model, ToIntFunction<Count> value) {
+    Count count = shown.get(model);
+    return count == null ? 0 : value.applyAsInt(count);
   }
 }

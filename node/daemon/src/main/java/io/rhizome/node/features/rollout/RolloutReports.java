@@ -35,7 +35,7 @@ final class RolloutReports {
   private final EventSink events;
   private volatile List<RolloutInfo> rollouts = List.of();
   private @Nullable MultiGauge gauge;
-  private Map<String, String> exported = Map.of();
+  private volatile Map<String, String> exported = Map.of();
 
   RolloutReports(EventSink events) {
     this.events = events;
@@ -58,16 +58,20 @@ final class RolloutReports {
       return;
     }
     List<MultiGauge.Row<?>> rows = new ArrayList<>();
-    phases.forEach(
-        (model, current) -> {
-          for (String phase : List.of(RUNNING, UNAPPROVED, COMPLETED, REVERTED)) {
-            rows.add(
-                MultiGauge.Row.of(
-                    Tags.of("model", model, "phase", phase), phase.equals(current) ? 1 : 0));
-          }
-        });
-    gauge.register(rows, true);
+    phases
+        .keySet()
+        .forEach(
+            model -> {
+              for (String phase : List.of(RUNNING, UNAPPROVED, COMPLETED, REVERTED)) {
+                rows.add(
+                    MultiGauge.Row.of(
+                        Tags.of("model", model, "phase", phase),
+                        () -> phase.equals(exported.get(model)) ? 1 : 0));
+              }
+            });
     exported = phases;
+    // Rows are never replaced, because a scrape meanwhile could find one twice, and fail.
+    gauge.register(rows);
   }
 
   private static String phaseOf(RolloutInfo rollout) {
