@@ -262,7 +262,9 @@ final class PipelineDriver implements RoundDriver.Rounds, AutoCloseable {
     LocalPipeline pipeline = pipelines.get(name);
     if (pipeline != null
         && !stopping
-        && (claim == Claim.RELEASED || sites.mayClaim(pipeline.spec, from))) {
+        && (claim == Claim.RELEASED
+            ? sites.mayHaveRun(pipeline.spec, from)
+            : sites.mayClaim(pipeline.spec, from))) {
       long now = node.runtime().nanos();
       // An owner of release 0.3 sends no notes, and outdates ours all the same.
       if (serials != null || claim == Claim.FLOWING) {

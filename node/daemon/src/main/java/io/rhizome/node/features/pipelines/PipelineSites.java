@@ -4,7 +4,9 @@ package io.rhizome.node.features.pipelines;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.resources.PipelineSpec;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.request.ingress.Sender;
 import io.rhizome.node.request.routing.PolicyRouting;
 import io.rhizome.node.request.serving.names.ModelNames;
@@ -38,6 +40,32 @@ record PipelineSites(Supplier<MembershipView> membership, PolicyRouting routing,
         atSite(spec)
             .filter(member -> member.id().equals(sender) && member.status() == Member.Status.DEAD);
     return candidatesAmong(spec, Stream.concat(usableAtSite(spec), deadSender)).contains(sender);
+  }
+
+  /**
+   * Whether a node is at a pipeline's site and has the rights to it. Its release and its notes then
+   * count, although it may have stopped, or the document may select other nodes by now.
+   */
+  boolean mayHaveRun(PipelineSpec spec, NodeId node) {
+    return atSite(spec).anyMatch(member -> member.id().equals(node))
+        && objectionToRights(spec, node).isEmpty();
+  }
+
+  /**
+   * Returns why a node may not hand over a pipeline's results. Any site may run a pipeline without
+   * a source. In a mesh that is not protected, a node with all rights may also bring results from
+   * the site that the pipeline had before, as in release 0.4.
+   */
+  Optional<String> objectionToResults(PipelineSpec spec, NodeId sender, EnrolledMembers enrolled) {
+    boolean anySite =
+        spec.source() == null
+            || (!enrolled.isProtected() && enrolled.rights(sender).equals(NodeRights.ALL));
+    return objectionToRights(spec, sender)
+        .or(
+            () ->
+                anySite || mayHaveRun(spec, sender)
+                    ? Optional.empty()
+                    : Optional.of("outside the pipeline's site"));
   }
 
   private List<NodeId> candidatesAmong(PipelineSpec spec, Stream<Member> members) {

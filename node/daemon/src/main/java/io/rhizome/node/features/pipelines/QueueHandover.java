@@ -214,7 +214,7 @@ final class QueueHandover {
       throw refusal("it may not run the pipeline");
     }
     views.requireAllowedAt(pipeline.spec, node.id());
-    Optional<String> objection = sites.objectionToRights(pipeline.spec, sender);
+    Optional<String> objection = sites.objectionToResults(pipeline.spec, sender, node.enrolled());
     if (objection.isPresent()) {
       throw refusal("it takes no results from " + objection.get());
     }
