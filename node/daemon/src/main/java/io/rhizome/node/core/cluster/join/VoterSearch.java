@@ -293,6 +293,9 @@ public final class VoterSearch {
     Set<NodeId> trusted = trusted(status, known);
     boolean believed = trusted.contains(peer) && known.revoked(peer).isEmpty();
     if (believed && !answer.getAdmissions().isEmpty()) {
+      // The admissions may end the votes of all known voters. After a restart, only warrants lead
+      // on.
+      save();
       admissions.adopt(peer, answer.getAdmissions().toByteArray());
     }
     for (JoinSeed named : answer.getVotersList().stream().limit(MAX_VOTERS).toList()) {
@@ -371,7 +374,12 @@ public final class VoterSearch {
   }
 
   private void save() {
-    saved = warrants.all();
-    file.writeEventually(saved);
+    synchronized (file) {
+      VoterWarrants all = warrants.all();
+      if (!all.equals(saved)) {
+        saved = all;
+        file.writeEventually(all);
+      }
+    }
   }
 }

@@ -82,11 +82,13 @@ public final class Warrants {
 
   /**
    * Returns the given voters, and all nodes that warrants lead to from them. A node that may not
-   * vote is left out, and so is its warrant.
+   * vote is left out, so no further warrant is taken from it.
    *
    * <p>The warrant of a revoked key leads only to keys that the mesh is known to have admitted. An
    * honest voter has named no others, because whoever knows its revocation knows all earlier
    * admissions. A thief of the key could otherwise name a new key, which no revocation would reach.
+   * The same holds for the stored warrant of a node that has lost the right to vote, which may be
+   * the only way to its successors.
    */
   synchronized Set<NodeId> trusted(
       Collection<NodeId> voters,
@@ -94,15 +96,15 @@ public final class Warrants {
       Predicate<NodeId> revoked,
       Predicate<NodeId> mayVote) {
     Set<NodeId> trusted = new TreeSet<>(voters);
-    trusted.removeIf(mayVote.negate());
     for (Deque<NodeId> open = new ArrayDeque<>(trusted); !open.isEmpty(); ) {
       NodeId signer = open.remove();
+      boolean inGoodStanding = mayVote.test(signer) && !revoked.test(signer);
       namedBy(signer).stream()
-          .filter(named -> !revoked.test(signer) || admitted.test(named) || revoked.test(named))
-          .filter(mayVote)
+          .filter(named -> inGoodStanding || admitted.test(named) || revoked.test(named))
           .filter(trusted::add)
           .forEach(open::add);
     }
+    trusted.removeIf(mayVote.negate());
     return trusted;
   }
 

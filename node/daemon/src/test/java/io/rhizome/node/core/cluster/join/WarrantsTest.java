@@ -83,15 +83,34 @@ class WarrantsTest {
    * vote".
    */
   @Test
-  void neitherLeadToANodeThatMayNotVoteNorThroughIt() throws IOException {
+  void neitherLeadToANodeThatMayNotVoteNorThroughItToANewKey() throws IOException {
+    NodeId thief = id("thief");
     NodeId ship = id("ship");
     Warrants stored = empty("m");
     stored.sign(node("a"), List.of(id("a"), ship));
-    stored.sign(node("ship"), List.of(ship, id("thief")));
+    stored.sign(node("ship"), List.of(ship, thief));
 
     assertThat(
             stored.trusted(
-                List.of(id("a"), ship), key -> true, key -> false, key -> !key.equals(ship)))
+                List.of(id("a"), ship),
+                key -> !key.equals(thief),
+                key -> false,
+                key -> !key.equals(ship)))
         .containsExactly(id("a"));
+  }
+
+  @Test
+  void leadThroughFormerVotersWithoutTheRightToTheirAdmittedSuccessors() throws IOException {
+    Warrants stored = empty("m");
+    stored.sign(node("s1"), List.of(id("s1"), id("s2")));
+    stored.sign(node("s2"), List.of(id("s2"), id("successor")));
+    Set<NodeId> former = Set.of(id("s1"), id("s2"));
+
+    Warrants restarted = new Warrants("m", () -> epoch, stored.all());
+
+    assertThat(
+            restarted.trusted(
+                List.of(id("s1")), key -> true, key -> false, key -> !former.contains(key)))
+        .containsExactly(id("successor"));
   }
 }
