@@ -462,7 +462,14 @@ public final class GossipLoop implements AutoCloseable {
       return;
     }
     if (opened.key() == PacketSeal.Key.NONE) {
-      reply(sender, PacketSeal.Key.PAIR, Greetings.answer(opened.content()));
+      byte[] answer = Greetings.answer(opened.content());
+      if (answer != null && mayReply(sender)) {
+        send(sender, PacketSeal.Key.PAIR, answer, null);
+      }
+      return;
+    }
+    if (opened.key() == PacketSeal.Key.PAIR && Greetings.isAnswer(opened.content())) {
+      onAnswer(sender, opened.content());
       return;
     }
     List<Message> packet;
@@ -490,6 +497,21 @@ public final class GossipLoop implements AutoCloseable {
     }
   }
 
+  private boolean mayReply(PacketSource sender) {
+    return sender.link() == PacketSource.Link.STREAM
+        || greetings.tryReply(System.nanoTime(), sender.id());
+  }
+
+  /** Handles the answer to a greeting, which a stranger may have caused and passed on. */
+  private void onAnswer(PacketSource sender, Bytes answer) {
+    if (swim.older().contains(sender.id()) && mayReply(sender)) {
+      // It was upgraded, and took a packet under the mesh key for a greeting. Its new record ends
+      // that.
+      reply(sender, PacketSeal.Key.PAIR, List.of(OlderMembers.aliveRequest(sender.id())));
+    }
+    reply(sender, PacketSeal.Key.PAIR, greetings.onAnswer(sender.id(), answer));
+  }
+
   /** Handles a packet that any holder of the mesh key may have made. */
   private void onUnproven(PacketSource sender, List<Message> packet) {
     if (swim.older().mayContain(sender.id())) {
@@ -509,10 +531,6 @@ public final class GossipLoop implements AutoCloseable {
       return;
     }
     boolean upgraded = key == PacketSeal.Key.PAIR && swim.older().contains(sender.id());
-    if (upgraded && Greetings.isAnswer(packet)) {
-      // It took a packet under the mesh key for a greeting. Its new record ends that.
-      reply(sender, key, List.of(OlderMembers.aliveRequest(sender.id())));
-    }
     swim.onPacket(
         System.nanoTime(), sender, packet, upgraded ? new NetworkOutput(sender.id()) : out);
     reply(sender, key, greetings.onProven(sender.id(), packet));
@@ -526,7 +544,11 @@ public final class GossipLoop implements AutoCloseable {
 
   /** Seals and sends a packet. A node that is not admitted gets none. */
   private void send(PacketSource to, PacketSeal.Key key, List<Message> packet) {
-    byte[] content = GossipCodec.encode(packet);
+    Message.Ping ping = pingIn(packet);
+    send(to, key, GossipCodec.encode(packet), ping == null ? null : ping.target());
+  }
+
+  private void send(PacketSource to, PacketSeal.Key key, byte[] content, @Nullable NodeId pinged) {
     byte[] sealed =
         key == PacketSeal.Key.MESH && authority.admits(to.id())
             ? seal.sealWithMeshKey(content)
@@ -537,8 +559,7 @@ public final class GossipLoop implements AutoCloseable {
     if (to.link() == PacketSource.Link.STREAM) {
       streams.send(to.id(), addresses.forStream(to.id(), to.address()), sealed);
     } else {
-      Message.Ping ping = pingIn(packet);
-      sendDatagram(to.address(), ping == null ? null : ping.target(), sealed);
+      sendDatagram(to.address(), pinged, sealed);
     }
   }
 

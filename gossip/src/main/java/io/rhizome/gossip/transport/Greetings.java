@@ -5,12 +5,14 @@ import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.records.Message;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the packets for addresses whose node is not known, until a node there has identified
@@ -19,14 +21,15 @@ import java.util.Set;
  * <pre>
  * this node                                     the node at the address
  *    |-- Have(random id), under the mesh key ------&gt;|
- *    |&lt;- Want(end of that packet), under pair key --|
+ *    |&lt;- the end of that packet, under pair key ----|
  *    |-- the held packet, under the pair key ------&gt;|
  * </pre>
  *
  * <p>A node with pair keys answers without opening the greeting, so the two need not have the same
- * mesh key. Its answer is never the larger packet. An older node opens the greeting, and asks for
- * the record with the random id, as for any record that it lacks. It gets the held packet once it
- * has proved that it is an older member. Not thread-safe.
+ * mesh key. Its answer is never the larger packet. Anybody can obtain an answer and deliver it from
+ * any address, so it is no sign of life, and only this class reads it. An older node opens the
+ * greeting, and asks for the record with the random id, as for any record that it lacks. It gets
+ * the held packet once it has proved that it is an older member. Not thread-safe.
  */
 final class Greetings {
   /** Each greeting has two ids, and an attempt to join sends about 40 at most. */
@@ -37,8 +40,20 @@ final class Greetings {
 
   private static final int MAX_UNPROVEN = 64;
 
-  private static final int ANSWER_BYTES =
-      PacketSeal.OVERHEAD_BYTES + new Message.Want(List.of(0)).bytes();
+  /** No message has the type 0, so an answer is no valid packet of gossip. */
+  private static final short ANSWER_MARK = 0;
+
+  private static final int ANSWER_BYTES = Short.BYTES + Integer.BYTES;
+
+  /**
+   * A node that gets no answer by datagram greets again, also over a stream, which has no limit.
+   */
+  static final int MAX_REPLIES_PER_SECOND = 256;
+
+  /** A node may greet several addresses of this one within a second. */
+  static final int MAX_REPLIES_PER_NODE = 16;
+
+  private static final long SECOND_NANOS = 1_000_000_000L;
 
   private final PacketSeal seal;
   private final Random random;
@@ -46,6 +61,10 @@ final class Greetings {
 
   /** The packets that are due to nodes which answered, but have not proved who they are. */
   private final Map<NodeId, List<Message>> unproven = new LinkedHashMap<>();
+
+  private final Map<NodeId, Integer> repliesByNode = new HashMap<>();
+  private long repliesSinceNanos;
+  private int replies;
 
   private record Held(List<Message> packet, Set<NodeId> answered) {}
 
@@ -65,18 +84,43 @@ final class Greetings {
     return greeting;
   }
 
-  /** Returns the answer to another node's greeting; empty if that is too short to get one. */
-  static List<Message> answer(Bytes greeting) {
-    return greeting.size() < ANSWER_BYTES
-        ? List.of()
-        : List.of(new Message.Want(List.of(endOf(greeting.buffer()))));
+  /** Returns the content of the answer to a greeting; null if that is too short to get one. */
+  static byte @Nullable [] answer(Bytes greeting) {
+    return greeting.size() < PacketSeal.OVERHEAD_BYTES + ANSWER_BYTES
+        ? null
+        : ByteBuffer.allocate(ANSWER_BYTES)
+            .putShort(ANSWER_MARK)
+            .putInt(endOf(greeting.buffer()))
+            .array();
   }
 
-  /** True if a packet has the form of an {@link #answer}. */
-  static boolean isAnswer(List<Message> packet) {
-    return packet.size() == 1
-        && packet.get(0) instanceof Message.Want want
-        && want.records().size() == 1;
+  /** True if the content of a packet is an {@link #answer}. */
+  static boolean isAnswer(Bytes content) {
+    ByteBuffer in = content.buffer();
+    return content.size() == ANSWER_BYTES && in.getShort() == ANSWER_MARK;
+  }
+
+  /** Returns the held packet that the sender of an {@link #answer} is due, or none. */
+  List<Message> onAnswer(NodeId sender, Bytes answer) {
+    return release(sender, endOf(answer.buffer()));
+  }
+
+  /**
+   * Counts a datagram that anybody may have caused in a node's name. False if it is one too many.
+   */
+  boolean tryReply(long nowNanos, NodeId named) {
+    if (replies == 0 || nowNanos - repliesSinceNanos >= SECOND_NANOS) {
+      repliesSinceNanos = nowNanos;
+      replies = 0;
+      repliesByNode.clear();
+    }
+    if (replies == MAX_REPLIES_PER_SECOND
+        || repliesByNode.getOrDefault(named, 0) == MAX_REPLIES_PER_NODE) {
+      return false;
+    }
+    replies++;
+    repliesByNode.merge(named, 1, Integer::sum);
+    return true;
   }
 
   /** Notes a packet whose sender has not proved who it is. */
@@ -95,7 +139,16 @@ final class Greetings {
   }
 
   private List<Message> release(NodeId sender, List<Message> packet) {
-    Held held = isAnswer(packet) ? byId.get(((Message.Want) packet.get(0)).records().get(0)) : null;
+    // This is how an older node answers.
+    return packet.size() == 1
+            && packet.get(0) instanceof Message.Want want
+            && want.records().size() == 1
+        ? release(sender, want.records().get(0))
+        : List.of();
+  }
+
+  private List<Message> release(NodeId sender, int id) {
+    Held held = byId.get(id);
     return held != null && held.answered().size() < MAX_ANSWERS && held.answered().add(sender)
         ? held.packet()
         : List.of();

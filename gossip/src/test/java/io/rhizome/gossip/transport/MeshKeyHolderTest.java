@@ -185,11 +185,11 @@ class MeshKeyHolderTest {
 
   @Test
   void aSeedWithPairKeysGetsOneJoinForItsAnswerAndNoneForAnother() throws Exception {
-    Message answer = Greetings.answer(Bytes.of(greet())).get(0);
+    byte[] greeting = greet();
 
-    sendAs(2, answer);
-    sendAs(2, answer);
-    sendAs(2, new Message.Want(List.of(5)));
+    answerAs(2, greeting);
+    answerAs(2, greeting);
+    answerAs(2, new byte[greeting.length]);
 
     assertThat(readAs(2)).singleElement().isInstanceOf(Message.Join.class);
   }
@@ -224,7 +224,7 @@ class MeshKeyHolderTest {
     forge(2, PING);
     assertThat(readable()).hasAtLeastOneElementOfType(Message.Ack.class);
 
-    sendAs(2, new Message.Want(List.of(5)));
+    answerAs(2, new byte[100]);
     assertThat(readAs(2)).containsExactly(OlderMembers.aliveRequest(id(2)));
     sendAs(2, PING);
     assertThat(readAs(2)).hasAtLeastOneElementOfType(Message.Ack.class);
@@ -275,6 +275,48 @@ class MeshKeyHolderTest {
     sendAs(2, new Message.Statement(alive(2, 3)));
     forge(2, new Message.Statement(olderAlive(2, 2)), PING);
     assertThat(drain()).isEmpty();
+  }
+
+  @Test
+  void anAnswerThatNoGreetingAskedForIsNoSignOfItsSender() throws Exception {
+    sendAs(2, new Message.Join(alive(2, 1)));
+    drain();
+    List<NodeId> heard = new CopyOnWriteArrayList<>();
+    node.observeDatagrams(
+        new DatagramObserver() {
+          @Override
+          public void onSent(Endpoint to, int bytes) {}
+
+          @Override
+          public void onReceived(NodeId sender, Endpoint from, int bytes) {
+            heard.add(sender);
+          }
+        });
+    drain();
+
+    // Its end is the id of a record that node 1 would give to a member.
+    answerAs(2, ByteBuffer.allocate(100).putInt(96, alive(2, 1).id()).array());
+
+    assertThat(drain()).isEmpty();
+    assertThat(heard).containsOnly(id(9));
+  }
+
+  @Test
+  void greetingsGetALimitedNumberOfAnswersEachSecond() {
+    Greetings greetings = new Greetings(seal(2), new Random(1));
+
+    assertThat(IntStream.range(0, 100).filter(i -> greetings.tryReply(0, id(3))).count())
+        .isEqualTo(Greetings.MAX_REPLIES_PER_NODE);
+    assertThat(
+            IntStream.range(0, 1_000).filter(i -> greetings.tryReply(0, id(10 + i % 100))).count())
+        .isEqualTo(Greetings.MAX_REPLIES_PER_SECOND - Greetings.MAX_REPLIES_PER_NODE);
+    assertThat(greetings.tryReply(1_000_000_000L, id(3))).isTrue();
+  }
+
+  private void answerAs(int sender, byte[] greeting) throws IOException {
+    send(
+        requireNonNull(
+            seal(sender).seal(id(1), requireNonNull(Greetings.answer(Bytes.of(greeting))))));
   }
 
   /** Makes the socket a lead of node 1, and returns what arrives there. */
