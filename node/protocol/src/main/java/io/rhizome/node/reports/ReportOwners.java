@@ -7,6 +7,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,9 +43,12 @@ public final class ReportOwners {
    * @param agreed false while nodes of release 0.4 choose owners without regard to these tests
    * @param priced tests whether a site lies behind a price or a cap
    * @param leaf tests whether a site is one of many priced ones, which do not follow each other
+   * @param narrow tests whether a node lacks a right that another node of its site has. Such a node
+   *     gets no samples for drift from the other, so it is the last to own the site.
    */
-  public record Fleet(boolean agreed, Predicate<String> priced, Predicate<String> leaf) {
-    static final Fleet NONE = new Fleet(false, site -> false, site -> false);
+  public record Fleet(
+      boolean agreed, Predicate<String> priced, Predicate<String> leaf, Predicate<NodeId> narrow) {
+    static final Fleet NONE = new Fleet(false, site -> false, site -> false, node -> false);
   }
 
   private static final int OWNERS = 2;
@@ -57,6 +61,7 @@ public final class ReportOwners {
   private final Map<NodeId, ReportingNode> nodes = new HashMap<>();
   private final SortedMap<String, List<ReportingNode>> sites = new TreeMap<>();
   private final SortedMap<String, List<String>> regions = new TreeMap<>();
+  private final Set<String> names = new HashSet<>();
   private final Map<String, String> regionOfSite = new HashMap<>();
   private final Map<String, List<ReportingNode>> siteOrders = new ConcurrentHashMap<>();
   private final Map<String, List<ReportingNode>> regionOrders = new ConcurrentHashMap<>();
@@ -91,6 +96,7 @@ public final class ReportOwners {
             .toList();
     for (ReportingNode node : admitted) {
       nodes.put(node.id(), node);
+      names.add(node.name());
       sites.computeIfAbsent(node.site(), site -> new ArrayList<>()).add(node);
       // The nodes of a site should agree on its region. If they do not, every view picks the same.
       regionOfSite.merge(node.site(), node.region(), (a, b) -> a.compareTo(b) > 0 ? a : b);
@@ -125,6 +131,12 @@ public final class ReportOwners {
   /** The admitted nodes of a site, present or not. */
   public List<ReportingNode> nodesAt(String site) {
     return Collections.unmodifiableList(sites.getOrDefault(site, List.of()));
+  }
+
+  /** True if some node has this name, but none at this site. */
+  public boolean isNameOfOtherSite(String name, String site) {
+    return names.contains(name)
+        && nodesAt(site).stream().noneMatch(node -> node.name().equals(name));
   }
 
   public boolean isMetered(String site, String other) {
@@ -192,8 +204,11 @@ public final class ReportOwners {
 
   /** The nodes of a site that answer, in the order in which they become its owners. */
   public List<ReportingNode> siteOrder(String site) {
+    Comparator<ReportingNode> narrowLast =
+        Comparator.comparing(node -> fleet.agreed() && fleet.narrow().test(node.id()));
     return siteOrders.computeIfAbsent(
-        site, same -> answering(site).sorted(byHash("site " + site)).toList());
+        site,
+        same -> answering(site).sorted(narrowLast.thenComparing(byHash("site " + site))).toList());
   }
 
   /** The nodes of a region that answer, in the order in which they become its owners. */

@@ -28,7 +28,8 @@ class FleetOwnersTest {
     return new ReportOwners(
         nodes,
         (site, other) -> true,
-        new ReportOwners.Fleet(agreed, site -> !site.equals("hq"), site -> !site.equals("hq")));
+        new ReportOwners.Fleet(
+            agreed, site -> !site.equals("hq"), site -> !site.equals("hq"), id -> false));
   }
 
   @Test

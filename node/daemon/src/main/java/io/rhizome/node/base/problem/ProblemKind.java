@@ -144,6 +144,9 @@ public enum ProblemKind {
       "a sink does not take its results, or some are set aside; its queue is full or cannot"
           + " be written; or results were dropped or found damaged, or snapshots were too large, in the last 10 minutes"),
   FRIGATE_FAILING(Severity.WARNING, "a frame from Frigate failed within the last minute"),
+  DRIFT_UNWATCHED(
+      Severity.WARNING,
+      "a node has had samples for drift within 15 minutes, and the first owner of its site lacks the rights, zone or security level to see them"),
   DRIFT(Severity.WARNING, "the inputs or outputs of a model have drifted at a site");
 
   private final Severity severity;

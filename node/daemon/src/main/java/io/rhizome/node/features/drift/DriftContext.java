@@ -3,6 +3,7 @@ package io.rhizome.node.features.drift;
 
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.core.cluster.Membership;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
 import io.rhizome.node.features.FeatureContext;
@@ -18,6 +19,8 @@ public interface DriftContext extends FeatureContext {
   StateDirectory state();
 
   Membership membership();
+
+  PolicyEnrolledMembers enrolled();
 
   PeerCalls peers();
 

@@ -37,9 +37,14 @@ public final class DriftFeature implements Feature {
   private final DriftKeeper keeper;
   private final DriftSampler sampler;
   private final DriftService service;
+  private final MeshReports reports;
+  private final String site;
+  private final UnwatchedSamples unwatched = new UnwatchedSamples();
 
   public DriftFeature(DriftContext node, MeshReports reports) throws IOException {
     runtime = node.runtime();
+    this.reports = reports;
+    site = node.traffic().site();
     keeper = node.shutdown().add(new DriftKeeper(node, reports));
     sampler = new DriftSampler(node, keeper.thread);
     service = new DriftService(node, reports, keeper);
@@ -52,6 +57,9 @@ public final class DriftFeature implements Feature {
 
   private void addToReport(Report.Builder report) {
     report.addAllDriftSamples(sampler.take());
+    if (report.getDriftSamplesCount() > 0) {
+      unwatched.onSamples(runtime.nanos());
+    }
     long since = runtime.wallMillis() - REPORTED_MILLIS;
     scored()
         .filter(status -> status.getUpdatedMillis() > since)
@@ -69,18 +77,27 @@ public final class DriftFeature implements Feature {
         .filter(status -> List.of("steady", DriftDetector.DRIFTING).contains(status.getState()));
   }
 
+  @Override
+  public List<Problem> problems() {
+    return Stream.concat(
+            drifts(),
+            unwatched
+                .problem(
+                    runtime.nanos(), () -> reports.owners().ofSite(site), reports::maySeeSamples)
+                .stream())
+        .toList();
+  }
+
   /**
    * The inputs of a model are one problem, however many of its versions drift. So are its outputs.
    */
-  @Override
-  public List<Problem> problems() {
+  private Stream<Problem> drifts() {
     Set<Problem.Key> listed = new HashSet<>();
     return keeper.announced().stream()
         .filter(status -> status.getState().equals(DriftDetector.DRIFTING))
         .sorted(Comparator.comparingDouble(DriftStatus::getScore).reversed())
         .map(DriftFeature::problemOf)
-        .filter(problem -> listed.add(problem.key()))
-        .toList();
+        .filter(problem -> listed.add(problem.key()));
   }
 
   /** Problems reach all regions and receivers, so they hold no values and no labels. */

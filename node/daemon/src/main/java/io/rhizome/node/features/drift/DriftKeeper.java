@@ -49,6 +49,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
   private final DriftContext node;
   private final MeshReports reports;
   private final String site;
+  private final DriftRights rights;
   private final SiteDrift drift;
   private final DetectorFiles files;
   private final Set<DriftSubject> unsaved = new LinkedHashSet<>();
@@ -59,6 +60,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
     this.reports = reports;
     thread = node.runtime().rounds("drift", this);
     site = node.traffic().site();
+    rights = new DriftRights(node.id(), node.enrolled());
     drift = new SiteDrift(site);
     files = new DetectorFiles(node.state().in("drift"));
     files.readAll().forEach(drift::adopt);
@@ -112,7 +114,9 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
             .whenCompleteAsync(
                 (newer, failure) -> {
                   if (failure == null) {
-                    newer.getStatesList().forEach(drift::adopt);
+                    newer.getStatesList().stream()
+                        .filter(state -> rights.mayReplace(peer, state.getSubject().getModel()))
+                        .forEach(drift::adopt);
                     publish();
                   } else {
                     log.debug(
@@ -178,8 +182,24 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
                     status ->
                         query.getModel().isEmpty()
                             || query.getModel().equals(status.getSubject().getModel()))
+                .map(
+                    status ->
+                        rights.mayRead(caller, status.getSubject().getModel())
+                            ? status
+                            : status.toBuilder().clearFeatures().setWithheld(true).build())
                 .toList())
         .build();
+  }
+
+  /** Applies a command that a peer passes on, if its rights allow that. */
+  CompletableFuture<DriftAnswer> changeFor(NodeId caller, DatedReferenceChange command) {
+    return rights.mayReplace(caller, command.getChange().getModel())
+        ? change(command)
+        : CompletableFuture.failedFuture(
+            Status.PERMISSION_DENIED
+                .withDescription(
+                    "the rights of the node that you called exclude this site, the model or a tenant; give `--node` a node without limits")
+                .asRuntimeException());
   }
 
   /** Applies an operator's command. Completes once it is on disk. */

@@ -26,7 +26,7 @@ final class DriftPeerService extends DriftPeerServiceGrpc.DriftPeerServiceImplBa
 
   @Override
   public void setSiteReference(DatedReferenceChange command, StreamObserver<DriftAnswer> observer) {
-    UnaryReplies.send(keeper.change(command), observer);
+    UnaryReplies.send(keeper.changeFor(CallingPeer.KEY.get(), command), observer);
   }
 
   @Override

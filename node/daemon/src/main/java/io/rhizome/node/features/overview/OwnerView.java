@@ -8,12 +8,19 @@ import io.rhizome.gossip.Relaying;
 import io.rhizome.node.core.members.KnownMember;
 import io.rhizome.node.core.mesh.DutyRanks;
 import io.rhizome.node.core.mesh.link.SitePrices;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.reports.MeshReports;
 import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Derives the owners of sites and regions from the membership and from policy. Thread-safe. */
@@ -53,12 +60,33 @@ final class OwnerView implements Supplier<ReportOwners> {
               .toList();
       SitePrices prices = node.links().prices();
       ReportOwners.Fleet fleet =
-          new ReportOwners.Fleet(duties.areAgreed(), prices::isPricedSite, prices::isLeaf);
+          new ReportOwners.Fleet(
+              duties.areAgreed(),
+              prices::isPricedSite,
+              prices::isLeaf,
+              narrowAmong(nodes, node.members()::rights)::contains);
       known =
           new Latest(view.version(), now, new ReportOwners(nodes, node.links()::isMetered, fleet));
       latest = known;
     }
     return known.owners();
+  }
+
+  /** Returns the nodes whose rights do not cover those of all nodes of their site. */
+  static Set<NodeId> narrowAmong(List<ReportingNode> nodes, Function<NodeId, NodeRights> rights) {
+    Map<String, Set<NodeRights>> bySite = new HashMap<>();
+    nodes.forEach(
+        each ->
+            bySite
+                .computeIfAbsent(each.site(), first -> new HashSet<>())
+                .add(rights.apply(each.id())));
+    return nodes.stream()
+        .filter(
+            each ->
+                !bySite.getOrDefault(each.site(), Set.of()).stream()
+                    .allMatch(rights.apply(each.id())::covers))
+        .map(ReportingNode::id)
+        .collect(Collectors.toUnmodifiableSet());
   }
 
   /** Relays and reports came with the same release, so one mark in gossip tells of both. */

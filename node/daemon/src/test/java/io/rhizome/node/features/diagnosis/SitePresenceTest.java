@@ -58,7 +58,8 @@ final class SitePresenceTest {
                         false))
             .toList();
     ReportOwners.Fleet fleet =
-        new ReportOwners.Fleet(true, site -> !site.equals("hq"), site -> !site.equals("hq"));
+        new ReportOwners.Fleet(
+            true, site -> !site.equals("hq"), site -> !site.equals("hq"), id -> false);
     return new SitePresence(new ReportOwners(nodes, (site, other) -> true, fleet))
         .problems().stream().map(problem -> problem.kind() + " " + problem.subject()).toList();
   }

@@ -10,6 +10,7 @@ import io.rhizome.node.reports.ReportOwners;
 import io.rhizome.node.reports.ReportingNode;
 import io.rhizome.node.reports.history.History;
 import io.rhizome.node.reports.rollup.Rollups;
+import io.rhizome.v1.MeshEvent;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,6 +36,7 @@ class ForeignEventsTest {
           .getEventBuilder()
           .setId(site.hashCode())
           .setTimeMillis(NOW)
+          .setObserver("n1")
           .setObserverSite(site);
     }
     try (HistoryDirectory disk = new HistoryDirectory(directory)) {
@@ -50,5 +52,43 @@ class ForeignEventsTest {
           .extracting(event -> event.getObserverSite())
           .containsExactly("rome");
     }
+  }
+
+  @Test
+  void aSiteNeitherNamesAnotherSitesNodeNorTakesTheIdOfItsEvent(@TempDir Path directory)
+      throws IOException {
+    ReportingNode keeper =
+        new ReportingNode(NodeId.ofPublicKey(new byte[1]), "hq-1", "hq", "eu", true, true, false);
+    ReportingNode ship =
+        new ReportingNode(
+            NodeId.ofPublicKey(new byte[2]), "ship-1", "ship", "eu", true, true, true);
+    ReportOwners owners = new ReportOwners(List.of(keeper, ship), (site, other) -> false);
+    FeedPage.Builder page = FeedPage.newBuilder();
+    for (String observer : List.of("hq-1", "ship-1", "retired")) {
+      page.addRecordsBuilder().setEvent(event(observer.hashCode(), observer, "ship"));
+    }
+    try (HistoryDirectory disk = new HistoryDirectory(directory)) {
+      History history = History.open(disk, History.MAX_BYTES);
+      Rollups rollups = new Rollups(keeper, history, 1, NOW);
+      for (long now = NOW; now < NOW + Minutes.MILLIS; now += 1_000) {
+        for (Rollups.Pull pull : rollups.tick(now, owners)) {
+          rollups.onPage(pull, page.build(), now);
+        }
+      }
+      rollups.addOwn(event("ship-1".hashCode(), "hq-1", "hq"));
+
+      assertThat(history.events(HOUR))
+          .extracting(event -> event.getObserver() + " at " + event.getObserverSite())
+          .containsExactly("ship-1 at ship", "retired at ship", "hq-1 at hq");
+    }
+  }
+
+  private static MeshEvent event(long id, String observer, String site) {
+    return MeshEvent.newBuilder()
+        .setId(id)
+        .setTimeMillis(NOW)
+        .setObserver(observer)
+        .setObserverSite(site)
+        .build();
   }
 }

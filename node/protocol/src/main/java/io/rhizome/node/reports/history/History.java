@@ -45,7 +45,7 @@ public final class History {
   private final HourFiles files;
   private final long maxBytes;
   private final NavigableMap<Long, HourIndex> hours = new TreeMap<>();
-  private final Set<Long> eventIds = new HashSet<>();
+  private final Set<EventKey> eventIds = new HashSet<>();
   private long sequence;
   private long horizonHour;
 
@@ -74,7 +74,7 @@ public final class History {
   private void index(HistoryRecord record, int offset) {
     hours.computeIfAbsent(hourOf(record), HourIndex::new).add(record, offset, ++sequence);
     if (record.hasEvent()) {
-      eventIds.add(record.getEvent().getId());
+      eventIds.add(EventKey.of(record.getEvent()));
     }
   }
 
@@ -91,7 +91,7 @@ public final class History {
 
   private boolean refuses(MeshEvent event, long hour) {
     HourIndex index = hours.get(hour);
-    return eventIds.contains(event.getId())
+    return eventIds.contains(EventKey.of(event))
         || (index != null && index.events().size() >= MAX_EVENTS_PER_HOUR);
   }
 
@@ -120,7 +120,7 @@ public final class History {
     if (hour > horizonHour) {
       horizonHour = hour;
       Map<Long, HourIndex> old = hours.headMap(hour);
-      old.values().forEach(index -> index.events().forEach(event -> eventIds.remove(event.id())));
+      old.values().forEach(index -> index.events().forEach(event -> eventIds.remove(event.key())));
       old.clear();
       files.deleteBefore(hour);
     }

@@ -28,7 +28,7 @@ final class HourIndex {
   /** A record's place in the files, and in the order of arrival. */
   record Position(long hour, int offset, long sequence) {}
 
-  record EventPosition(long id, String observer, String observerSite, Position position) {
+  record EventPosition(EventKey key, String observer, String observerSite, Position position) {
     boolean isOf(FeedSource source) {
       return source instanceof FeedSource.OfNode node
           ? observer.equals(node.name())
@@ -53,7 +53,7 @@ final class HourIndex {
       MeshEvent event = record.getEvent();
       events.add(
           new EventPosition(
-              event.getId(),
+              EventKey.of(event),
               event.getObserver().intern(),
               event.getObserverSite().intern(),
               new Position(hour, offset, sequence)));
@@ -124,7 +124,10 @@ final class HourIndex {
    */
   int digest(FeedSource source, boolean merged) {
     long sum =
-        events.stream().filter(event -> event.isOf(source)).mapToLong(EventPosition::id).sum();
+        events.stream()
+            .filter(event -> event.isOf(source))
+            .mapToLong(event -> event.key().id())
+            .sum();
     for (int minute = 0; minute < Minutes.PER_HOUR; minute++) {
       long nodes =
           merged && source instanceof FeedSource.OfNode node

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.reports.query;
 
+import io.rhizome.node.reports.history.EventKey;
 import io.rhizome.v1.EventAnswer;
 import io.rhizome.v1.MeshEvent;
 import java.util.ArrayList;
@@ -30,11 +31,11 @@ final class EventMerge {
     List<MeshEvent> sorted = new ArrayList<>(records);
     sorted.sort(
         Comparator.comparingLong(MeshEvent::getTimeMillis).thenComparing(MeshEvent::getKind));
-    Set<Long> ids = new HashSet<>();
+    Set<EventKey> ids = new HashSet<>();
     Map<List<String>, Kept> latest = new HashMap<>();
     List<MeshEvent> events = new ArrayList<>();
     for (MeshEvent event : sorted) {
-      if (ids.add(event.getId()) && (event.getHasOccurrence() || isNew(event, latest))) {
+      if (ids.add(EventKey.of(event)) && (event.getHasOccurrence() || isNew(event, latest))) {
         events.add(event);
       }
     }

@@ -239,7 +239,7 @@ public final class Rollups {
         continue;
       }
       if (record.hasEvent()) {
-        if (record.getEvent().getObserverSite().equals(key.site())) {
+        if (isOfFeed(record.getEvent(), key)) {
           history.put(record);
         }
       } else if (key.source() instanceof FeedSource.OfNode node) {
@@ -249,6 +249,17 @@ public final class Rollups {
       }
     }
     mergeIfDue(nowMillis);
+  }
+
+  /**
+   * A node's feed has only its own events. A site's feed also has those of nodes that were removed
+   * or renamed since, so it may use any name but that of another site's node.
+   */
+  private boolean isOfFeed(MeshEvent event, FeedPlan.Key key) {
+    return event.getObserverSite().equals(key.site())
+        && (key.source() instanceof FeedSource.OfNode node
+            ? event.getObserver().equals(node.name())
+            : !owners.isNameOfOtherSite(event.getObserver(), key.site()));
   }
 
   private static boolean isPlausible(long minute, long nowMinute) {
