@@ -59,6 +59,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Executor;
@@ -205,11 +206,13 @@ final class PolicyWiring {
     return quorum.store().image();
   }
 
-  private int countPossibleVoters() {
-    return (int)
+  private int countPossibleVoters(Collection<NodeId> otherVoters) {
+    return quorum.countPossibleVoters(
         cluster.enrolled.current().nodes().stream()
-            .filter(node -> votingRights.accepts(node.id()))
-            .count();
+            .map(node -> node.id())
+            .filter(votingRights::accepts)
+            .toList(),
+        otherVoters);
   }
 
   private Epochs openEpochs() throws IOException {
@@ -259,7 +262,8 @@ final class PolicyWiring {
           return AtomixPolicyStore.start(
               VoterConfig.of(directory, cluster.id, otherVoters, welcome, gone)
                   .sealedBy(NodeSealing.cipherIfSealed(cluster.seal, directory))
-                  .backedBy(this::keepCopy, this::countPossibleVoters, reserve::release)
+                  .backedBy(
+                      this::keepCopy, () -> countPossibleVoters(otherVoters), reserve::release)
                   .verifiedBy(verifier, this::trustedPolicy),
               new FencedTransport(voters, epochs, label),
               rules,

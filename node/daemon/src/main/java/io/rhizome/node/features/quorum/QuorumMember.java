@@ -230,14 +230,29 @@ public final class QuorumMember implements AutoCloseable {
     }
   }
 
+  /**
+   * Counts those of the entitled nodes that are among the voters or may get a vote. Thread-safe.
+   */
+  public int countPossibleVoters(Collection<NodeId> entitled, Collection<NodeId> voters) {
+    return VoterPlanner.countPossibleVoters(entitled, voters, membersThatMustVerify());
+  }
+
+  private List<Member> membersThatMustVerify() {
+    // Origins exist from the first endorsement on, and release 0.4 cannot read them.
+    boolean signed = store().snapshot().isProtected() || !store().image().origins().isEmpty();
+    return signed
+        ? ports.membership().get().members().values().stream()
+            .filter(member -> member.status().usable())
+            .toList()
+        : List.of();
+  }
+
   private void checkVoters() {
     SortedMap<NodeId, Member> usable = new TreeMap<>(ports.membership().get().members());
     usable.values().removeIf(member -> !member.status().usable());
     PolicyStatus status = store().status();
     planner.observe(usable.keySet(), status.voters());
-    // Origins exist from the first endorsement on, and release 0.4 cannot read them.
-    boolean signed = store().snapshot().isProtected() || !store().image().origins().isEmpty();
-    planner.requireVerification(signed ? usable.values() : List.of());
+    planner.requireVerification(membersThatMustVerify());
     planner.setLeaving(
         usable.values().stream().filter(NodeAdvertisement::isRetiring).map(Member::id).toList());
     VotingPolicyStore voter = stores.voter();

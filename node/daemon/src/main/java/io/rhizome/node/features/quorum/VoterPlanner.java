@@ -120,11 +120,27 @@ final class VoterPlanner {
    * ones rank duties.
    */
   void requireVerification(Collection<Member> usable) {
-    outdated =
-        usable.stream()
-            .filter(member -> !member.relaying().ranksDuties())
-            .map(Member::id)
-            .collect(Collectors.toUnmodifiableSet());
+    outdated = outdatedAmong(usable);
+  }
+
+  private static Set<NodeId> outdatedAmong(Collection<Member> usable) {
+    return usable.stream()
+        .filter(member -> !member.relaying().ranksDuties())
+        .map(Member::id)
+        .collect(Collectors.toUnmodifiableSet());
+  }
+
+  /**
+   * Counts the nodes that vote or may get a vote. An absent node counts, whatever its release was.
+   *
+   * @param entitled the nodes with the right to vote
+   * @param mustVerify as for {@link #requireVerification}
+   */
+  static int countPossibleVoters(
+      Collection<NodeId> entitled, Collection<NodeId> voters, Collection<Member> mustVerify) {
+    Set<NodeId> outdated = outdatedAmong(mustVerify);
+    return (int)
+        entitled.stream().filter(id -> voters.contains(id) || !outdated.contains(id)).count();
   }
 
   private void since(SortedMap<NodeId, Long> since, Set<NodeId> these) {

@@ -226,4 +226,14 @@ final class VoterPlannerTest {
     pass(10, first(3), first(2));
     assertThat(planner.nextStep(first(2), 3)).contains(new VoterPlanner.Step.Invite(nodes.get(2)));
   }
+
+  @Test
+  void aNodeThatCannotVerifyIsAPossibleVoterOnlyWhileItVotesOrIsAway() {
+    List<Member> usable = List.of(member(0, true), member(1, true), member(2, false));
+
+    assertThat(VoterPlanner.countPossibleVoters(first(3), first(2), usable)).isEqualTo(2);
+    assertThat(VoterPlanner.countPossibleVoters(first(3), first(3), usable)).isEqualTo(3);
+    assertThat(VoterPlanner.countPossibleVoters(first(3), first(2), usable.subList(0, 2)))
+        .isEqualTo(3);
+  }
 }
