@@ -3,6 +3,7 @@ package io.rhizome.node.features.ollama;
 
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.cluster.Membership;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.models.Models;
@@ -17,6 +18,8 @@ public interface OllamaContext extends FeatureContext {
   Executor blocking();
 
   Membership membership();
+
+  PolicyEnrolledMembers enrolled();
 
   MeshChannels channels();
 

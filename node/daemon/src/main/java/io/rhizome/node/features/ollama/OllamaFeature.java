@@ -68,7 +68,7 @@ public final class OllamaFeature implements Feature {
   @Override
   public List<PeerService> peerServices() {
     return List.of(
-        PeerService.of(new OllamaPeerService(exports, models, placement::accepts))
+        PeerService.of(new OllamaPeerService(exports, models, placement::accepts, node.enrolled()))
             .blockingOn(node.blocking()));
   }
 

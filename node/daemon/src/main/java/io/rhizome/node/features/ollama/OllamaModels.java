@@ -2,6 +2,7 @@
 package io.rhizome.node.features.ollama;
 
 import io.rhizome.gossip.MembershipView;
+import io.rhizome.node.core.access.ApiKey;
 import io.rhizome.node.core.engines.EngineModel;
 import io.rhizome.node.core.engines.EngineResidency;
 import io.rhizome.node.core.engines.ModelNaming;
@@ -11,6 +12,7 @@ import io.rhizome.node.core.models.support.LoadProgress;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.features.engines.AttachedOllama;
 import io.rhizome.node.features.ollama.LocalOllamas.Held;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.store.Digest;
 import io.rhizome.text.Excerpt;
 import java.util.List;
@@ -302,6 +304,22 @@ public final class OllamaModels {
   /** Frees the memory of a model, and returns the number of Ollamas that have it. */
   public CompletableFuture<Integer> unload(String name) {
     return onEach(name, held -> held.api().unload(held.model()));
+  }
+
+  /** Unloads a model for a peer at which a client has stopped it. */
+  CompletableFuture<Integer> unloadFor(NodeRights peer, String name) {
+    return mayStop(peer, meshName(name))
+        ? unload(name)
+        : CompletableFuture.failedFuture(
+            new ModelException(
+                ModelException.Code.FORBIDDEN,
+                "the caller's rights include no client that may stop " + Excerpt.of(name)));
+  }
+
+  /** Only callers without a tenant, and the default tenant, may stop a model. */
+  static boolean mayStop(NodeRights peer, String model) {
+    return peer.objection("", model) == null
+        || peer.objection(ApiKey.DEFAULT_TENANT, model) == null;
   }
 
   /** Deletes a model from this node's Ollamas, and returns their number. */

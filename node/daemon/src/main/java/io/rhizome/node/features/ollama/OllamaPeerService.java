@@ -13,6 +13,7 @@ import io.rhizome.mesh.v1.ReadOllamaLayerRequest;
 import io.rhizome.mesh.v1.ReadOllamaLayerResponse;
 import io.rhizome.mesh.v1.StopOllamaModelRequest;
 import io.rhizome.mesh.v1.StopOllamaModelResponse;
+import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.models.support.ModelException;
 import io.rhizome.node.request.ports.grpc.ModelResponses;
@@ -23,9 +24,15 @@ import java.util.function.Predicate;
 final class OllamaPeerService extends OllamaPeerServiceGrpc.OllamaPeerServiceImplBase {
   private final OllamaExports exports;
   private final OllamaModels models;
+  private final EnrolledMembers enrolled;
   private final Predicate<String> accepts;
 
-  OllamaPeerService(OllamaExports exports, OllamaModels models, Predicate<String> accepts) {
+  OllamaPeerService(
+      OllamaExports exports,
+      OllamaModels models,
+      Predicate<String> accepts,
+      EnrolledMembers enrolled) {
+    this.enrolled = enrolled;
     this.exports = exports;
     this.models = models;
     this.accepts = accepts;
@@ -68,7 +75,7 @@ final class OllamaPeerService extends OllamaPeerServiceGrpc.OllamaPeerServiceImp
   public void stopOllamaModel(
       StopOllamaModelRequest request, StreamObserver<StopOllamaModelResponse> observer) {
     ModelResponses.answer(
-        models.unload(request.getModel()),
+        models.unloadFor(enrolled.rights(CallingPeer.KEY.get()), request.getModel()),
         count -> StopOllamaModelResponse.getDefaultInstance(),
         observer);
   }

@@ -10,6 +10,7 @@ import io.rhizome.mesh.v1.WithdrawCopiesResponse;
 import io.rhizome.node.core.models.Models;
 import io.rhizome.node.features.placement.CopyMarks.Mark;
 import io.rhizome.node.features.placement.MissedWithdrawals.Withdrawal;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.scheduler.placement.Replica;
 import io.rhizome.scheduler.placement.VersionKey;
 import io.rhizome.store.Digest;
@@ -151,7 +152,7 @@ final class CopyWithdrawal {
       // Placement may have copied the returned node's version to this one.
       var unused =
           withdraw(key.model(), List.of(key), new Reach(keepsInUse, deleteFiles, List.of()))
-              .thenCompose(ended -> onRequest(request(key.model(), ended, deleteFiles)))
+              .thenCompose(ended -> withdrawOwn(request(key.model(), ended, deleteFiles)))
               .whenComplete(
                   (done, error) -> {
                     if (error != null) {
@@ -233,8 +234,20 @@ final class CopyWithdrawal {
         .build();
   }
 
-  /** Withdraws this node's copies for a peer. Pinned copies stay. */
-  CompletableFuture<WithdrawCopiesResponse> onRequest(WithdrawCopiesRequest request) {
+  /**
+   * Withdraws this node's copies for a peer. A peer without the right to the model only learns
+   * which versions stay: its own copy never counted, so no standby depends on it.
+   */
+  CompletableFuture<WithdrawCopiesResponse> onRequest(
+      WithdrawCopiesRequest request, NodeRights caller) {
+    return withdrawOwn(
+        caller.allowsModel(request.getModel())
+            ? request
+            : request.toBuilder().clearVersions().build());
+  }
+
+  /** Withdraws this node's copies. Pinned copies stay. */
+  private CompletableFuture<WithdrawCopiesResponse> withdrawOwn(WithdrawCopiesRequest request) {
     String model = request.getModel();
     List<VersionKey> keys =
         request.getVersionsList().stream()

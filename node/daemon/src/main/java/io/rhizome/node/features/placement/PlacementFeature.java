@@ -150,7 +150,7 @@ public final class PlacementFeature implements Feature {
 
   @Override
   public List<PeerService> peerServices() {
-    return List.of(PeerService.of(new PlacementPeerService(driver, withdrawal)));
+    return List.of(PeerService.of(new PlacementPeerService(driver, withdrawal, node.enrolled())));
   }
 
   @Override

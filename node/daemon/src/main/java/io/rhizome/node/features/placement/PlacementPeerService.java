@@ -12,6 +12,7 @@ import io.rhizome.mesh.v1.WantReportRequest;
 import io.rhizome.mesh.v1.WantReportResponse;
 import io.rhizome.mesh.v1.WithdrawCopiesRequest;
 import io.rhizome.mesh.v1.WithdrawCopiesResponse;
+import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.scheduler.placement.NodeReport;
 import io.rhizome.scheduler.placement.ReportTerm;
@@ -23,8 +24,11 @@ public final class PlacementPeerService
     extends PlacementPeerServiceGrpc.PlacementPeerServiceImplBase {
   private final PlacementDriver driver;
   private final CopyWithdrawal withdrawal;
+  private final EnrolledMembers enrolled;
 
-  PlacementPeerService(PlacementDriver driver, CopyWithdrawal withdrawal) {
+  PlacementPeerService(
+      PlacementDriver driver, CopyWithdrawal withdrawal, EnrolledMembers enrolled) {
+    this.enrolled = enrolled;
     this.withdrawal = withdrawal;
     this.driver = driver;
   }
@@ -71,7 +75,7 @@ public final class PlacementPeerService
   @Override
   public void withdrawCopies(
       WithdrawCopiesRequest request, StreamObserver<WithdrawCopiesResponse> observer) {
-    reply(observer, withdrawal.onRequest(request));
+    reply(observer, withdrawal.onRequest(request, enrolled.rights(CallingPeer.KEY.get())));
   }
 
   private static <T> void reply(StreamObserver<T> observer, CompletableFuture<T> answer) {

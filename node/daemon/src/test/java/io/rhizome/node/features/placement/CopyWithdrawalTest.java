@@ -24,6 +24,7 @@ import io.rhizome.mesh.v1.WithdrawCopiesResponse;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.models.Fakes;
 import io.rhizome.node.core.models.Models;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.scheduler.placement.ModelProfile;
 import io.rhizome.scheduler.placement.NodeReport;
 import io.rhizome.scheduler.placement.NodeResources;
@@ -49,6 +50,7 @@ class CopyWithdrawalTest {
   private Server peer;
   private ManagedChannel channel;
   private Models models;
+  private CopyMarks marks;
   private CopyWithdrawal withdrawal;
 
   @BeforeEach
@@ -63,11 +65,12 @@ class CopyWithdrawalTest {
     channel = InProcessChannelBuilder.forName(name).directExecutor().build();
     models = Fakes.pushed(dir.resolve("models"), "m");
     mesh.place("{\"model\":\"*\",\"mode\":\"protect\"}");
+    marks = new CopyMarks(StateDirectory.open(dir), () -> 0);
     withdrawal =
         new CopyWithdrawal(
             models,
             mesh.rules,
-            new CopyMarks(StateDirectory.open(dir), () -> 0),
+            marks,
             new MissedWithdrawals(StateDirectory.open(dir), mesh::members),
             mesh::membership,
             new PlacementPeers(
@@ -114,6 +117,22 @@ class CopyWithdrawalTest {
     peerCopy = copy(Replica.State.READY, true);
     withdrawal.repeatMissed();
     assertThat(told).isEmpty();
+  }
+
+  @Test
+  void onlyAPeerWithTheRightToTheModelWithdrawsIt() throws Exception {
+    VersionKey key = new VersionKey("m", 2);
+    marks.add(CopyMarks.Mark.DECLINED, List.of(key));
+    WithdrawCopiesRequest request =
+        WithdrawCopiesRequest.newBuilder().setModel("m").addVersions(2).build();
+
+    for (String model : List.of("other", "m")) {
+      withdrawal
+          .onRequest(request, new NodeRights(NodeRights.Vote.NO, List.of(), List.of(model)))
+          .get();
+
+      assertThat(marks.has(CopyMarks.Mark.DECLINED, key)).isEqualTo(model.equals("other"));
+    }
   }
 
   private void awaitRequest(boolean deleteFiles) {
