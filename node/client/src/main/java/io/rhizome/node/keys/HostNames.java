@@ -8,6 +8,8 @@ import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.DEROctetString;
@@ -63,6 +65,22 @@ public final class HostNames {
   /** Returns whether a host is an IP address. */
   public static boolean isAddress(String host) {
     return NetUtil.createByteArrayFromIpAddressString(host) != null;
+  }
+
+  /**
+   * Returns a host as clients compare it: in ASCII and lower case, without a final dot. Empty
+   * unless it stands for exactly one host, which a wildcard does not.
+   */
+  public static Optional<String> comparable(String host) {
+    if (isAddress(host)) {
+      return Optional.of(host);
+    }
+    try {
+      return Optional.of(IDN.toASCII(host).toLowerCase(Locale.ROOT).replaceFirst("\\.$", ""))
+          .filter(name -> name.matches("[a-z0-9_.-]+") && !isAddress(name));
+    } catch (IllegalArgumentException malformed) {
+      return Optional.empty();
+    }
   }
 
   /** Returns whether a certificate names a host. */

@@ -38,6 +38,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -106,14 +107,14 @@ public final class PortCertificates {
 
   private void takeWithStoredTerm(NodeCertificate issued) {
     ownSource.install(issued.decode());
-    termFile.read().ifPresent(this::takeTerm);
+    termFile.read().map(PortCertificates::certificatesIn).ifPresent(ownSource::restoreTerm);
   }
 
-  private boolean takeTerm(String pem) {
+  private static List<X509Certificate> certificatesIn(String pem) {
     try {
-      return ownSource.installTerm(Pem.certificates(pem));
+      return Pem.certificates(pem);
     } catch (CertificateException damaged) {
-      return false;
+      return List.of();
     }
   }
 
@@ -265,9 +266,27 @@ public final class PortCertificates {
     return own == null ? Optional.empty() : ownSource.wantedTerm();
   }
 
-  /** Saves a term, as PEM. Returns false unless it is one of this node's. Blocks. */
-  public synchronized boolean installTerm(String pem) {
-    boolean taken = takeTerm(pem);
+  /**
+   * Asks one renewer after another until this node has the wanted term, and returns whether it has.
+   * A node that does not know the time asks all, and keeps the latest term. Blocks.
+   *
+   * @param ask returns the term that a renewer releases, as PEM
+   */
+  public boolean renewTerm(
+      OwnCertificate.WantedTerm wanted, Function<NodeId, Optional<String>> ask) {
+    boolean taken = false;
+    for (NodeId renewer : wanted.renewers()) {
+      taken |= ask.apply(renewer).map(this::installTerm).orElse(false);
+      if (wantedTerm().isEmpty()) {
+        return true;
+      }
+    }
+    return taken && wanted.number() < 0;
+  }
+
+  /** Saves a term, as PEM, unless {@link OwnCertificate#installTerm} refuses it. Blocks. */
+  synchronized boolean installTerm(String pem) {
+    boolean taken = ownSource.installTerm(certificatesIn(pem));
     if (taken && !termFile.read().equals(Optional.of(pem))) {
       termFile.writeEventually(pem);
     }

@@ -26,6 +26,18 @@ record HeldTerm(HostTerms series, int number, List<X509Certificate> certificates
     return series.numberOf(released).map(found -> new HeldTerm(series, found, released));
   }
 
+  /**
+   * Returns whether this term may replace another. An honest renewer releases none after the wanted
+   * one.
+   *
+   * @param wanted -1 if the node does not know the time, and so takes any but an earlier term
+   */
+  boolean mayReplace(HeldTerm held, int wanted) {
+    return wanted < 0
+        ? number >= held.number
+        : number <= wanted && wanted - number <= Math.abs(wanted - held.number);
+  }
+
   /** The certificate with all hosts. */
   X509Certificate forAll() {
     return certificates.get(0);

@@ -83,11 +83,30 @@ public final class OwnCertificate implements PortCertificate.Source {
             .orElse(null);
   }
 
-  /** Takes a term that a renewer has released. Returns false unless it is one of this node's. */
+  /** Takes the term that this node had stored, whatever its clock says now. */
+  public synchronized void restoreTerm(List<X509Certificate> stored) {
+    Optional.ofNullable(held)
+        .flatMap(term -> term.replacedBy(stored))
+        .ifPresent(term -> held = term);
+  }
+
+  /**
+   * Takes a term that a renewer has released. Returns false if it is not one of this node's, or
+   * further from the wanted term than the held one.
+   */
   public synchronized boolean installTerm(List<X509Certificate> released) {
-    Optional<HeldTerm> next = Optional.ofNullable(held).flatMap(term -> term.replacedBy(released));
+    Optional<HeldTerm> next =
+        Optional.ofNullable(held)
+            .flatMap(
+                term ->
+                    term.replacedBy(released)
+                        .filter(offered -> offered.mayReplace(term, wantedNumber(term))));
     next.ifPresent(term -> held = term);
     return next.isPresent();
+  }
+
+  private int wantedNumber(HeldTerm term) {
+    return trustedTime().map(term.series()::numberAt).orElse(-1);
   }
 
   private synchronized @Nullable Certified certified(boolean disputed) {
@@ -152,7 +171,7 @@ public final class OwnCertificate implements PortCertificate.Source {
     if (issued == null || term == null || term.series().renewers().isEmpty()) {
       return Optional.empty();
     }
-    int number = trustedTime().map(term.series()::numberAt).orElse(-1);
+    int number = wantedNumber(term);
     return number == term.number()
         ? Optional.empty()
         : Optional.of(new WantedTerm(issued, term.series().renewers(), number));
@@ -246,7 +265,7 @@ public final class OwnCertificate implements PortCertificate.Source {
   /** Returns whether the CA may sign for a host. At the others, clients use the stable name. */
   public boolean isCertifiable(String host) {
     NameScope permitted = scope;
-    return permitted == null || permitted.permits(host);
+    return HostNames.comparable(host).isPresent() && (permitted == null || permitted.permits(host));
   }
 
   /** The node's stable name; empty if its certificate lacks that, as those of 0.3 do. */

@@ -19,6 +19,7 @@ import io.rhizome.text.ConfigException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -36,7 +37,7 @@ final class TermRenewal extends TermPeerServiceGrpc.TermPeerServiceImplBase {
   private final PortCertificates certificates;
   private final CertificateRequests<Need> requests = new CertificateRequests<>(this::request);
 
-  /** The day makes a node ask again daily if the answer was another term, or it has no clock. */
+  /** The day makes a node ask again daily if it has no clock. */
   private record Need(WantedTerm term, long day) {}
 
   TermRenewal(TrustContext node, PortCertificates certificates) {
@@ -63,10 +64,10 @@ final class TermRenewal extends TermPeerServiceGrpc.TermPeerServiceImplBase {
     if (need.term().number() >= 0) {
       request.setTimeMillis(node.runtime().wallMillis());
     }
-    return need.term().renewers().stream().anyMatch(renewer -> ask(renewer, request.build()));
+    return certificates.renewTerm(need.term(), renewer -> ask(renewer, request.build()));
   }
 
-  private boolean ask(NodeId renewer, ReleaseTermRequest request) {
+  private Optional<String> ask(NodeId renewer, ReleaseTermRequest request) {
     try {
       ReleaseTermResponse response =
           renewer.equals(node.id())
@@ -78,10 +79,10 @@ final class TermRenewal extends TermPeerServiceGrpc.TermPeerServiceImplBase {
                       request,
                       PeerCalls.within(TIMEOUT))
                   .join();
-      return certificates.installTerm(response.getPem());
+      return Optional.of(response.getPem());
     } catch (CompletionException | StatusException e) {
       log.debug("{} released no term: {}", renewer.shortName(), e.toString());
-      return false;
+      return Optional.empty();
     }
   }
 

@@ -16,9 +16,11 @@ import io.rhizome.node.core.identity.ShownCertificates;
 import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
 import io.rhizome.node.keys.DiskSeal;
 import io.rhizome.node.keys.HostNames;
+import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NameScope;
+import io.rhizome.node.keys.Pem;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyMachine;
@@ -35,8 +37,10 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -199,6 +203,49 @@ class PortCertificatesTest {
 
     assertThat(certificates.wantedTerm()).isEmpty();
     assertThat(certificates.problems()).isEmpty();
+  }
+
+  @Test
+  void aRenewerWithTheWrongTermNeitherReplacesTheHeldOneNorEndsTheSearch() throws Exception {
+    Instant start = Instant.now();
+    Identity node = Identity.generate();
+    List<Identity> renewers = List.of(Identity.generate(), Identity.generate());
+    NodeCertificate issued =
+        new NodeCertificate(
+            node.nodeId(),
+            MeshAuthority.create(dir, NameScope.of(List.of()))
+                .certify(
+                    node.publicKey(),
+                    List.of("10.0.0.7"),
+                    renewers.stream().map(Identity::publicKey).toList(),
+                    start.minus(Duration.ofDays(130))));
+    HostTerms series = HostTerms.of(issued.decode()).orElseThrow();
+    List<String> terms = new ArrayList<>();
+    for (int term = 0; term < 4; term++) {
+      Instant time = start.plus(Duration.ofDays(60L * (term - 2)));
+      terms.add(Pem.certificate(series.release(renewers.get(0), node.nodeId(), time).get(0)));
+    }
+    PortCertificates certificates = certificatesOf(node);
+    certificates.install(issued);
+    var unused = certificates.of(null);
+    var wanted = certificates.wantedTerm().orElseThrow();
+
+    assertThat(certificates.renewTerm(wanted, renewer -> Optional.of(terms.get(1)))).isFalse();
+    assertThat(certificates.installTerm(terms.get(0))).as("an earlier term").isFalse();
+    assertThat(certificates.installTerm(terms.get(3))).as("one that has not begun").isFalse();
+
+    NodeId first = wanted.renewers().get(0);
+    assertThat(
+            certificates.renewTerm(
+                wanted, renewer -> Optional.of(terms.get(renewer.equals(first) ? 0 : 2))))
+        .isTrue();
+    assertThat(certificates.wantedTerm()).isEmpty();
+
+    PortCertificates clockless =
+        certificatesOf(node, "", new NodeRuntime(() -> 0L, () -> Instant.EPOCH, Random::new));
+    clockless.install(issued);
+    assertThat(clockless.installTerm(terms.get(1))).as("before the stored term").isFalse();
+    assertThat(clockless.installTerm(terms.get(3))).isTrue();
   }
 
   private NodeCertificate issueWithTerms(Identity node, Identity renewer, Instant now)
