@@ -4,7 +4,10 @@ package io.rhizome.node.cli.access;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.core.discovery.OwnAddress;
 import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.keys.HostNames;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.v1.NodeInfo;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -27,14 +30,27 @@ final class AdvertisedHosts {
   /**
    * Returns a node's main addresses, and the further ones that are private and its alone. A node
    * can announce any further address, and could otherwise pose as a public server or as a member.
+   * Only the operator can name a wildcard.
    */
   Set<String> of(NodeInfo node) {
     return Stream.concat(
-            main(node),
+            main(node).filter(host -> HostNames.comparable(host).isPresent()),
             further(node)
                 .filter(OwnAddress::isPrivate)
                 .filter(host -> announcers.getOrDefault(host, 0L) <= 1))
         .collect(Collectors.toCollection(LinkedHashSet::new));
+  }
+
+  /** Returns the stable names and the ids of nodes, by which clients tell them apart. */
+  static Set<String> reservedFor(Collection<Roster.Entry> nodes) {
+    return nodes.stream()
+        .flatMap(node -> Stream.of(HostNames.stableName(node.id()), node.id().toString()))
+        .collect(Collectors.toSet());
+  }
+
+  /** Returns whether a host is a spelling of one of the names from {@link #reservedFor}. */
+  static boolean isReserved(String host, Set<String> reserved) {
+    return HostNames.comparable(host).filter(reserved::contains).isPresent();
   }
 
   private static Stream<String> main(NodeInfo node) {

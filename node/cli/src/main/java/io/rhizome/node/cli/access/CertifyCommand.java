@@ -30,10 +30,11 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -93,6 +94,12 @@ public final class CertifyCommand implements Callable<Integer> {
   List<String> scopeNames = List.of();
 
   @Option(
+      names = "--allow-unconstrained",
+      description =
+          "With --new-authority: if a node of release 0.4 is up, make a CA that may sign for any name, although the former one could not.")
+  boolean allowUnconstrained;
+
+  @Option(
       names = "--due",
       description =
           "Renew only the certificates that expire within 60 days, lack their node's address or a node that renews them, or are not from the present CA, and keep their hosts. Made for a daily timer.")
@@ -122,6 +129,9 @@ public final class CertifyCommand implements Callable<Integer> {
       throw new ConfigException(
           "--names needs --new-authority, because a CA's names are fixed; to add a host to a certificate, use --host");
     }
+    if (allowUnconstrained && !newAuthority) {
+      throw new ConfigException("--allow-unconstrained needs --new-authority");
+    }
     Path directory = policy.node.operator.file().resolveSibling("");
     requireAuthority(directory.resolve(MeshAuthority.KEY_FILE));
     try (PolicyView view = policy.open()) {
@@ -133,32 +143,81 @@ public final class CertifyCommand implements Callable<Integer> {
                   .flatMap(id -> view.find(EnrollmentKind.NODE.key(id)).stream())
                   .toList()
               : chosen(view, up);
-      Set<String> ids = chosen.stream().map(node -> node.key().name()).collect(Collectors.toSet());
-      DeliveredCertificates.prune(
-          view, policy.node, up.stream().filter(node -> !ids.contains(node.getNodeId())).toList());
       MeshAuthority authority =
-          newAuthority
+          newAuthority && !Files.exists(directory.resolve(MeshAuthority.KEY_FILE))
               ? new NewAuthority(
                       directory,
                       Stream.concat(
                               scopeNames.stream(),
                               hosts.stream().map(host -> host.replaceFirst("^\\*\\.", "")))
                           .toList(),
+                      allowUnconstrained,
                       spec.commandLine().getErr())
                   .create(view.snapshot(), askForStatus(up))
               : MeshAuthority.loadOrCreate(directory);
-      Renewers renewers = DueCertificates.renewersIn(view);
       if (due) {
         DueCertificates.requirePresentAuthority(view.snapshot(), authority);
       }
-      List<Change> changes = new ArrayList<>();
-      SortedMap<String, Set<String>> certified = new TreeMap<>();
+      Run run = new Run(authority, up, renewed, chosen);
+      run.certifyWhatFits(view);
+      // Nodes install their certificates meanwhile, so the next batch can prune those.
+      for (int before = 0; !run.waiting.isEmpty() && run.certified.size() > before; ) {
+        before = run.certified.size();
+        try (PolicyView later = policy.open()) {
+          run.certifyWhatFits(later);
+        }
+      }
+      if (run.waiting.isEmpty() || !run.certified.isEmpty()) {
+        print(out, run.certified, directory.resolve(MeshAuthority.CERTIFICATE_FILE));
+      }
+      if (!run.waiting.isEmpty()) {
+        throw new ConfigException(
+            "policy has no room for more certificates, and %d of %d nodes remain; run `rhizome node certify --due` in a minute. If that certifies none, delete from policy what you no longer need: `rhizome policy ls` lists it"
+                .formatted(run.waiting.size(), chosen.size()));
+      }
+      return 0;
+    }
+  }
+
+  /** The progress of one command through its nodes. */
+  private final class Run {
+    private final MeshAuthority authority;
+    private final List<NodeInfo> up;
+    private final Map<NodeId, Set<String>> renewed;
+    private final Deque<Resource> waiting;
+
+    /** One node alone may use policy's reserve. */
+    private final boolean single;
+
+    private final SortedMap<String, Set<String>> certified = new TreeMap<>();
+
+    Run(
+        MeshAuthority authority,
+        List<NodeInfo> up,
+        Map<NodeId, Set<String>> renewed,
+        List<Resource> chosen) {
+      this.authority = authority;
+      this.up = up;
+      this.renewed = renewed;
+      this.waiting = new ArrayDeque<>(chosen);
+      this.single = names.size() == 1;
+    }
+
+    /** Prunes delivered certificates, and certifies waiting nodes while policy has room. */
+    void certifyWhatFits(PolicyView view) {
+      Set<String> ids = waiting.stream().map(node -> node.key().name()).collect(Collectors.toSet());
+      PolicyRoom room = new PolicyRoom(view.snapshot());
+      DeliveredCertificates.prune(
+              view,
+              policy.node,
+              up.stream().filter(node -> !ids.contains(node.getNodeId())).toList())
+          .forEach(room::take);
+      Renewers renewers = DueCertificates.renewersIn(view);
       AdvertisedHosts advertised = new AdvertisedHosts(up);
-      Set<String> stableNames =
-          renewers.admitted().stream()
-              .map(node -> HostNames.stableName(node.id()))
-              .collect(Collectors.toSet());
-      for (Resource node : chosen) {
+      Set<String> reserved = AdvertisedHosts.reservedFor(renewers.admitted());
+      List<Change> changes = new ArrayList<>();
+      while (!waiting.isEmpty()) {
+        Resource node = waiting.getFirst();
         Roster.Entry entry = EntryBody.parse(node.key(), node.body());
         Set<String> known =
             hosts(
@@ -167,17 +226,20 @@ public final class CertifyCommand implements Callable<Integer> {
                 advertised,
                 renewed.getOrDefault(entry.id(), furtherHosts(view, entry.id())));
         // A node can advertise any host, and must not get another node's stable name that way.
-        known.removeIf(host -> stableNames.contains(host.toLowerCase(Locale.ROOT)));
+        known.removeIf(host -> AdvertisedHosts.isReserved(host, reserved));
         removeForbidden(authority, entry, known);
         NodeCertificate made =
             new NodeCertificate(entry.id(), issue(authority, entry, known, renewers));
         ResourceKey key = NodeCertificate.key(entry.id());
-        changes.add(Change.put(key, made.body(), view.version(key)));
+        Change change = Change.put(key, made.body(), view.version(key));
+        if (!room.take(change) && !single) {
+          break;
+        }
+        changes.add(change);
         certified.put(entry.name(), known);
+        waiting.removeFirst();
       }
       propose(view, changes);
-      print(out, certified, directory.resolve(MeshAuthority.CERTIFICATE_FILE));
-      return 0;
     }
   }
 
@@ -323,13 +385,15 @@ public final class CertifyCommand implements Callable<Integer> {
   private Set<String> hosts(
       Roster.Entry node, List<NodeInfo> up, AdvertisedHosts advertised, Set<String> further) {
     Set<String> all = new LinkedHashSet<>();
+    boolean isUp = false;
     for (NodeInfo info : up) {
       if (info.getNodeId().equals(node.id().toString())) {
+        isUp = true;
         all.addAll(advertised.of(info));
       }
     }
     all.addAll(further);
-    if (all.isEmpty() && !due) {
+    if (all.isEmpty() && !isUp && !due) {
       throw new ConfigException(
           "node '%s' is not up, so its address is not known: name it with --host"
               .formatted(node.name()));

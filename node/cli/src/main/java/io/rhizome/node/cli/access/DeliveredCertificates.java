@@ -36,8 +36,9 @@ final class DeliveredCertificates {
 
   /**
    * Asks the nodes of the oldest certificates above the limit, and deletes those that have arrived.
+   * Returns the deletions.
    */
-  static void prune(PolicyView view, NodeOption entry, List<NodeInfo> up) {
+  static List<Change> prune(PolicyView view, NodeOption entry, List<NodeInfo> up) {
     Map<NodeInfo, Resource> surplus = surplus(view.snapshot(), up, kept(view.snapshot()));
     List<Change> deletions = new ArrayList<>();
     for (NodeAnswer<StatusResponse> answer :
@@ -54,6 +55,7 @@ final class DeliveredCertificates {
     for (int i = 0; i < deletions.size(); i += PolicyLimits.MAX_CHANGES) {
       view.propose(deletions.subList(i, Math.min(deletions.size(), i + PolicyLimits.MAX_CHANGES)));
     }
+    return deletions;
   }
 
   private static int kept(PolicySnapshot policy) {
@@ -67,7 +69,7 @@ final class DeliveredCertificates {
 
   /**
    * The oldest certificates above a limit, among those that {@code --due} could issue again as they
-   * are.
+   * are. The newest is among those kept, because it names the mesh's present CA.
    */
   static Map<NodeInfo, Resource> surplus(PolicySnapshot policy, List<NodeInfo> up, int kept) {
     Collection<Resource> all = policy.list(NodeCertificate.KIND).values();
@@ -76,7 +78,10 @@ final class DeliveredCertificates {
     AdvertisedHosts advertised = new AdvertisedHosts(up);
     Map<NodeInfo, Resource> surplus = new LinkedHashMap<>();
     for (Resource issued :
-        all.stream().sorted(Comparator.comparingLong(Resource::version)).toList()) {
+        all.stream()
+            .sorted(Comparator.comparingLong(Resource::version))
+            .limit(Math.max(0, all.size() - Math.min(kept, 1)))
+            .toList()) {
       NodeInfo node = nodes.get(issued.key().name());
       if (surplus.size() < all.size() - kept
           && node != null

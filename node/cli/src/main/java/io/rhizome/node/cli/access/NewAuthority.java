@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli.access;
 
+import com.google.common.net.InternetDomainName;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.NodeAnswer;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.keys.HostNames;
+import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NameScope;
 import io.rhizome.node.keys.Pem;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.StatusResponse;
 import java.io.IOException;
@@ -18,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -26,44 +30,86 @@ import java.util.Optional;
  *
  * @param directory the place of its files, where the former CA's certificate may still lie
  * @param named the hosts, domains and ranges that the operator names now
+ * @param mayWiden whether the operator allows a CA without constraints after one with them
  */
-record NewAuthority(Path directory, List<String> named, PrintWriter err) {
+record NewAuthority(Path directory, List<String> named, boolean mayWiden, PrintWriter err) {
   /** Makes the CA, with constraints unless a node that is up could not show its certificates. */
   MeshAuthority create(PolicySnapshot policy, List<NodeAnswer<StatusResponse>> up)
       throws IOException {
-    NameScope scope = scope(policy, up.stream().map(NodeAnswer::node).toList());
+    Optional<NameScope> former = scopeInFile().or(() -> scopeIn(policy));
     for (NodeAnswer<StatusResponse> answer : up) {
       StatusResponse status = answer.value();
       if (status != null && !status.getTakesConstrainedAuthority()) {
+        if (!mayWiden && (former.isPresent() || mayHaveHadScope(policy, up))) {
+          throw new ConfigException(
+              "%s says that it runs an earlier release, which needs a CA that may sign for any name; upgrade, stop or revoke that node, or add --allow-unconstrained"
+                  .formatted(answer.name()));
+        }
         err.println(
             "warning: %s runs an earlier release, so the new CA may sign for any name; to limit it, upgrade all nodes and replace it again"
                 .formatted(answer.name()));
         return MeshAuthority.loadOrCreate(directory);
       }
     }
-    MeshAuthority authority = MeshAuthority.create(directory, scope);
+    NameScope scope = scope(former, policy, up.stream().map(NodeAnswer::node).toList());
     err.println("the new CA signs only for " + scope);
-    return authority;
+    err.flush();
+    return MeshAuthority.create(directory, scope);
+  }
+
+  /** Without the former certificate, a protected mesh or a node with terms suggests a scope. */
+  private boolean mayHaveHadScope(PolicySnapshot policy, List<NodeAnswer<StatusResponse>> up) {
+    return !Files.exists(directory.resolve(MeshAuthority.CERTIFICATE_FILE))
+        && (policy.isProtected()
+            || up.stream()
+                .map(NodeAnswer::value)
+                .anyMatch(status -> status != null && status.getCertificateRenewersCount() > 0));
   }
 
   /**
    * Keeps the former CA's scope. If that had none or is lost, the hosts that are in use take its
    * place, so that their clients keep working.
    */
-  NameScope scope(PolicySnapshot policy, List<NodeInfo> up) throws IOException {
-    Optional<NameScope> former = formerScope();
+  private NameScope scope(Optional<NameScope> former, PolicySnapshot policy, List<NodeInfo> up) {
     List<String> all = new ArrayList<>(named);
     former.ifPresent(scope -> all.addAll(scope.named()));
     NameScope scope = NameScope.of(all);
     if (former.isEmpty()) {
       for (String host : hostsInUse(policy, up)) {
-        scope = scope.withIfPossible(host);
+        if (!isSuffix(host)) {
+          scope = scope.withIfPossible(host);
+        } else if (!scope.permits(host)) {
+          err.println(
+              "warning: the new CA leaves out '%s', which would include every name below it; only --names adds such a name"
+                  .formatted(host));
+        }
       }
     }
     return scope;
   }
 
-  private Optional<NameScope> formerScope() throws IOException {
+  /** Returns whether a host is a name without a dot, or a registry's such as {@code co.uk}. */
+  private static boolean isSuffix(String host) {
+    return !HostNames.isAddress(host)
+        && HostNames.comparable(host)
+            .filter(
+                name ->
+                    !name.contains(".")
+                        || (InternetDomainName.isValid(name)
+                            && InternetDomainName.from(name).isRegistrySuffix()))
+            .isPresent();
+  }
+
+  /** Returns the scope of the CA that signed the newest certificate in policy. */
+  private static Optional<NameScope> scopeIn(PolicySnapshot policy) {
+    return policy.list(NodeCertificate.KIND).values().stream()
+        .max(Comparator.comparingLong(Resource::version))
+        .map(issued -> NodeCertificate.parse(NodeId.parse(issued.key().name()), issued.body()))
+        .flatMap(issued -> HostTerms.of(issued.decode()))
+        .flatMap(terms -> NameScope.in(terms.authority()));
+  }
+
+  private Optional<NameScope> scopeInFile() throws IOException {
     Path file = directory.resolve(MeshAuthority.CERTIFICATE_FILE);
     try {
       return Files.exists(file)

@@ -4,8 +4,14 @@ package io.rhizome.node.cli.access;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.core.mesh.MemberAddresses;
+import io.rhizome.node.keys.HostNames;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.v1.NodeInfo;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class AdvertisedHostsTest {
@@ -25,5 +31,32 @@ class AdvertisedHostsTest {
 
     assertThat(hosts.of(laptop)).containsExactly("10.0.0.2", "100.64.0.2");
     assertThat(hosts.of(desktop)).containsExactly("10.0.0.1");
+  }
+
+  @Test
+  void aNodeGetsNoWildcardAndNoMalformedName() {
+    for (String host : List.of("*.local", "*.example.org", "\uff0a.local", "a*.local", "a..b")) {
+      NodeInfo node = node(host, "");
+      assertThat(new AdvertisedHosts(List.of(node)).of(node)).as(host).isEmpty();
+    }
+    NodeInfo plain = node("Node_1.example", "");
+    assertThat(new AdvertisedHosts(List.of(plain)).of(plain)).containsExactly("Node_1.example");
+  }
+
+  @Test
+  void everySpellingOfAStableNameOrAnIdIsReserved() {
+    Roster.Entry other = Roster.Entry.of("other", Identity.generate(), new TreeMap<>());
+    Set<String> reserved = AdvertisedHosts.reservedFor(List.of(other));
+    String name = HostNames.stableName(other.id());
+
+    assertThat(
+            List.of(
+                name.toUpperCase(Locale.ROOT),
+                name + ".",
+                name.replace("l", "\uff4c"),
+                name.replace(".", "\u3002"),
+                other.id().toString()))
+        .allMatch(host -> AdvertisedHosts.isReserved(host, reserved));
+    assertThat(AdvertisedHosts.isReserved("printer.local", reserved)).isFalse();
   }
 }

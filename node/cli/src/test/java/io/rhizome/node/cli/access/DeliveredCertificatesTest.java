@@ -89,4 +89,12 @@ class DeliveredCertificatesTest {
     assertThat(DeliveredCertificates.isInstalled(issued, StatusResponse.getDefaultInstance()))
         .isFalse();
   }
+
+  @Test
+  void theNewestStaysBecauseItNamesTheAuthority() throws IOException {
+    certify("away", "10.0.0.1");
+    List<NodeInfo> up = List.of(certify("new", "10.0.0.1"));
+
+    assertThat(DeliveredCertificates.surplus(new PolicySnapshot(2, policy), up, 1)).isEmpty();
+  }
 }

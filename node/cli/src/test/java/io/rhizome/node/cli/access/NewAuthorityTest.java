@@ -2,11 +2,16 @@
 package io.rhizome.node.cli.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.node.cli.options.NodeAnswer;
+import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NameScope;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.StatusResponse;
 import java.io.IOException;
@@ -14,6 +19,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,12 +35,19 @@ class NewAuthorityTest {
   @TempDir Path dir;
   private final StringWriter err = new StringWriter();
 
+  private PolicySnapshot policy = PolicySnapshot.EMPTY;
+
   private MeshAuthority replace(boolean upgraded) throws IOException {
+    return replace(NODE, upgraded, false);
+  }
+
+  private MeshAuthority replace(NodeInfo node, boolean upgraded, boolean mayWiden)
+      throws IOException {
     Files.deleteIfExists(dir.resolve(MeshAuthority.KEY_FILE));
     StatusResponse status =
         StatusResponse.newBuilder().setTakesConstrainedAuthority(upgraded).build();
-    return new NewAuthority(dir, List.of("new.example"), new PrintWriter(err))
-        .create(PolicySnapshot.EMPTY, List.of(new NodeAnswer<>(NODE, status, "")));
+    return new NewAuthority(dir, List.of("new.example"), mayWiden, new PrintWriter(err))
+        .create(policy, List.of(new NodeAnswer<>(node, status, "")));
   }
 
   @Test
@@ -58,5 +71,49 @@ class NewAuthorityTest {
   void hasNoScopeWhileANodeOfAnEarlierReleaseIsUp() throws IOException {
     assertThat(replace(false).scope()).isEmpty();
     assertThat(err.toString()).contains("earlier release", "any name");
+  }
+
+  @Test
+  void anAuthorityWithoutAScopeIsFollowedByAnotherBesideAnEarlierRelease() throws IOException {
+    var unused = MeshAuthority.loadOrCreate(dir);
+
+    assertThat(replace(false).scope()).isEmpty();
+  }
+
+  @Test
+  void onlyTheOperatorCanGiveUpAScope() throws IOException {
+    var unused = MeshAuthority.create(dir, NameScope.of(List.of()));
+
+    assertThatThrownBy(() -> replace(false)).hasMessageContaining("--allow-unconstrained");
+    assertThat(dir.resolve(MeshAuthority.KEY_FILE)).doesNotExist();
+    assertThat(replace(NODE, false, true).scope()).isEmpty();
+  }
+
+  @Test
+  void policyTellsTheFormerScopeIfTheCertificateIsLost(@TempDir Path lost) throws IOException {
+    Identity node = Identity.generate();
+    String pem =
+        MeshAuthority.create(lost, NameScope.of(List.of("old.example")))
+            .certify(node.publicKey(), List.of(), Instant.now());
+    ResourceKey key = NodeCertificate.key(node.nodeId());
+    policy =
+        policy.with(
+            key, new Resource(key, 1, new NodeCertificate(node.nodeId(), pem).body(), "test", 0));
+
+    assertThatThrownBy(() -> replace(false)).hasMessageContaining("--allow-unconstrained");
+    assertThat(replace(true).scope().orElseThrow().named())
+        .containsExactlyInAnyOrder("old.example", "new.example");
+  }
+
+  @Test
+  void adoptsNoTopLevelDomain() throws IOException {
+    for (String host : List.of("com", "dev.", "\uff43om", "lan", "co.uk")) {
+      Files.deleteIfExists(dir.resolve(MeshAuthority.CERTIFICATE_FILE));
+      NodeInfo node = NODE.toBuilder().setApiAddress(host + ":8001").build();
+
+      assertThat(replace(node, true, false).scope().orElseThrow().named())
+          .as(host)
+          .containsExactly("new.example");
+    }
   }
 }
