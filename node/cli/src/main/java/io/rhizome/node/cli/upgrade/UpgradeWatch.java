@@ -146,6 +146,9 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
     if (cut) {
       out.println("and " + (status.getNodesCount() - MAX_ROWS) + " more nodes; --json lists all");
     }
+    if (status.getAtLeaf()) {
+      out.println("other leaves are left out; ask a node of the head office");
+    }
     switch (status.getPhase()) {
       case "RUNNING" -> out.println("to stop it: rhizome upgrade stop");
       case "STOPPED" -> out.println("to go on: rhizome upgrade resume");

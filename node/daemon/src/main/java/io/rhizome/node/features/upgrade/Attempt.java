@@ -76,11 +76,11 @@ final class Attempt {
     return !document.isStopped() && !progress.halted();
   }
 
-  /** True if a timer, and not only an event, may bring the next step. */
+  /** True if a step may come soon, or a failure that this node must pass on. */
   boolean needsRounds() {
-    return isRunning()
-        && ((isOwnWaveOpen() && own != null && !isSettled(own.stage()))
-            || (mesh.isVoter() && wave() < waves.last()));
+    boolean moves = own != null && isOwnWaveOpen() && !isSettled(own.stage());
+    boolean judges = mesh.isVoter() && wave() < waves.last();
+    return isRunning() && (moves || judges || mesh.seesSwitch(document.attempt()));
   }
 
   private static boolean isSettled(Stage stage) {

@@ -56,12 +56,19 @@ final class MeshSurvey {
 
   /** The progress that other members advertise, also those that have just left. */
   UpgradeProgress heardProgress(String attempt) {
-    return node.membership().get().members().values().stream()
-        .map(
-            member ->
-                UpgradeLabel.read(member.state().labels().get(UpgradeLabel.NAME), attempt)
-                    .progress())
+    return labels(attempt)
+        .map(UpgradeLabel::progress)
         .reduce(UpgradeProgress.NONE, UpgradeProgress::merge);
+  }
+
+  /** True if a member in view switches, or has just left to do so. */
+  boolean seesSwitch(String attempt) {
+    return labels(attempt).anyMatch(label -> label.stage() == Stage.SWITCHING);
+  }
+
+  private Stream<UpgradeLabel> labels(String attempt) {
+    return node.membership().get().members().values().stream()
+        .map(member -> UpgradeLabel.read(member.state().labels().get(UpgradeLabel.NAME), attempt));
   }
 
   /** A node, with the words for its stage. */
@@ -101,10 +108,15 @@ final class MeshSurvey {
                       : "it runs release 0.4 or older; install the package by hand"));
         };
     for (Member member : present) {
+      SortedMap<String, String> labels = new TreeMap<>(member.state().labels());
+      if (member.id().equals(node.id())) {
+        // Gossip's view follows this node's own changes a moment later.
+        labels.compute(
+            UpgradeLabel.NAME, (name, old) -> node.advertisement().state().labels().get(name));
+      }
       add.accept(
-          new KnownMember(member.id(), true, 0, member.state().labels(), member.state().models()),
-          member.relaying().ranksDuties()
-              || member.state().labels().containsKey(UpgradeLabel.NAME));
+          new KnownMember(member.id(), true, 0, labels, member.state().models()),
+          member.relaying().ranksDuties() || labels.containsKey(UpgradeLabel.NAME));
     }
     node.members().all().stream()
         .filter(member -> !hosts.containsKey(member.id()))

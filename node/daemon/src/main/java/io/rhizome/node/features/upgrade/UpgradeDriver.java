@@ -17,7 +17,6 @@ import io.rhizome.scheduler.upgrade.Turns;
 import io.rhizome.store.Digest;
 import io.rhizome.v1.UpgradeStatus;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -32,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Follows the {@code Upgrade} of policy, and judges a release on trial. It has no rounds without
- * either, and after its own switch only if a member changes. Thread-safe; does not block.
+ * either, and sleeps while no node that it sees is switching. Thread-safe; does not block.
  */
 final class UpgradeDriver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(UpgradeDriver.class);
@@ -64,6 +63,7 @@ final class UpgradeDriver implements AutoCloseable {
   private volatile boolean due;
   private volatile boolean active;
   private volatile boolean following;
+  private volatile boolean awaitsWave;
   private volatile List<Problem> problems = List.of();
 
   /** Reads the node's files, which blocks. */
@@ -138,7 +138,7 @@ final class UpgradeDriver implements AutoCloseable {
     node.membership()
         .onChange(
             view -> {
-              if (following) {
+              if (awaitsWave) {
                 wake();
               }
             });
@@ -147,7 +147,9 @@ final class UpgradeDriver implements AutoCloseable {
 
   private void wake() {
     due = true;
-    var unused = rounds.wake();
+    if (!rounds.wake()) {
+      rounds.onEvent();
+    }
   }
 
   private void runBetweenRounds(Runnable step) {
@@ -167,20 +169,17 @@ final class UpgradeDriver implements AutoCloseable {
     return mesh.hasCurrentPolicy();
   }
 
-  /** At a leaf, this first fetches the nodes of the other leaves. */
+  /** At a leaf, this leaves out the other leaves, because a console asks every few seconds. */
   CompletableFuture<UpgradeStatus> status() {
-    CompletableFuture<Void> far =
-        following ? node.members().far().findAll() : CompletableFuture.completedFuture(null);
-    return far.thenCompose(
-        found ->
-            rounds.submit(
-                () -> {
-                  long version = node.policy().snapshot().version();
-                  readPolicy();
-                  return UpgradeReports.status(attempt, mesh, node.runtime().nanos())
-                      .setPolicyVersion(version)
-                      .build();
-                }));
+    return rounds.submit(
+        () -> {
+          long version = node.policy().snapshot().version();
+          readPolicy();
+          return UpgradeReports.status(attempt, mesh, node.runtime().nanos())
+              .setPolicyVersion(version)
+              .setAtLeaf(node.members().far().mayExist())
+              .build();
+        });
   }
 
   /** Answers a peer that wants to switch. The promise is on disk before the answer leaves. */
@@ -226,6 +225,7 @@ final class UpgradeDriver implements AutoCloseable {
     }
     publish();
     active = trial != null || (current != null && current.needsRounds());
+    awaitsWave = current != null && current.isRunning() && current.label().stage() == Stage.WAITING;
   }
 
   private void readPolicy() {
@@ -346,15 +346,7 @@ final class UpgradeDriver implements AutoCloseable {
           .ifPresent(
               release -> {
                 farFetchDueNanos = nowNanos + FAR_FETCH_PAUSE_NANOS;
-                farFetch =
-                    node.models()
-                        .releases()
-                        .fetch(release)
-                        .whenComplete(
-                            (done, error) ->
-                                node.runtime()
-                                    .delayed(Duration.ofNanos(FAR_FETCH_PAUSE_NANOS))
-                                    .execute(this::wake));
+                farFetch = node.models().releases().fetch(release);
               });
     }
   }
@@ -399,7 +391,12 @@ final class UpgradeDriver implements AutoCloseable {
   private final class UpgradeRounds implements RoundDriver.Rounds {
     @Override
     public boolean hasWork() {
-      return started && (due || active);
+      return started && (due || active || following);
+    }
+
+    @Override
+    public boolean canSleep() {
+      return !due && !active;
     }
 
     @Override
