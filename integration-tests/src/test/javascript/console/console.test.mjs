@@ -453,6 +453,7 @@ test("an operator stops and resumes an upgrade", async () => {
   await click("Resume");
   await signAndApply();
   await sees("completed, wave 1 of 1", region("Upgrade"));
+  await operate("policy", "rm", "Upgrade/mesh");
 });
 
 test("an operator creates a key that works, and revokes it", async () => {
