@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.upkeep;
 
+import io.rhizome.it.bench.MeshRow;
 import io.rhizome.it.bench.Figure;
 import io.rhizome.it.bench.Findings;
 import io.rhizome.it.bench.MeshBenchmark;
@@ -8,7 +9,7 @@ import io.rhizome.it.bench.Scale;
 import java.util.List;
 
 /** Measures the upkeep of a fleet to whose nodes nobody travels. */
-public final class UpkeepBench extends MeshBenchmark<SmallFleet> {
+public final class UpkeepBench extends MeshBenchmark<MeshRow.Workload> {
   private static final List<String> UPGRADES =
       List.of("good", "exits", "hangs", "peerless", "kills");
 
@@ -21,7 +22,8 @@ public final class UpkeepBench extends MeshBenchmark<SmallFleet> {
             BadReleaseRow.EXITS,
             BadReleaseRow.HANGS,
             BadReleaseRow.PEERLESS,
-            new KillsRow()));
+            new KillsRow(),
+            new BundleRow()));
   }
 
   @Override
@@ -35,7 +37,7 @@ public final class UpkeepBench extends MeshBenchmark<SmallFleet> {
         Five nodes run the archive of deploy/package, with its Java and without a class archive: three
         voters at the head office a, and one node at each of the priced sites b and c, behind NATs.
         Uplinks have 20 Mbit/s. Two clients ask a model of a1 and a2 through `rhizome connect`, and never
-        retry; an operator changes policy every 3 s. Waves: b, then a, then c. The rows share the mesh.
+        retry; an operator changes policy every 3 s. Waves: b, then a, then c. The upgrades share the mesh.
         stranded: nodes that do not answer a request of their own host at the row's end. lost: acknowledged
         changes of policy that a node lacks then, and models that their node no longer serves. Rows:
         """
@@ -49,7 +51,8 @@ public final class UpkeepBench extends MeshBenchmark<SmallFleet> {
         findings.none("failed", ofUpgrades("failed")),
         findings.atMost("delta_share", 0.15, "good.delta_share"),
         findings.none("stranded", ofUpgrades("stranded")),
-        findings.none("lost", ofUpgrades("lost")));
+        findings.none("lost", ofUpgrades("lost")),
+        findings.none("bundle_bytes", "bundle.model_bytes"));
   }
 
   @Override
@@ -59,7 +62,10 @@ public final class UpkeepBench extends MeshBenchmark<SmallFleet> {
         findings.none("voters_at_once", "good.voters_at_once"),
         findings.none("touched", "exits.touched", "hangs.touched", "peerless.touched"),
         findings.none(
-            "unexplained", "exits.unexplained", "hangs.unexplained", "peerless.unexplained"));
+            "unexplained", "exits.unexplained", "hangs.unexplained", "peerless.unexplained"),
+        findings.none("bundle_not_applied", "bundle.not_applied"),
+findings.none("bundle_failed", "bundle.failed"),
+        findings.atMost("bundle_link_share", 0.05, "bundle.link_share"));
   }
 
   private static String[] ofUpgrades(String reading) {
