@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -62,6 +63,50 @@ class LaunchersTest {
         "echo 'Picked up JAVA_TOOL_OPTIONS: -Dx=1' >&2; echo 'openjdk version \"22.0.1\"' >&2; echo \"$@\"");
 
     assertThat(launch(javaHome, "status")).contains("--enable-native-access", "Main status");
+  }
+
+  @Test
+  void commandsRunAnUpgradedReleaseExceptDoctorAndOnRequest(@TempDir Path directory)
+      throws IOException {
+    Path root = directory.toRealPath();
+    Path bin = Files.createDirectories(root.resolve("bin"));
+    for (String script : List.of("rhizome", "class-archive.sh")) {
+      Files.copy(Path.of("src/main/dist/bin", script), bin.resolve(script));
+    }
+    writeScript(bin.resolve("java"), "echo installed");
+    Files.writeString(root.resolve("release"), "JAVA_VERSION=\"17\"\n");
+    Files.createFile(
+        Files.createDirectory(root.resolve("lib")).resolve("rhizome-node-cli-0.5.0.jar"));
+    Path releases = root.resolve("rhizome/mesh/node-1/releases");
+    writeScript(
+        Files.createDirectories(releases.resolve("ab/bin")).resolve("rhizome"), "echo upgraded");
+    Files.writeString(
+        releases.resolve("current"), "release=ab\nhome=" + root + "\ninstalled=0.5.0\n");
+
+    assertThat(launchAtHome(root, "", "status")).isEqualTo("upgraded");
+    assertThat(launchAtHome(root, "", "doctor")).isEqualTo("installed");
+    assertThat(launchAtHome(root, "installed", "status")).isEqualTo("installed");
+    Files.createFile(releases.resolve("starts.failed"));
+    assertThat(launchAtHome(root, "", "status")).isEqualTo("installed");
+  }
+
+  private static String launchAtHome(Path root, String release, String command) throws IOException {
+    ProcessBuilder launcher = new ProcessBuilder("sh", root + "/bin/rhizome", command);
+    launcher
+        .environment()
+        .putAll(
+            Map.of(
+                "JAVA_HOME",
+                root.toString(),
+                "XDG_DATA_HOME",
+                root.toString(),
+                "RHIZOME_RELEASE",
+                release,
+                "RHIZOME_JAVA_OPTS",
+                "-Xshare:auto"));
+    try (InputStream output = launcher.redirectErrorStream(true).start().getInputStream()) {
+      return new String(output.readAllBytes(), StandardCharsets.UTF_8).strip();
+    }
   }
 
   /** Returns what the launcher passes to Java on the system that {@code uname} calls so. */
