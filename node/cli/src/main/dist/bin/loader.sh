@@ -28,6 +28,13 @@ say() {
   echo "rhizome: $*" >&2
 }
 
+# Whoever may write the directory chooses the program, which must not run with the rights of another user.
+# shellcheck disable=SC3067 # dash, BusyBox and the shells of macOS have -O.
+if [ ! -O "$releases" ]; then
+  say "$releases belongs to another user; start the node as that user, without sudo"
+  exit 1
+fi
+
 # read_record FILE: sets release, previous, seconds and probe. Fails if the file is missing or damaged.
 read_record() {
   release='' previous='' seconds='' probe=''
@@ -102,20 +109,23 @@ stop_node() {
   ! is_running || kill -KILL "$node"
 }
 
-# Succeeds unless the installed program, which is known to work, finds the links to the peers down.
-links_are_up() {
+# Sets links to up, down or unknown. It asks the installed program, which is known to work.
+probe_links() {
+  links=unknown
   [ -n "$probe" ] || return 0
   set -f
   # shellcheck disable=SC2086 # The addresses are a list of words.
   "$RHIZOME_INSTALLATION/bin/rhizome" upgrade probe $probe >/dev/null 2>&1
-  answer=$?
+  case $? in
+    0) links=up ;;
+    3) links=down ;;
+  esac
   set +f
-  [ $answer -ne 3 ]
 }
 
 # Waits until the node has confirmed or ended, and stops one that does neither. It counts seconds, and reads no clock.
 watch_trial() {
-  elapsed=0 periods=0 strikes=0
+  elapsed=0 periods=0 strikes=0 links=unknown
   while [ -e "$releases/$trial" ] && is_running && ! $stopping; do
     sleep 1
     elapsed=$((elapsed + 1))
@@ -127,9 +137,14 @@ watch_trial() {
       return
     fi
     # One strike may mean that the link has only just returned.
-    if links_are_up; then strikes=$((strikes + 1)); else strikes=0; fi
-    if [ $strikes -ge 2 ] || [ $periods -ge $max_periods ]; then
+    links_before=$links
+    probe_links
+    if [ $links = down ]; then strikes=0; else strikes=$((strikes + 1)); fi
+    if [ $links = up ] && [ $links_before = up ]; then
       ! give_up no-peers || stop_node
+      return
+    elif { [ $links = unknown ] && [ $strikes -ge 2 ]; } || [ $periods -ge $max_periods ]; then
+      ! give_up isolated || stop_node
       return
     fi
   done
@@ -153,6 +168,24 @@ run_trial() {
   done
 }
 
+# Counts a start of the current release, and fails if the one before must run instead. A node that serves resets the
+# count. A bad setting, a full disk or a loss of power stops any release, so the current one fails only if the one
+# before serves between two series of its starts. A start that cannot be counted is that of the current release.
+count_start() {
+  for counter in "$releases"/starts.*; do
+    counter=${counter##*/}
+    case ${counter#starts.} in
+      [012456]) move "$counter" "starts.$((${counter#starts.} + 1))" ;;
+      3) ! move "$counter" starts.check || return 1 ;;
+      check) move "$counter" starts.1 ;;
+      7) ! move "$counter" starts.failed || return 1 ;;
+      failed) return 1 ;;
+    esac
+    break
+  done
+  return 0
+}
+
 stopping=false gave_up=false cause=interrupted
 trap 'stopping=true' TERM INT HUP
 while ! $stopping && begin_trial; do
@@ -173,16 +206,21 @@ while ! $stopping && begin_trial; do
   fi
 done
 
-RHIZOME_RELEASE=installed home=$RHIZOME_INSTALLATION
+! $stopping || exit 0
+RHIZOME_RELEASE=installed
 if read_record current; then
-  for candidate in "$release" "$previous"; do
-    if is_whole "$candidate"; then
-      RHIZOME_RELEASE=$candidate home=$releases/$candidate
-      break
-    fi
-  done
-  [ "$RHIZOME_RELEASE" = "$release" ] || say "the files in $releases/$release are damaged; starting $home"
+  if ! is_whole "$release"; then
+    ! is_whole "$previous" || RHIZOME_RELEASE=$previous
+    say "the files in $releases/$release are damaged; starting release $RHIZOME_RELEASE"
+  elif count_start || { [ -n "$previous" ] && ! is_whole "$previous"; }; then
+    RHIZOME_RELEASE=$release
+  else
+    RHIZOME_RELEASE=${previous:-installed}
+    say "release $release did not serve in three starts; starting release $RHIZOME_RELEASE"
+  fi
 fi
+home=$releases/$RHIZOME_RELEASE
+[ "$RHIZOME_RELEASE" != installed ] || home=$RHIZOME_INSTALLATION
 trap - TERM INT HUP
 ! $stopping || exit 0
 export RHIZOME_RELEASE

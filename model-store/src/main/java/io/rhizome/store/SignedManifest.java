@@ -15,7 +15,16 @@ public final class SignedManifest {
   /** No DER signature of ECDSA P-256 is longer. */
   public static final int MAX_SIGNATURE_BYTES = 80;
 
+  /** The name in the manifest of every release of Rhizome. */
+  public static final String RELEASE_NAME = "rhizome.release";
+
+  /** The engine in the manifest of every release. */
+  public static final String RELEASE_ENGINE = "release";
+
   private static final byte[] CONTEXT = "rhizome-manifest-v1\0".getBytes(StandardCharsets.US_ASCII);
+
+  private static final byte[] RELEASE_CONTEXT =
+      "rhizome-release-v1\0".getBytes(StandardCharsets.US_ASCII);
 
   private final Digest id;
   private final Manifest manifest;
@@ -45,10 +54,23 @@ public final class SignedManifest {
     this.signature = signature.clone();
   }
 
-  /** Returns the bytes to sign for a manifest id. */
+  /** Returns the bytes to sign for a model's id. Their signature is never valid for a release. */
   public static byte[] signedBytes(Digest id) {
-    byte[] message = Arrays.copyOf(CONTEXT, CONTEXT.length + Digest.BYTES);
-    System.arraycopy(id.bytes(), 0, message, CONTEXT.length, Digest.BYTES);
+    return signedBytes(CONTEXT, id);
+  }
+
+  /** Returns the bytes to sign for the manifest of a model or a release, which has this id. */
+  public static byte[] signedBytes(Manifest manifest, Digest id) {
+    return signedBytes(
+        manifest.name().equals(RELEASE_NAME) && manifest.engine().equals(RELEASE_ENGINE)
+            ? RELEASE_CONTEXT
+            : CONTEXT,
+        id);
+  }
+
+  private static byte[] signedBytes(byte[] context, Digest id) {
+    byte[] message = Arrays.copyOf(context, context.length + Digest.BYTES);
+    System.arraycopy(id.bytes(), 0, message, context.length, Digest.BYTES);
     return message;
   }
 
@@ -84,7 +106,7 @@ public final class SignedManifest {
 
   /** True if a trusted key made the signature. */
   public boolean trustedBy(Signers signers) {
-    return signers.trusted(signer(), id, signature());
+    return signers.trusted(signer(), signedBytes(manifest, id), signature());
   }
 
   /** Name, version and short id, for messages. */

@@ -5,12 +5,12 @@ package io.rhizome.store;
 @FunctionalInterface
 public interface Signers {
   /**
-   * True if the key is trusted to sign models and made this signature over {@link
-   * SignedManifest#signedBytes} of that id. False for anything malformed.
+   * True if the key is trusted to sign models and made this signature over the message. False for
+   * anything malformed.
    *
    * @param signer SHA-256 of the signer's public key, 32 bytes
-   * @param manifestId the manifest's digest
+   * @param message the manifest's {@link SignedManifest#signedBytes(Manifest, Digest)}
    * @param signature ECDSA P-256 with SHA-256, DER
    */
-  boolean trusted(byte[] signer, Digest manifestId, byte[] signature);
+  boolean trusted(byte[] signer, byte[] message, byte[] signature);
 }

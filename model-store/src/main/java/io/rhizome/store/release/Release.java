@@ -4,6 +4,7 @@ package io.rhizome.store.release;
 import io.rhizome.store.Datatype;
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
+import io.rhizome.store.SignedManifest;
 import io.rhizome.store.TensorSpec;
 import java.lang.module.ModuleDescriptor;
 import java.util.Collections;
@@ -18,12 +19,18 @@ import java.util.regex.Pattern;
  * @param version the release's number, such as {@code 0.5.1}
  * @param platform such as {@code linux-x86_64}
  * @param downgradeFrom the newest release that this older one may replace; else empty
+ * @param oldestReplaceable the oldest release that reads all that this one writes, so that a node
+ *     can go back to it; empty for any
  * @param files the files by their paths below the installation's directory
  */
 public record Release(
-    String version, String platform, String downgradeFrom, SortedMap<String, Entry> files) {
+    String version,
+    String platform,
+    String downgradeFrom,
+    String oldestReplaceable,
+    SortedMap<String, Entry> files) {
   /** The name in the manifest of every release. No model may have it. */
-  public static final String NAME = "rhizome.release";
+  public static final String NAME = SignedManifest.RELEASE_NAME;
 
   /** The path of the script that starts a release. */
   public static final String LAUNCHER = "bin/rhizome";
@@ -31,7 +38,7 @@ public record Release(
   /** A package has about 350 files. The manifest of this many still fits in one message. */
   public static final int MAX_FILES = 1000;
 
-  private static final String ENGINE = "release";
+  private static final String ENGINE = SignedManifest.RELEASE_ENGINE;
   private static final String FILE = "file:";
   private static final String EXECUTABLE = "x:";
   private static final int FILE_NAME_LENGTH = 16;
@@ -59,6 +66,9 @@ public record Release(
     requireVersion("version", version);
     if (!downgradeFrom.isEmpty()) {
       requireVersion("the version to downgrade from", downgradeFrom);
+    }
+    if (!oldestReplaceable.isEmpty()) {
+      requireVersion("the oldest replaceable version", oldestReplaceable);
     }
     Manifest.requireName("platform", platform);
     if (files.size() > MAX_FILES) {
@@ -101,8 +111,17 @@ public record Release(
 
   /** True if a node that runs this version may switch to the release. */
   public boolean mayReplace(String running) {
-    return compareVersions(running, version) <= 0
-        || (!downgradeFrom.isEmpty() && compareVersions(running, downgradeFrom) <= 0);
+    return !isTooNewFor(running)
+        && (compareVersions(running, version) <= 0
+            || (!downgradeFrom.isEmpty() && compareVersions(running, downgradeFrom) <= 0));
+  }
+
+  /**
+   * True if a node could not go back to this version. {@code 0.6.0-rc1} counts as {@code 0.6.0}.
+   */
+  public boolean isTooNewFor(String running) {
+    return !oldestReplaceable.isEmpty()
+        && compareVersions(running.split("-", 2)[0], oldestReplaceable) < 0;
   }
 
   /** True if a manifest is that of a release, and not of a model. */
@@ -116,6 +135,7 @@ public record Release(
     parameters.put("version", version);
     parameters.put("platform", platform);
     parameters.put("downgradeFrom", downgradeFrom);
+    parameters.put("oldestReplaceable", oldestReplaceable);
     files.forEach(
         (path, entry) ->
             parameters.put(
@@ -150,6 +170,7 @@ public record Release(
         parameters.getOrDefault("version", ""),
         parameters.getOrDefault("platform", ""),
         parameters.getOrDefault("downgradeFrom", ""),
+        parameters.getOrDefault("oldestReplaceable", ""),
         files);
   }
 

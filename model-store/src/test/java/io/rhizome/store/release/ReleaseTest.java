@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.store.Digest;
 import io.rhizome.store.Manifest;
+import io.rhizome.store.SignedManifest;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -25,7 +27,7 @@ final class ReleaseTest {
     for (String path : paths) {
       files.put(path, entry("same", false));
     }
-    return new Release(version, "linux-x86_64", downgradeFrom, files);
+    return new Release(version, "linux-x86_64", downgradeFrom, "0.5.0", files);
   }
 
   @Test
@@ -46,6 +48,31 @@ final class ReleaseTest {
       assertThatThrownBy(() -> release("0.6.0", "", path))
           .hasMessageContaining("cannot have the file");
     }
+  }
+
+  @Test
+  void replacesNoReleaseThatCouldNotReadItsData() {
+    assertThat(release("0.7.0", "").mayReplace("0.4.9")).isFalse();
+    assertThat(release("0.7.0", "").mayReplace("0.5.0-rc1")).isTrue();
+    assertThat(release("0.7.0", "").mayReplace("0.5.0")).isTrue();
+  }
+
+  @Test
+  void onlyASignatureThatWasMadeForAReleaseIsValidForOne() {
+    Digest id = Digest.sha256(new byte[] {1});
+    SignedManifest signed =
+        new SignedManifest(
+            release("0.6.0", "").toManifest(),
+            new byte[] {1},
+            new byte[SignedManifest.SIGNER_BYTES],
+            new byte[1]);
+    byte[] asModel = SignedManifest.signedBytes(id);
+    byte[] asRelease = SignedManifest.signedBytes(signed.manifest(), id);
+
+    assertThat(signed.trustedBy((signer, message, signature) -> Arrays.equals(message, asModel)))
+        .isFalse();
+    assertThat(signed.trustedBy((signer, message, signature) -> Arrays.equals(message, asRelease)))
+        .isTrue();
   }
 
   @Test

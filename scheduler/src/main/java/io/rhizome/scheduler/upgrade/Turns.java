@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -23,12 +24,15 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>It switches only if all promise. A node that asks or switches promises nothing, so of two
- * nodes that need each other, at most one goes. Gossip only chooses whom to ask; stale gossip
- * cannot make both go. The driver must keep the promises across a restart. Not thread-safe.
+ * nodes that need each other, at most one goes. That holds as long as one of the two asks the
+ * other. A node that seems to be away is not asked, so two nodes that do not see each other may
+ * both go, after a bounded wait. The driver must keep the promises across a restart. Not
+ * thread-safe.
  */
 public final class Turns {
   private final SortedMap<NodeId, Promise> promises = new TreeMap<>();
   private State state;
+  private OptionalLong sharerAbsentSinceNanos = OptionalLong.empty();
 
   private enum State {
     FREE,
@@ -85,12 +89,26 @@ public final class Turns {
 
   /**
    * Begins to ask, unless the plan has an obstacle. Call {@link #onAnswers} once all have answered.
+   *
+   * @param absenceNanos the longest wait for an {@link #absentSharer}
    */
-  public Plan ask(UpgradeHost self, List<UpgradeHost> hosts, boolean firstTrial, long nowNanos) {
+  public Plan ask(
+      UpgradeHost self,
+      List<UpgradeHost> hosts,
+      boolean firstTrial,
+      long absenceNanos,
+      long nowNanos) {
     if (state != State.FREE) {
       return Plan.waitFor(self, " is still asking for its turn");
     }
     Plan plan = plan(self, hosts, firstTrial);
+    Optional<String> absent = absentSharer(self, hosts);
+    long sinceNanos = sharerAbsentSinceNanos.orElse(nowNanos);
+    sharerAbsentSinceNanos =
+        absent.isPresent() ? OptionalLong.of(sinceNanos) : OptionalLong.empty();
+    if (plan.obstacle().isEmpty() && absent.isPresent() && nowNanos - sinceNanos < absenceNanos) {
+      return new Plan(absent.get(), Collections.emptySortedSet(), null);
+    }
     if (plan.obstacle().isEmpty()) {
       plan.asked().addAll(promises(nowNanos).keySet());
       state = State.ASKING;
@@ -103,12 +121,32 @@ public final class Turns {
     state = allPromised ? State.SWITCHING : State.FREE;
     if (allPromised) {
       promises.clear();
+      sharerAbsentSinceNanos = OptionalLong.empty();
     }
   }
 
   /** Notes that the node serves again, with either release. */
   public void onBack() {
     state = State.FREE;
+  }
+
+  /**
+   * Describes a node that is away, has yet to switch, and has a duty that no present node shares
+   * with this one. It may be away for a switch of which gossip has not told.
+   */
+  public static Optional<String> absentSharer(UpgradeHost self, List<UpgradeHost> hosts) {
+    for (String duty : self.duties()) {
+      List<UpgradeHost> sharing =
+          hosts.stream()
+              .filter(host -> !host.id().equals(self.id()) && host.duties().contains(duty))
+              .toList();
+      Optional<UpgradeHost> pending =
+          sharing.stream().filter(host -> host.stage().isPending()).findFirst();
+      if (pending.isPresent() && sharing.stream().noneMatch(UpgradeHost::present)) {
+        return Optional.of(pending.get().name() + " is away, and no other node " + duty);
+      }
+    }
+    return Optional.empty();
   }
 
   /** Chooses the nodes that a node must ask, apart from those that it has promised to. */

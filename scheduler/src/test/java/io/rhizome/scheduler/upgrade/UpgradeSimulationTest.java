@@ -106,7 +106,7 @@ final class UpgradeSimulationTest {
           && node.waves.of(SITES.get(node.index)) <= node.progress.wave()) {
         node.stage = Stage.READY;
         Turns.Plan plan =
-            node.turns.ask(hosts.get(node.index), hosts, !node.progress.isProven(0), 0);
+            node.turns.ask(hosts.get(node.index), hosts, !node.progress.isProven(0), 0, 0);
         node.unanswered = plan.obstacle().isEmpty() ? new ArrayDeque<>(plan.asked()) : null;
         node.arbiter = plan.arbiter();
         node.refused = false;

@@ -84,14 +84,33 @@ final class WavesAndTurnsTest {
   }
 
   @Test
+  void theLastPresentHolderWaitsABoundedTimeForOneThatHasYetToSwitch() {
+    UpgradeHost self = host(1, "a", true, Stage.READY, "holds m");
+    UpgradeHost away = host(2, "b", false, Stage.READY, "holds m");
+    Turns turns = new Turns(new TreeMap<>(), false);
+
+    for (long nanos : List.of(5L, 14L)) {
+      assertThat(turns.ask(self, List.of(self, away), false, 10, nanos).obstacle())
+          .isEqualTo("n2 is away, and no other node holds m");
+    }
+    assertThat(turns.ask(self, List.of(self, away), false, 10, 15).obstacle()).isEmpty();
+    assertThat(Turns.absentSharer(self, List.of(self, host(2, "b", false, Stage.DONE, "holds m"))))
+        .isEmpty();
+    assertThat(
+            Turns.absentSharer(
+                self, List.of(self, away, host(3, "c", true, Stage.READY, "holds m"))))
+        .isEmpty();
+  }
+
+  @Test
   void aPromiseBindsUntilItsLeaseEnds() {
     UpgradeHost self = host(1, "a", true, Stage.READY);
     NodeId asker = host(2, "b", true, Stage.READY).id();
     Turns turns = new Turns(new TreeMap<>(), false);
     assertThat(turns.onAsked(asker, new Turns.Promise("", 10, 0))).isTrue();
 
-    assertThat(turns.ask(self, List.of(self), false, 9).asked()).containsExactly(asker);
+    assertThat(turns.ask(self, List.of(self), false, 0, 9).asked()).containsExactly(asker);
     turns.onAnswers(false);
-    assertThat(turns.ask(self, List.of(self), false, 10).asked()).isEmpty();
+    assertThat(turns.ask(self, List.of(self), false, 0, 10).asked()).isEmpty();
   }
 }

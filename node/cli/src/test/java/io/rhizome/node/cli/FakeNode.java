@@ -424,7 +424,7 @@ public final class FakeNode {
         if (!new Signing(identity, roster)
             .trusted(
                 signed.getSigner().toByteArray(),
-                Digest.sha256(manifest),
+                io.rhizome.store.SignedManifest.signedBytes(Digest.sha256(manifest)),
                 signed.getSignature().toByteArray())) {
           out.onError(Status.PERMISSION_DENIED.asRuntimeException());
         }

@@ -95,7 +95,7 @@ public final class ModelUpload {
 
   static SignedManifest signed(Manifest manifest, Identity operator) {
     byte[] json = ManifestJson.encode(manifest);
-    byte[] message = io.rhizome.store.SignedManifest.signedBytes(Digest.sha256(json));
+    byte[] message = io.rhizome.store.SignedManifest.signedBytes(manifest, Digest.sha256(json));
     return SignedManifest.newBuilder()
         .setManifest(ByteString.copyFrom(json))
         .setSigner(ByteString.copyFrom(operator.nodeId().bytes()))

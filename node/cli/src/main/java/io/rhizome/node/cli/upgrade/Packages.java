@@ -18,7 +18,9 @@ import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -26,6 +28,8 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.apache.commons.compress.archivers.ar.ArArchiveEntry;
 import org.apache.commons.compress.archivers.ar.ArArchiveInputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
@@ -41,6 +45,11 @@ final class Packages implements AutoCloseable {
       Pattern.compile("lib/.*-(linux|osx|windows)-(x86_64|aarch_?64)\\.jar");
   private static final Pattern PROGRAM_FILE =
       Pattern.compile("(bin|runtime)/.*|lib/(?!classes-).*|LICENSE|COMPONENTS[^/]*");
+
+  /** The resource of the main jar that has {@link Release#oldestReplaceable}. */
+  static final String OLDEST_REPLACEABLE = "rhizome-oldest-replaceable.txt";
+
+  private static final int MAX_VERSION_BYTES = 64;
 
   /** A package unpacks to about 300 MB. */
   private static final long MAX_BYTES = 4L << 30;
@@ -86,10 +95,9 @@ final class Packages implements AutoCloseable {
     List<Release> releases = new ArrayList<>();
     platforms.forEach(
         (platform, files) -> {
-          String version =
-              files.keySet().stream()
-                  .filter(path -> path.startsWith("lib/"))
-                  .flatMap(path -> Program.versionOfJar(path.substring("lib/".length())).stream())
+          Map.Entry<String, Release.Entry> mainJar =
+              files.entrySet().stream()
+                  .filter(file -> versionOf(file.getKey()).isPresent())
                   .findFirst()
                   .orElseThrow(
                       () ->
@@ -99,6 +107,7 @@ final class Packages implements AutoCloseable {
                                   + " has the program; add rhizome-VERSION-"
                                   + platform
                                   + ".tar.gz"));
+          String version = versionOf(mainJar.getKey()).orElseThrow();
           if (!files.containsKey("bin/loader.sh")) {
             throw new ConfigException(
                 "release "
@@ -106,7 +115,13 @@ final class Packages implements AutoCloseable {
                     + " cannot confirm an upgrade, so every node would go back; install it by hand");
           }
           try {
-            releases.add(new Release(version, platform, downgradeFrom, files));
+            releases.add(
+                new Release(
+                    version,
+                    platform,
+                    downgradeFrom,
+                    oldestReplaceable(mainJar.getKey(), mainJar.getValue()),
+                    files));
           } catch (IllegalArgumentException e) {
             throw new ConfigException(String.valueOf(e.getMessage()), e);
           }
@@ -116,6 +131,27 @@ final class Packages implements AutoCloseable {
           "the packages differ in their versions: " + releases + "; give those of one release");
     }
     return releases;
+  }
+
+  private static Optional<String> versionOf(String path) {
+    return path.startsWith("lib/")
+        ? Program.versionOfJar(path.substring("lib/".length()))
+        : Optional.empty();
+  }
+
+  private String oldestReplaceable(String path, Release.Entry mainJar) {
+    try (ZipFile jar = new ZipFile(fileOf(mainJar.digest()).toFile())) {
+      ZipEntry entry = jar.getEntry(OLDEST_REPLACEABLE);
+      return entry == null
+          ? ""
+          : new String(
+                  jar.getInputStream(entry).readNBytes(MAX_VERSION_BYTES), StandardCharsets.UTF_8)
+              .strip();
+    } catch (IOException e) {
+      throw new ConfigException(
+          "cannot read the package's %s: %s; get the package again".formatted(path, e.getMessage()),
+          e);
+    }
   }
 
   /** The file with this content. */

@@ -12,13 +12,15 @@ import picocli.CommandLine.Parameters;
 
 /**
  * {@code rhizome upgrade probe}: tells the loader whether the links of a release on trial are down.
- * It must answer yes only if it is sure, because the loader then waits.
+ * The loader waits while they are, and blames the release while they are up, so both answers must
+ * be sure. Any other exit status means that the command cannot tell.
  */
 @Command(
     name = "probe",
     description = "For the loader: exit with status 3 if none of these peers accepts a connection.")
 final class ProbeCommand implements Callable<Integer> {
   private static final int LINKS_DOWN = 3;
+  private static final int UNKNOWN = 4;
   private static final int TIMEOUT_MILLIS = 5_000;
 
   @Parameters(arity = "1..*", paramLabel = "HOST:PORT", description = "The mesh address of a peer.")
@@ -32,9 +34,10 @@ final class ProbeCommand implements Callable<Integer> {
                 variable ->
                     variable.getKey().matches("(?i)(https?|all)_proxy")
                         && !variable.getValue().isEmpty());
-    return proxied || addresses.stream().map(Endpoint::parse).anyMatch(ProbeCommand::accepts)
-        ? 0
-        : LINKS_DOWN;
+    if (proxied) {
+      return UNKNOWN;
+    }
+    return addresses.stream().map(Endpoint::parse).anyMatch(ProbeCommand::accepts) ? 0 : LINKS_DOWN;
   }
 
   private static boolean accepts(Endpoint peer) {

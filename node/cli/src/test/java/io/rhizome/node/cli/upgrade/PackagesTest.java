@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rhizome.store.release.Release;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.zip.GZIPOutputStream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
 import org.apache.commons.compress.archivers.ar.ArArchiveEntry;
 import org.apache.commons.compress.archivers.ar.ArArchiveOutputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
@@ -37,6 +40,9 @@ final class PackagesTest {
       for (String path : paths) {
         String[] link = path.split(" -> ", 2);
         byte[] content = link.length == 2 ? new byte[0] : path.getBytes(StandardCharsets.UTF_8);
+        if (path.contains("rhizome-node-cli")) {
+          content = mainJar();
+        }
         TarArchiveEntry entry =
             new TarArchiveEntry(
                 home + link[0],
@@ -48,6 +54,18 @@ final class PackagesTest {
         tar.write(content);
         tar.closeArchiveEntry();
       }
+    }
+    return bytes.toByteArray();
+  }
+
+  private static byte[] mainJar() throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (ZipOutputStream jar = new ZipOutputStream(bytes);
+        InputStream own = Packages.class.getResourceAsStream("/" + Packages.OLDEST_REPLACEABLE)) {
+      ZipEntry entry = new ZipEntry(Packages.OLDEST_REPLACEABLE);
+      entry.setTime(0);
+      jar.putNextEntry(entry);
+      own.transferTo(jar);
     }
     return bytes.toByteArray();
   }
@@ -86,6 +104,11 @@ final class PackagesTest {
     assertThat(release).hasToString("release 0.6.0 for linux-x86_64");
     assertThat(release.files().get("runtime/legal/a/LICENSE"))
         .isEqualTo(release.files().get("runtime/legal/LICENSE"));
+  }
+
+  @Test
+  void thePackageNamesTheOldestReleaseThatItReplaces() throws IOException {
+    assertThat(read(archive(X86)).get(0).isTooNewFor("0.4.0")).isTrue();
   }
 
   @Test

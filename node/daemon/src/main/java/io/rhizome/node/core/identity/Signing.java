@@ -4,8 +4,6 @@ package io.rhizome.node.core.identity;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.swim.records.RecordAuthority;
 import io.rhizome.node.keys.Identity;
-import io.rhizome.store.Digest;
-import io.rhizome.store.SignedManifest;
 import io.rhizome.store.Signers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -59,23 +57,22 @@ public final class Signing implements RecordAuthority, Signers {
 
   /** Returns whether {@code signer}, a 32-byte key id, is an operator who signed the manifest. */
   @Override
-  public boolean trusted(byte[] signer, Digest manifestId, byte[] signature) {
-    return trusted(enrolled, signer, manifestId, signature);
+  public boolean trusted(byte[] signer, byte[] message, byte[] signature) {
+    return trusted(enrolled, signer, message, signature);
   }
 
   /** Returns the check of manifests against the operators among some members. */
   public static Signers ofManifests(EnrolledMembers members) {
-    return (signer, manifestId, signature) -> trusted(members, signer, manifestId, signature);
+    return (signer, message, signature) -> trusted(members, signer, message, signature);
   }
 
   private static boolean trusted(
-      EnrolledMembers enrolled, byte[] signer, Digest manifestId, byte[] signature) {
+      EnrolledMembers enrolled, byte[] signer, byte[] message, byte[] signature) {
     if (signer.length != NodeId.BYTES) {
       return false;
     }
     NodeId id = NodeId.of(signer);
-    return enrolled.isOperator(id)
-        && enrolled.verify(id, SignedManifest.signedBytes(manifestId), signature);
+    return enrolled.isOperator(id) && enrolled.verify(id, message, signature);
   }
 
   private static byte[] domain(String name) {

@@ -117,6 +117,9 @@ public final class FarMembers {
     long usedNanos;
     long emptyPauseNanos;
 
+    /** False before the first answer, and after a question has failed. */
+    boolean isCurrent;
+
     Answer(long nowNanos) {
       freshUntilNanos = nowNanos;
     }
@@ -207,6 +210,26 @@ public final class FarMembers {
     }
     CompletableFuture<Void> found = find(new Question(Subject.MODEL, model, version));
     return stored && storedSuffices ? DONE : found;
+  }
+
+  /**
+   * True if a model may have holders that {@link #findModel} has not found, because the directory
+   * has not answered. False if an allowed member that gossip follows serves it.
+   */
+  public boolean mayHaveUnknownHolders(String model, long version, Predicate<Member> allowed) {
+    if (!mayExist()
+        || followedModels().getOrDefault(model, List.of()).stream()
+            .anyMatch(
+                copy ->
+                    copy.held().version() == version
+                        && copy.held().state().isServed()
+                        && allowed.test(copy.holder()))) {
+      return false;
+    }
+    synchronized (this) {
+      Answer answer = answers.get(new Question(Subject.MODEL, model, version));
+      return answer == null || !answer.isCurrent;
+    }
   }
 
   /** Finds a holder of each model that only other leaves have, for a list of models. */
@@ -303,6 +326,7 @@ public final class FarMembers {
   /** Takes the members of an answer. After a failure they are null, and the earlier ones stay. */
   private void onAnswer(Question question, Answer answer, @Nullable List<Member> members) {
     synchronized (this) {
+      answer.isCurrent = members != null;
       if (members != null) {
         answer.members = members;
       }

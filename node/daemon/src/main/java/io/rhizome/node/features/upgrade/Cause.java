@@ -19,12 +19,18 @@ enum Cause {
   NO_PACKAGE(
       "the upgrade has no package for its platform; run `rhizome upgrade` with that package too"),
   NEWER("it runs a newer release; `--downgrade-from` would replace that"),
+  TOO_OLD(
+      "its release could not read the new one's data if it had to go back; first upgrade to a release in between"),
 
   NO_FILES("it cannot get or unpack the release; `rhizome status` says why"),
 
   EXITS("the release exited three times before it confirmed"),
   HANGS("the release did not serve within the time of its trial"),
-  NO_PEERS("the release reached no peer, although the release before does"),
+  NO_PEERS("the release reached no peer or got no policy, unlike the release before"),
+  ISOLATED(
+      "in two trials, the release reached no peer or got no policy, unlike the release before"),
+  RESTARTS(
+      "the release had confirmed, but did not serve after a restart, although the release before does"),
   MODELS("the release did not load the models that the node served"),
   INTERRUPTED("the release was started three times, and did not confirm"),
   DAMAGED("the release's files were damaged on the node's disk");

@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -37,7 +38,10 @@ final class MeshSurvey {
     this.node = node;
   }
 
-  /** True if this node is in touch with a majority of the voters. */
+  /**
+   * True if this node is in touch with a majority of the voters. On a metered link it stays true
+   * until the next of the rare heartbeats is missing.
+   */
   boolean hasCurrentPolicy() {
     return node.policy().status().overdueNanos() < CURRENT_POLICY_NANOS;
   }
@@ -152,18 +156,37 @@ final class MeshSurvey {
   CompletableFuture<Void> findFarNodes(Collection<NodeId> nodes) {
     FarMembers far = node.members().far();
     Stream<CompletableFuture<Void>> holders =
-        node.membership().get().member(node.id()).stream()
-            .flatMap(self -> self.state().models().stream())
-            .map(
-                held ->
-                    far.findModel(
-                        held.model(),
-                        held.version(),
-                        other -> !other.id().equals(node.id()),
-                        false));
+        ownModels().map(held -> far.findModel(held.model(), held.version(), this::isOther, false));
     return CompletableFuture.allOf(
         Stream.concat(holders, nodes.stream().map(far::findNode))
             .toArray(CompletableFuture<?>[]::new));
+  }
+
+  /** A model of this node whose other holders {@link #findFarNodes} could not look up. */
+  Optional<Residency> modelWithUnknownHolders() {
+    FarMembers far = node.members().far();
+    return ownModels()
+        .filter(held -> far.mayHaveUnknownHolders(held.model(), held.version(), this::isOther))
+        .findFirst();
+  }
+
+  private Stream<Residency> ownModels() {
+    return node.membership().get().member(node.id()).stream()
+        .flatMap(self -> self.state().models().stream());
+  }
+
+  private boolean isOther(Member member) {
+    return !member.id().equals(node.id());
+  }
+
+  /** A random voter, if possible a present one; empty if this node knows of none. */
+  Optional<NodeId> anyVoter() {
+    List<NodeId> voters = voters();
+    List<NodeId> near = present().stream().map(Member::id).filter(voters::contains).toList();
+    List<NodeId> choice = near.isEmpty() ? voters : near;
+    return choice.isEmpty()
+        ? Optional.empty()
+        : Optional.of(choice.get(node.runtime().random().nextInt(choice.size())));
   }
 
   /** The peers that the node must find again: the other voters in reach, or else any peers. */

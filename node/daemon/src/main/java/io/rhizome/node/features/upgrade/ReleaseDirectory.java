@@ -37,6 +37,11 @@ import org.slf4j.LoggerFactory;
  * current        the release that has confirmed; without it, the installed one runs
  * failed.CAUSE   the release that the loader has given up
  * serving        made by a release on trial while it serves, and deleted by the loader
+ * loaded         made by a release on trial once it has loaded the models of the one before
+ * starts.N       the starts of the current release since it last served: 0 to 3, then
+ *   starts.check   the release before runs; if it serves, it goes on with 4, else the loader with 1
+ *   starts.4 to 7  the current release gets three more starts
+ *   starts.failed  the release before runs from now on
  * </pre>
  *
  * <p>One {@link SwitchRecord} is written as {@code trial.0}, and from then on only renamed. So a
@@ -52,12 +57,19 @@ public final class ReleaseDirectory {
   private static final String TRIAL = "trial.";
   private static final String FAILED = "failed.";
   private static final String SERVING = "serving";
+  private static final String LOADED = "loaded";
+  private static final String STARTS = "starts.";
   private static final String SUMS = "SHA256SUMS";
 
   private final Path path;
 
   /** A release that the loader has given up. */
-  record Failure(SwitchRecord record, Cause cause) {}
+  record Failure(SwitchRecord record, Cause cause) {
+    /** True if the links may have been at fault, so that the release gets a second trial. */
+    boolean isDoubtful() {
+      return cause == Cause.ISOLATED && !record.repeated();
+    }
+  }
 
   public ReleaseDirectory(Path path) {
     this.path = path;
@@ -188,6 +200,9 @@ public final class ReleaseDirectory {
   /** Makes the loader try a release at the next start. */
   void beginTrial(SwitchRecord record) throws IOException {
     forgetTrials();
+    if (list(STARTS).isEmpty()) {
+      Files.createFile(path.resolve(STARTS + 0));
+    }
     DurableFiles.replacePrivate(path.resolve(TRIAL + 0), record.text());
   }
 
@@ -204,28 +219,74 @@ public final class ReleaseDirectory {
     }
   }
 
+  /** True if an earlier start of the release on trial has loaded the models of the one before. */
+  boolean hasLoadedModels() {
+    return Files.exists(path.resolve(LOADED));
+  }
+
+  /** Without this note, as on a full disk, the next start only compares the models again. */
+  void noteLoadedModels() {
+    try {
+      Files.createFile(path.resolve(LOADED));
+    } catch (IOException e) {
+      log.debug("cannot note that the models are loaded", e);
+    }
+  }
+
+  /**
+   * Tells the loader that a start without a trial has come to serve.
+   *
+   * @param running the name of the running release; empty for the installed one
+   * @return true if this release ran only as a check, and the current one must now start again
+   */
+  boolean noteStarted(String running) throws IOException {
+    Optional<SwitchRecord> current = first(CURRENT);
+    Path check = path.resolve(STARTS + "check");
+    if (current.isPresent() && current.get().release().equals(running)) {
+      resetStarts();
+    } else if (current.isPresent() && Files.exists(check)) {
+      rename(check, path.resolve(STARTS + 4));
+      return true;
+    }
+    return false;
+  }
+
+  private void resetStarts() throws IOException {
+    for (Path counter : list(STARTS)) {
+      rename(counter, path.resolve(STARTS + 0));
+    }
+  }
+
   /** Makes the release on trial the current one. Fails if the loader has just given it up. */
   void confirm() throws IOException {
     List<Path> trials = list(TRIAL);
     if (trials.isEmpty()) {
       throw new IOException("the loader has ended the trial");
     }
+    resetStarts();
     rename(trials.get(0), path.resolve(CURRENT));
     Files.deleteIfExists(path.resolve(SERVING));
+    Files.deleteIfExists(path.resolve(LOADED));
   }
 
   Optional<Failure> failure() throws IOException {
     List<Path> files = list(FAILED);
     if (files.isEmpty()) {
-      return Optional.empty();
+      return abandoned().map(record -> new Failure(record, Cause.RESTARTS));
     }
     Cause cause =
         Cause.ofWord(String.valueOf(files.get(0).getFileName()).substring(FAILED.length()));
     return read(files.get(0)).map(record -> new Failure(record, cause));
   }
 
+  /** The current release, if the loader has given it up. */
+  Optional<SwitchRecord> abandoned() throws IOException {
+    return Files.exists(path.resolve(STARTS + "failed")) ? first(CURRENT) : Optional.empty();
+  }
+
   /** Deletes the records of trials, failed or unfinished. */
   void forgetTrials() throws IOException {
+    Files.deleteIfExists(path.resolve(LOADED));
     for (Path file : Stream.concat(list(TRIAL).stream(), list(FAILED).stream()).toList()) {
       Files.deleteIfExists(file);
     }

@@ -7,6 +7,8 @@ import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.AskToStayRequest;
+import io.rhizome.mesh.v1.CheckContactRequest;
+import io.rhizome.mesh.v1.CheckContactResponse;
 import io.rhizome.mesh.v1.UpgradePeerServiceGrpc;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.scheduler.upgrade.Stage;
@@ -27,6 +29,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,9 +39,11 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * WAITING    its wave begins                       FETCHING
  * FETCHING   it runs these files, or newer ones    DONE, EXCLUDED
+ *            it runs too old a release             EXCLUDED
  *            the release is verified and unpacked  READY
  *            that has failed three times           BLOCKED, which goes on like FETCHING
- * READY      all whom it asks promise to stay      SWITCHING
+ * READY      a voter says that the attempt runs,
+ *            and all whom it asks promise to stay  SWITCHING
  * SWITCHING  one round later                       the process ends, and the loader takes over
  * </pre>
  */
@@ -140,6 +145,9 @@ final class Switch {
     }
   }
 
+  /** The stage in which the preparation ends. */
+  private record Prepared(Stage stage, Cause cause) {}
+
   private void prepare() {
     busy = true;
     stage = stage == Stage.BLOCKED ? stage : Stage.FETCHING;
@@ -152,8 +160,8 @@ final class Switch {
                 (reached, error) -> {
                   busy = false;
                   if (error == null) {
-                    stage = reached;
-                    cause = reached == Stage.EXCLUDED ? Cause.NEWER : Cause.NONE;
+                    stage = reached.stage();
+                    cause = reached.cause();
                     obstacle = "";
                     readySinceNanos = node.runtime().nanos();
                   } else if (mayProceed) {
@@ -170,17 +178,20 @@ final class Switch {
   }
 
   /** Blocks. */
-  private CompletableFuture<Stage> prepare(SignedManifest manifest) {
+  private CompletableFuture<Prepared> prepare(SignedManifest manifest) {
     Release wanted = Release.of(manifest.manifest());
     try {
       if (!wanted.platform().equals(Program.platform())) {
         throw new IOException("the Upgrade names " + wanted + " for " + Program.platform());
       }
-      if (!wanted.mayReplace(Program.versionIn(program.running()))) {
-        return CompletableFuture.completedFuture(Stage.EXCLUDED);
+      String running = Program.versionIn(program.running());
+      if (!wanted.mayReplace(running)) {
+        return CompletableFuture.completedFuture(
+            new Prepared(
+                Stage.EXCLUDED, wanted.isTooNewFor(running) ? Cause.TOO_OLD : Cause.NEWER));
       }
       if (ReleaseDirectory.has(program.running(), wanted)) {
-        return CompletableFuture.completedFuture(Stage.DONE);
+        return CompletableFuture.completedFuture(new Prepared(Stage.DONE, Cause.NONE));
       }
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
@@ -189,7 +200,7 @@ final class Switch {
   }
 
   /** Blocks. */
-  private CompletableFuture<Stage> unpack(SignedManifest manifest) {
+  private CompletableFuture<Prepared> unpack(SignedManifest manifest) {
     try {
       parts
           .directory()
@@ -197,7 +208,7 @@ final class Switch {
               release,
               Release.of(manifest.manifest()),
               node.models().releases().verifiedFiles(manifest));
-      return CompletableFuture.completedFuture(Stage.READY);
+      return CompletableFuture.completedFuture(new Prepared(Stage.READY, Cause.NONE));
     } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -238,10 +249,17 @@ final class Switch {
   }
 
   private CompletableFuture<Boolean> ask(boolean firstTrial) {
+    Optional<Residency> unknown = parts.mesh().modelWithUnknownHolders();
+    if (unknown.isPresent() && !document.isForced()) {
+      obstacle = "it cannot look up the other holders of " + unknown.get().model();
+      return CompletableFuture.completedFuture(false);
+    }
     List<UpgradeHost> hosts = parts.mesh().hosts(document.attempt());
     UpgradeHost self =
         hosts.stream().filter(host -> host.id().equals(node.id())).findFirst().orElseThrow();
-    Turns.Plan plan = parts.turns().ask(self, hosts, firstTrial, node.runtime().nanos());
+    long absenceNanos = document.isForced() ? 0 : document.trial().toNanos();
+    Turns.Plan plan =
+        parts.turns().ask(self, hosts, firstTrial, absenceNanos, node.runtime().nanos());
     if (!plan.obstacle().isEmpty()) {
       obstacle = plan.obstacle();
       return CompletableFuture.completedFuture(false);
@@ -250,10 +268,13 @@ final class Switch {
     plan.asked()
         .forEach(peer -> answers.put(peer, askToStay(peer, Objects.equals(peer, plan.arbiter()))));
     return CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
-        .thenApplyAsync(
-            done -> {
+        .thenCombineAsync(
+            askVoter(),
+            (done, runs) -> {
               answers.values().removeIf(CompletableFuture::join);
-              if (!answers.isEmpty()) {
+              if (!runs) {
+                obstacle = "no voter has confirmed that the upgrade goes on";
+              } else if (!answers.isEmpty()) {
                 NodeId refuser = answers.firstKey();
                 obstacle =
                     hosts.stream()
@@ -263,10 +284,43 @@ final class Switch {
                             .orElseGet(refuser::shortName)
                         + " has not promised to stay meanwhile";
               }
-              parts.turns().onAnswers(answers.isEmpty());
-              return answers.isEmpty();
+              boolean goes = runs && answers.isEmpty();
+              parts.turns().onAnswers(goes);
+              return goes;
             },
             parts.rounds());
+  }
+
+  /**
+   * Asks a voter whether the attempt still runs. The voter promises nothing, so a ship that loses
+   * its link afterwards holds no voter back.
+   */
+  private CompletableFuture<Boolean> askVoter() {
+    if (document.isForced() || parts.mesh().isVoter()) {
+      return CompletableFuture.completedFuture(true);
+    }
+    CheckContactRequest request =
+        CheckContactRequest.newBuilder().setAttempt(document.attempt()).build();
+    return parts
+        .mesh()
+        .anyVoter()
+        .map(
+            voter ->
+                node.peers()
+                    .call(
+                        voter,
+                        UpgradePeerServiceGrpc.getCheckContactMethod(),
+                        request,
+                        PeerCalls.within(TIMEOUT))
+                    .handle(Switch::allowsSwitch))
+        .orElseGet(() -> CompletableFuture.completedFuture(false));
+  }
+
+  /** Reads a voter's answer. One of release 0.4 shows only that the link is up. */
+  static boolean allowsSwitch(@Nullable CheckContactResponse answer, @Nullable Throwable error) {
+    return answer != null
+        ? answer.getHasCurrentPolicy() && !answer.getAttemptEnded()
+        : error != null && Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED;
   }
 
   /** A node of release 0.4 does not know the call, and never switches by itself. */
@@ -301,6 +355,14 @@ final class Switch {
         throw new IOException(program.loader() + " is gone; restart the node");
       }
       List<Member> witnesses = parts.mesh().witnesses();
+      boolean repeated =
+          parts
+              .directory()
+              .failure()
+              .filter(
+                  failed ->
+                      failed.isDoubtful() && failed.record().attempt().equals(document.attempt()))
+              .isPresent();
       parts
           .directory()
           .beginTrial(
@@ -318,10 +380,9 @@ final class Switch {
                       .filter(address -> address.matches("[\\w.:%\\[\\]-]+"))
                       .toList(),
                   witnesses.stream().map(peer -> peer.id().toString()).toList(),
-                  node.models().resident().stream()
-                      .filter(held -> held.state().isServed())
-                      .map(Residency::manifest)
-                      .toList()));
+                  parts.mesh().voters().stream().map(NodeId::toString).toList(),
+                  Trial.servedModels(node.models().resident()),
+                  repeated));
     } catch (IOException e) {
       parts.turns().onBack();
       onFailure(e);

@@ -20,7 +20,9 @@ import java.util.stream.Stream;
  * @param seconds the length of a period of the trial
  * @param probe the addresses of the witnesses, by which the loader tells whether the links are up
  * @param witnesses the ids of peers that the node reached before
+ * @param voters the ids of the voters at that time
  * @param models the ids of the models that it served
+ * @param repeated true if the trial before ended as {@link Cause#ISOLATED}
  */
 record SwitchRecord(
     String release,
@@ -32,7 +34,9 @@ record SwitchRecord(
     long seconds,
     List<String> probe,
     List<String> witnesses,
-    List<String> models) {
+    List<String> voters,
+    List<String> models,
+    boolean repeated) {
 
   String text() {
     return String.join(
@@ -46,7 +50,9 @@ record SwitchRecord(
         "seconds=" + seconds,
         "probe=" + String.join(" ", probe),
         "witnesses=" + String.join(" ", witnesses),
+        "voters=" + String.join(" ", voters),
         "models=" + String.join(" ", models),
+        "repeated=" + repeated,
         "");
   }
 
@@ -61,7 +67,9 @@ record SwitchRecord(
     if (!field.apply("release").matches("[0-9a-f]+")
         || !field.apply("seconds").matches("\\d{1,9}")
         || !Release.isVersion(field.apply("version"))
-        || !field.apply("witnesses").matches("([a-z2-7]{52} ?)*")) {
+        || !Stream.of("witnesses", "voters")
+            .map(field)
+            .allMatch(ids -> ids.matches("([a-z2-7]{52} ?)*"))) {
       return Optional.empty();
     }
     return Optional.of(
@@ -75,7 +83,9 @@ record SwitchRecord(
             Long.parseLong(field.apply("seconds")),
             words(field.apply("probe")),
             words(field.apply("witnesses")),
-            words(field.apply("models"))));
+            words(field.apply("voters")),
+            words(field.apply("models")),
+            field.apply("repeated").equals("true")));
   }
 
   private static List<String> words(String text) {

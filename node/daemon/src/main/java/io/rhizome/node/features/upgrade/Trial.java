@@ -3,13 +3,18 @@ package io.rhizome.node.features.upgrade;
 
 import io.grpc.Status;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.gossip.Residency;
 import io.rhizome.mesh.v1.CheckContactRequest;
 import io.rhizome.mesh.v1.UpgradePeerServiceGrpc;
 import io.rhizome.node.core.mesh.PeerCalls;
+import io.rhizome.store.Digest;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -18,12 +23,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Judges a start that follows a switch. Runs in the driver's rounds.
  *
- * <p>A new release confirms once it has served for a tenth of a period, and a witness answers. It
- * never gives itself up for lack of peers: the loader does, since it can tell whether the links are
- * up.
+ * <p>A new release confirms once it has served for a tenth of a period, a witness answers, and it
+ * has current policy if it could. It never gives itself up for lack of peers: the loader does,
+ * since it can tell whether the links are up.
  *
- * <p>After the loader has done that, the release before has one period to reach a witness. If it
- * does not either, the links were at fault, and the node tries the new release again later.
+ * <p>After the loader has done that, the release before has one period to do the same. If it does
+ * not either, the links were at fault, and the node tries the new release again later. If the
+ * loader could not tell the state of the links, the new release gets a second trial in any case.
  */
 final class Trial {
   private static final Logger log = LoggerFactory.getLogger(Trial.class);
@@ -36,7 +42,7 @@ final class Trial {
   private final boolean wentBack;
   private OptionalLong servingSinceNanos = OptionalLong.empty();
   private CompletableFuture<?> calls = CompletableFuture.completedFuture(null);
-  private volatile boolean reachedWitness;
+  private volatile boolean inContact;
 
   enum Outcome {
     OPEN,
@@ -58,11 +64,34 @@ final class Trial {
     this.wentBack = wentBack;
   }
 
-  /** True if the new release did not load a model that the one before served. */
+  /** True if the new release does not serve a model that the one before served. Blocks on disk. */
   boolean hasLostModels() {
     return !wentBack
-        && node.models().notReloaded().stream()
-            .anyMatch(id -> record.models().contains(id.toString()));
+        && hasLostModels(directory, record, node.models().resident(), node.models().notReloaded());
+  }
+
+  /** Once a start has served all models, some may be unloaded on purpose before the next start. */
+  static boolean hasLostModels(
+      ReleaseDirectory directory,
+      SwitchRecord record,
+      List<Residency> resident,
+      List<Digest> notReloaded) {
+    if (directory.hasLoadedModels()) {
+      return notReloaded.stream().anyMatch(id -> record.models().contains(id.toString()));
+    }
+    if (!servedModels(resident).containsAll(record.models())) {
+      return true;
+    }
+    directory.noteLoadedModels();
+    return false;
+  }
+
+  /** The ids of the served models, as in {@link SwitchRecord#models}. */
+  static List<String> servedModels(List<Residency> resident) {
+    return resident.stream()
+        .filter(held -> held.state().isServed())
+        .map(Residency::manifest)
+        .toList();
   }
 
   /** Runs one round of a node that serves. Blocks on disk. */
@@ -73,12 +102,12 @@ final class Trial {
     long servedNanos = nowNanos - servingSinceNanos.getAsLong();
     long periodNanos = TimeUnit.SECONDS.toNanos(record.seconds());
     if (wentBack) {
-      if (reachedWitness()) {
+      if (isInContact()) {
         return Outcome.RELEASE_AT_FAULT;
       }
       return servedNanos < periodNanos ? Outcome.OPEN : Outcome.LINKS_AT_FAULT;
     }
-    if (servedNanos >= periodNanos / 10 && (record.witnesses().isEmpty() || reachedWitness())) {
+    if (servedNanos >= periodNanos / 10 && isInContact()) {
       directory.confirm();
       return Outcome.CONFIRMED;
     }
@@ -86,38 +115,61 @@ final class Trial {
     return Outcome.OPEN;
   }
 
-  private boolean reachedWitness() {
-    if (!reachedWitness && calls.isDone()) {
+  /** Calls the witnesses and the voters, and judges their answers together. */
+  private boolean isInContact() {
+    if (!inContact && calls.isDone()) {
+      Map<NodeId, Boolean> answers = new ConcurrentHashMap<>();
+      List<NodeId> voters = record.voters().stream().map(NodeId::parse).toList();
       calls =
           CompletableFuture.allOf(
-              Stream.concat(record.witnesses().stream().map(NodeId::parse), mesh.voters().stream())
-                  .distinct()
-                  .filter(peer -> !peer.equals(node.id()))
-                  .map(this::call)
-                  .toArray(CompletableFuture<?>[]::new));
+                  Stream.of(
+                          record.witnesses().stream().map(NodeId::parse).toList(),
+                          voters,
+                          mesh.voters())
+                      .flatMap(List::stream)
+                      .distinct()
+                      .filter(peer -> !peer.equals(node.id()))
+                      .map(peer -> call(peer, answers))
+                      .toArray(CompletableFuture<?>[]::new))
+              .thenRun(
+                  () ->
+                      inContact =
+                          (record.witnesses().isEmpty() || !answers.isEmpty())
+                              && (mesh.hasCurrentPolicy()
+                                  || mayLackPolicy(node.id(), voters, answers)));
     }
-    return reachedWitness;
+    return inContact;
   }
 
   /**
-   * A witness counts unless it gets policy and this node does not. One of release 0.4 cannot tell.
+   * True if a node's lack of current policy says nothing about its release. The peers of a voter
+   * may lack policy because of that very voter, so it has no excuse while it reaches a majority.
+   *
+   * @param answers tells of each peer that answered whether it has current policy
    */
-  private CompletableFuture<?> call(NodeId peer) {
+  static boolean mayLackPolicy(NodeId self, List<NodeId> voters, Map<NodeId, Boolean> answers) {
+    long reached = voters.stream().filter(id -> id.equals(self) || answers.containsKey(id)).count();
+    boolean reachesMajority = voters.contains(self) && 2 * reached > voters.size();
+    return !reachesMajority && (answers.isEmpty() || answers.containsValue(false));
+  }
+
+  /** A peer of release 0.4 cannot tell whether it has current policy. */
+  private CompletableFuture<?> call(NodeId peer, Map<NodeId, Boolean> answers) {
     return node.peers()
         .call(
             peer,
             UpgradePeerServiceGrpc.getCheckContactMethod(),
             CheckContactRequest.getDefaultInstance(),
             PeerCalls.within(TIMEOUT))
-        .whenComplete(
+        .handle(
             (answer, error) -> {
               if (error == null
-                  ? mesh.hasCurrentPolicy() || !answer.getHasCurrentPolicy()
-                  : Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED) {
-                reachedWitness = true;
+                  || Status.fromThrowable(error).getCode() == Status.Code.UNIMPLEMENTED) {
+                answers.put(peer, error == null && answer.getHasCurrentPolicy());
               } else {
                 log.debug("no contact with {} yet", peer.shortName(), error);
               }
+              return peer;
             });
   }
 }

@@ -17,6 +17,7 @@ import io.rhizome.scheduler.upgrade.Turns;
 import io.rhizome.store.Digest;
 import io.rhizome.v1.UpgradeStatus;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -58,6 +59,15 @@ final class UpgradeDriver implements AutoCloseable {
   /** False if gossip has no room for the label. The node could then not tell of a failure. */
   private boolean labelFits = true;
 
+  /** True once the loader knows that this start has come to serve. */
+  private boolean startNoted;
+
+  /** The confirmed release that the loader has given up; else null. */
+  private @Nullable SwitchRecord abandoned;
+
+  /** The attempt in which nodes may switch now; else empty. */
+  private volatile String runningAttempt = "";
+
   private volatile boolean started;
   private volatile boolean policyChanged = true;
   private volatile boolean due;
@@ -77,6 +87,8 @@ final class UpgradeDriver implements AutoCloseable {
     directory = new ReleaseDirectory(node.statePath(ReleaseDirectory.NAME));
     file = new UpgradeFile(node.state());
     trial = findTrial();
+    startNoted = program == null || !Files.isDirectory(directory.path());
+    abandoned = directory.abandoned().filter(record -> !runs(record.release())).orElse(null);
     turns = new Turns(file.promises(node.runtime().nanos()), trial != null);
     rounds = node.runtime().rounds("upgrade", new UpgradeRounds());
     parts = new Switch.Parts(node, mesh, directory, turns, this::runBetweenRounds, restart);
@@ -98,7 +110,7 @@ final class UpgradeDriver implements AutoCloseable {
     // The verdict on a release without peers is open until the label has it.
     return directory
         .failure()
-        .filter(failure -> failure.cause() == Cause.NO_PEERS)
+        .filter(failure -> failure.cause() == Cause.NO_PEERS || failure.cause() == Cause.ISOLATED)
         .map(ReleaseDirectory.Failure::record)
         .filter(
             record -> UpgradeLabel.read(file.label(), record.attempt()).stage() == Stage.SWITCHING)
@@ -169,6 +181,11 @@ final class UpgradeDriver implements AutoCloseable {
     return mesh.hasCurrentPolicy();
   }
 
+  /** True unless this node knows that an attempt has stopped, has failed, or is not in policy. */
+  boolean isRunning(String attempt) {
+    return runningAttempt.equals(attempt);
+  }
+
   /** At a leaf, this leaves out the other leaves, because a console asks every few seconds. */
   CompletableFuture<UpgradeStatus> status() {
     return rounds.submit(
@@ -211,6 +228,12 @@ final class UpgradeDriver implements AutoCloseable {
     readPolicy();
     Attempt current = attempt;
     try {
+      if (noteStart()) {
+        log.info("this release serves, so the current one gets three more starts");
+        started = false;
+        parts.restart().accept(Program.START_AGAIN);
+        return;
+      }
       judgeTrial(now);
       if (current != null && trial == null && current.label().stage() == Stage.UNKNOWN) {
         assess(current);
@@ -224,8 +247,22 @@ final class UpgradeDriver implements AutoCloseable {
       fetchFromLeaves(current, now);
     }
     publish();
-    active = trial != null || (current != null && current.needsRounds());
+    active = !startNoted || trial != null || (current != null && current.needsRounds());
     awaitsWave = current != null && current.isRunning() && current.label().stage() == Stage.WAITING;
+  }
+
+  /** Tells the loader once that this start serves. Returns true if the node must start again. */
+  private boolean noteStart() {
+    if (startNoted || program == null || !serves.getAsBoolean()) {
+      return false;
+    }
+    startNoted = true;
+    try {
+      return directory.trial().isEmpty() && directory.noteStarted(program.release());
+    } catch (IOException e) {
+      log.warn("cannot tell the loader that this start serves: {}", e.getMessage());
+      return false;
+    }
   }
 
   private void readPolicy() {
@@ -284,6 +321,7 @@ final class UpgradeDriver implements AutoCloseable {
       directory.forgetTrials();
     } else if (outcome == Trial.Outcome.CONFIRMED) {
       log.info("release {} is confirmed", version);
+      abandoned = null;
       record("node-upgraded", "runs release " + version, open.record);
       deleteOldReleases();
     }
@@ -300,7 +338,11 @@ final class UpgradeDriver implements AutoCloseable {
     Digest release = document.ownRelease().orElse(null);
     UpgradeLabel stored = UpgradeLabel.read(file.label(), document.attempt());
     Optional<ReleaseDirectory.Failure> failure =
-        directory.failure().filter(failed -> failed.record().attempt().equals(document.attempt()));
+        directory
+            .failure()
+            .filter(
+                failed ->
+                    failed.record().attempt().equals(document.attempt()) && !failed.isDoubtful());
     if (release != null && runs(ReleaseDirectory.nameOf(release))) {
       current.settle(Stage.DONE, Cause.NONE);
     } else if (failure.isPresent()) {
@@ -368,6 +410,7 @@ final class UpgradeDriver implements AutoCloseable {
   private void publish() {
     long now = node.runtime().nanos();
     Attempt current = attempt;
+    runningAttempt = current != null && current.isRunning() ? current.document().attempt() : "";
     if (current != null || node.policy().snapshot().version() > 0) {
       String label = current == null ? "" : current.label().text();
       file.save(label, turns.promises(now));
@@ -380,7 +423,11 @@ final class UpgradeDriver implements AutoCloseable {
       return;
     }
     boolean leads = node.policy().status().role() == PolicyStatus.Role.LEADER;
-    problems = current == null ? List.of() : UpgradeReports.problems(current, mesh, leads, now);
+    if (current != null) {
+      problems = UpgradeReports.problems(current, mesh, leads, now);
+    } else {
+      problems = abandoned == null ? List.of() : List.of(UpgradeReports.abandoned(abandoned));
+    }
   }
 
   @Override

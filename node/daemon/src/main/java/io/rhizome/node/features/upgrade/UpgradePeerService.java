@@ -36,7 +36,11 @@ final class UpgradePeerService extends UpgradePeerServiceGrpc.UpgradePeerService
   public void checkContact(
       CheckContactRequest request, StreamObserver<CheckContactResponse> observer) {
     observer.onNext(
-        CheckContactResponse.newBuilder().setHasCurrentPolicy(driver.hasCurrentPolicy()).build());
+        CheckContactResponse.newBuilder()
+            .setHasCurrentPolicy(driver.hasCurrentPolicy())
+            .setAttemptEnded(
+                !request.getAttempt().isEmpty() && !driver.isRunning(request.getAttempt()))
+            .build());
     observer.onCompleted();
   }
 }

@@ -62,9 +62,17 @@ final class UpgradeReports {
               .setWave(waves.of(host.site()) + 1)
               .setPresent(host.present())
               .setStage(host.stage().name())
-              .setDetail(waits ? Turns.plan(host, hosts, firstTrial).obstacle() : node.detail()));
+              .setDetail(waits ? obstacle(host, hosts, firstTrial, document) : node.detail()));
     }
     return status;
+  }
+
+  private static String obstacle(
+      UpgradeHost host, List<UpgradeHost> hosts, boolean firstTrial, UpgradeDocument document) {
+    String obstacle = Turns.plan(host, hosts, firstTrial).obstacle();
+    return obstacle.isEmpty() && !document.isForced()
+        ? Turns.absentSharer(host, hosts).orElse("")
+        : obstacle;
   }
 
   private static String phase(Attempt attempt, List<UpgradeHost> hosts) {
@@ -89,6 +97,14 @@ final class UpgradeReports {
     return ProblemKind.UPGRADE_BLOCKED.ofThisNode(
         "the node cannot take part in the upgrade, because its labels leave no room for its stage",
         "shorten the labels in its rhizome.yaml, and restart it");
+  }
+
+  /** For a node that has gone back after its upgrade was removed from policy. */
+  static Problem abandoned(SwitchRecord release) {
+    return ProblemKind.UPGRADE_FAILED.ofThisNode(
+        "the node has gone back from release %s: %s"
+            .formatted(release.version(), Cause.RESTARTS.text),
+        "run `rhizome upgrade PACKAGE`, with a mended release or to try this one again");
   }
 
   /** A node reports its own faults. The leader reports those of nodes that are away. */

@@ -76,11 +76,13 @@ class RosterTest {
     Digest id = Digest.sha256(MESSAGE);
     byte[] message = SignedManifest.signedBytes(id);
 
-    assertThat(signing.trusted(operator.nodeId().bytes(), id, operator.sign(message))).isTrue();
-    assertThat(signing.trusted(node.nodeId().bytes(), id, node.sign(message))).isFalse();
-    assertThat(signing.trusted(stranger.nodeId().bytes(), id, stranger.sign(message))).isFalse();
-    assertThat(signing.trusted(operator.nodeId().bytes(), id, node.sign(message))).isFalse();
-    assertThat(signing.trusted(new byte[5], id, operator.sign(message))).isFalse();
+    assertThat(signing.trusted(operator.nodeId().bytes(), message, operator.sign(message)))
+        .isTrue();
+    assertThat(signing.trusted(node.nodeId().bytes(), message, node.sign(message))).isFalse();
+    assertThat(signing.trusted(stranger.nodeId().bytes(), message, stranger.sign(message)))
+        .isFalse();
+    assertThat(signing.trusted(operator.nodeId().bytes(), message, node.sign(message))).isFalse();
+    assertThat(signing.trusted(new byte[5], message, operator.sign(message))).isFalse();
   }
 
   @Test

@@ -96,6 +96,19 @@ final class FarMembersTest implements FarMembers.Directory {
   }
 
   @Test
+  void onlyAnAnswerShowsThatAModelHasNoOtherHolder() {
+    assertThat(far.mayHaveUnknownHolders("near", 1, member -> true)).isFalse();
+    var unused = far.findModel("rare", 1);
+    asked.get(0).completeExceptionally(new IllegalStateException("no directory is in reach"));
+    assertThat(far.mayHaveUnknownHolders("rare", 1, member -> true)).isTrue();
+
+    now += 60_000_000_000L;
+    unused = far.findModel("rare", 1);
+    asked.get(1).complete(List.of());
+    assertThat(far.mayHaveUnknownHolders("rare", 1, member -> true)).isFalse();
+  }
+
+  @Test
   void aRequestWaitsIfNoFollowedCopyMayServeIt() {
     assertThat(far.findModel("near", 0, member -> true, false)).isDone();
     assertThat(far.findModel("near", 0, member -> false, true)).isNotDone();

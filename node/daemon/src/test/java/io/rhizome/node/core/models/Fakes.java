@@ -86,7 +86,7 @@ public final class Fakes {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  public static boolean trusted(byte[] signer, Digest id, byte[] signature) {
+  public static boolean trusted(byte[] signer, byte[] message, byte[] signature) {
     return Arrays.equals(signer, OPERATOR);
   }
 

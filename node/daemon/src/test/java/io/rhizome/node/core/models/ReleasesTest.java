@@ -73,7 +73,8 @@ final class ReleasesTest {
   private static SignedManifest release(String jar, boolean byOperator) {
     Map<String, Release.Entry> files =
         Map.of(Release.LAUNCHER, entry("launcher"), "lib/own.jar", entry(jar));
-    return Fakes.signed(new Release("0.6.0", "linux-x86_64", "", new TreeMap<>(files)), byOperator);
+    return Fakes.signed(
+        new Release("0.6.0", "linux-x86_64", "", "", new TreeMap<>(files)), byOperator);
   }
 
   private SignedManifest push(String jar) throws Exception {

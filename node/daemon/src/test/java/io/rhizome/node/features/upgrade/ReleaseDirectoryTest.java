@@ -4,6 +4,7 @@ package io.rhizome.node.features.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.rhizome.gossip.Residency;
 import io.rhizome.node.Patience;
 import io.rhizome.store.Digest;
 import io.rhizome.store.release.Release;
@@ -34,6 +35,8 @@ final class ReleaseDirectoryTest {
   private static final String SERVE = "while :; do : >\"$DIR/serving\"; sleep 0.05; done";
   private static final int LONG_SECONDS = 3600;
 
+  private static final Digest MODEL = Digest.sha256(new byte[] {1});
+
   @TempDir private Path root;
   private Path installed;
   private ReleaseDirectory directory;
@@ -48,7 +51,7 @@ final class ReleaseDirectoryTest {
     Path bin = Files.createDirectories(installed.resolve("bin"));
     Files.copy(Path.of("../cli/src/main/dist/bin/loader.sh"), bin.resolve("loader.sh"));
     String probe =
-        "[ \"$1\" != upgrade ] || { echo >>\"$LOG.probes\"; [ -e \"$LOG.down\" ] && exit 3; exit 0; }\n";
+        "[ \"$1\" != upgrade ] || { echo >>\"$LOG.probes\"; [ -e \"$LOG.down\" ] && exit 3; [ -e \"$LOG.proxy\" ] && exit 4; exit 0; }\n";
     Files.setPosixFilePermissions(
         Files.writeString(
             bin.resolve("rhizome"), "#!/bin/sh\n" + probe + "echo \"installed $*\" >>\"$LOG\"\n"),
@@ -73,7 +76,7 @@ final class ReleaseDirectoryTest {
     Files.write(stored.resolve(entry.stored().name()), content);
     directory.unpack(
         entry.digest(),
-        new Release(version, "any", "", new TreeMap<>(Map.of(Release.LAUNCHER, entry))),
+        new Release(version, "any", "", "", new TreeMap<>(Map.of(Release.LAUNCHER, entry))),
         stored);
     return ReleaseDirectory.nameOf(entry.digest());
   }
@@ -92,7 +95,9 @@ final class ReleaseDirectoryTest {
             seconds,
             List.of("[::1]:1"),
             List.of(),
-            List.of()));
+            List.of(),
+            List.of(MODEL.toString()),
+            false));
     return name;
   }
 
@@ -187,6 +192,101 @@ final class ReleaseDirectoryTest {
   }
 
   @Test
+  @Tag("slow")
+  void aReleaseWithoutPeersIsNotBlamedAtOnceIfTheProbeCannotTell() throws Exception {
+    beginTrial("0.6.0", "", 2, SERVE);
+    Files.createFile(root.resolve("log.proxy"));
+
+    assertThat(awaitEnd(start())).containsExactly("0.6.0", "installed up a b");
+    ReleaseDirectory.Failure failure = directory.failure().orElseThrow();
+    assertThat(failure.isDoubtful()).isTrue();
+    SwitchRecord second =
+        SwitchRecord.parse(failure.record().text() + "repeated=true\n").orElseThrow();
+    assertThat(new ReleaseDirectory.Failure(second, failure.cause()).isDoubtful()).isFalse();
+  }
+
+  /** Starts the loader several times, and returns the releases that ran. */
+  private List<String> start(int times) throws Exception {
+    Files.deleteIfExists(root.resolve("log"));
+    for (int i = 0; i < times; i++) {
+      awaitEnd(start());
+    }
+    return lines("log");
+  }
+
+  @Test
+  void aConfirmedReleaseFailsIfOnlyTheOneBeforeServes() throws Exception {
+    String before = makeCurrent("0.6.0", "");
+    makeCurrent("0.7.0", before);
+
+    assertThat(start(4)).containsExactly("0.7.0", "0.7.0", "0.7.0", "0.6.0");
+    assertThat(directory.failure()).isEmpty();
+    assertThat(directory.noteStarted(before)).isTrue();
+    assertThat(start(5)).containsExactly("0.7.0", "0.7.0", "0.7.0", "0.6.0", "0.6.0");
+    assertThat(directory.noteStarted(before)).isFalse();
+    assertThat(cause()).isEqualTo(Cause.RESTARTS);
+
+    makeCurrent("0.8.0", before);
+    assertThat(start(1)).containsExactly("0.8.0");
+    assertThat(directory.failure()).isEmpty();
+  }
+
+  @Test
+  void aFaultThatStopsEveryReleaseLeavesTheCurrentOneInPlace() throws Exception {
+    String current = makeCurrent("0.6.0", "");
+    List<String> round = List.of("0.6.0", "0.6.0", "0.6.0", "installed up a b");
+    assertThat(start(4)).isEqualTo(round);
+    assertThat(start(4)).isEqualTo(round);
+
+    // The fault ends while the release before runs.
+    assertThat(directory.noteStarted("")).isTrue();
+    assertThat(start(1)).containsExactly("0.6.0");
+    assertThat(directory.noteStarted(current)).isFalse();
+    assertThat(start(3)).containsOnly("0.6.0");
+    assertThat(directory.failure()).isEmpty();
+  }
+
+  @Test
+  void aConfirmedReleaseTakesThePlaceOfTheLoadersProcess() throws Exception {
+    beginTrial("0.6.0", "", LONG_SECONDS, "echo $$ >>\"$LOG\"");
+    directory.confirm();
+
+    Process process = start();
+
+    assertThat(awaitEnd(process)).containsExactly("0.6.0", Long.toString(process.pid()));
+  }
+
+  @Test
+  void nothingRunsFromTheDirectoryOfAnotherUser() throws Exception {
+    makeCurrent("0.6.0", "");
+    if (Files.getAttribute(root, "unix:uid").equals(0)) {
+      Files.setAttribute(directory.path(), "unix:uid", 65534);
+    } else {
+      directory = new ReleaseDirectory(root.getRoot());
+    }
+
+    assertThat(awaitEnd(start())).isEmpty();
+    assertThat(root.resolve("output")).content().contains("belongs to another user");
+  }
+
+  @Test
+  void aReleaseMustServeTheModelsOfTheOneBeforeEvenIfItFindsNoneToLoad() throws Exception {
+    beginTrial("0.6.0", "", LONG_SECONDS, "");
+    SwitchRecord record = directory.trial().orElseThrow();
+    Residency stored = new Residency("m", 1, MODEL.toString(), Residency.State.STORED);
+
+    assertThat(Trial.hasLostModels(directory, record, List.of(), List.of())).isTrue();
+    assertThat(Trial.hasLostModels(directory, record, List.of(stored), List.of())).isTrue();
+    assertThat(
+            Trial.hasLostModels(
+                directory, record, List.of(stored.in(Residency.State.EVICTED)), List.of()))
+        .isFalse();
+    // Before a later start, the model may have been unloaded on purpose.
+    assertThat(Trial.hasLostModels(directory, record, List.of(stored), List.of())).isFalse();
+    assertThat(Trial.hasLostModels(directory, record, List.of(stored), List.of(MODEL))).isTrue();
+  }
+
+  @Test
   void aStopByTheOwnerCountsAsNoStart() throws Exception {
     beginTrial("0.6.0", "", LONG_SECONDS, SERVE);
     Process process = start();
@@ -254,6 +354,6 @@ final class ReleaseDirectoryTest {
     directory.deleteExcept(Set.of());
 
     assertThat(directory.path().toFile().list())
-        .containsExactlyInAnyOrder("current", before, current);
+        .containsExactlyInAnyOrder("current", "starts.0", before, current);
   }
 }
