@@ -39,10 +39,10 @@ const COLUMNS = [
   },
 ];
 
-/** Plans the document with other fields. The change is refused if another upgrade has begun meanwhile. */
-function plan({ spec, document_version }, fields) {
-  const changed = { ...JSON.parse(spec), ...fields };
-  const document = { kind: "Upgrade", name: "mesh", version: Number(document_version), spec: changed };
+/** Plans the step with other fields. It has no effect on another upgrade that has begun meanwhile. */
+function plan({ step, step_version }, fields) {
+  const changed = { ...JSON.parse(step), ...fields };
+  const document = { kind: "UpgradeStep", name: "mesh", version: Number(step_version), spec: changed };
   return read("admin/v1/policy/plan", { json: { yaml: JSON.stringify(document) } });
 }
 

@@ -16,7 +16,7 @@ public final class SchemaCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "KIND",
       description =
-          "Alert, Receiver, Silence, Model, Pipeline, Placement, Rollout, Route, Tenant, Mesh, Site or Upgrade.")
+          "Alert, Receiver, Silence, Model, Pipeline, Placement, Rollout, Route, Tenant, Mesh, Site, Upgrade or UpgradeStep.")
   String kind = "";
 
   @Override

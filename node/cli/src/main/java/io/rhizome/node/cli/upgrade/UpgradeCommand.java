@@ -130,7 +130,8 @@ public final class UpgradeCommand implements Callable<Integer> {
     }
     (waves.isEmpty() ? DEFAULT_WAVES : waves)
         .forEach(wave -> fields.withArrayProperty("waves").add(WaveText.parse(wave)));
-    return UpgradeStepCommand.document(UpgradeStepCommand.asNewAttempt(fields, view));
+    return UpgradeStepCommand.document(
+        UpgradeStepCommand.UPGRADE, UpgradeStepCommand.asNewAttempt(fields, view));
   }
 
   private void push(List<Release> releases, Packages packages)

@@ -6,10 +6,10 @@ import io.rhizome.node.cli.output.Json;
 import io.rhizome.node.cli.policy.DocumentCommit;
 import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
-import io.rhizome.node.core.resources.CanonicalJson;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.ResourceDocument;
 import io.rhizome.node.core.resources.ResourceYaml;
+import io.rhizome.node.features.upgrade.UpgradeStep;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
@@ -21,9 +21,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** A command that edits the Upgrade document and commits it. */
+/** A command that edits the {@link UpgradeStep} and commits it. */
 abstract class UpgradeStepCommand implements Callable<Integer> {
-  private static final ResourceKey KEY = new ResourceKey(Kind.UPGRADE.text(), "mesh");
+  static final ResourceKey UPGRADE = new ResourceKey(Kind.UPGRADE.text(), "mesh");
 
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -35,17 +35,17 @@ abstract class UpgradeStepCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     try (PolicyView view = policy.openExcerpt()) {
       Resource current =
-          view.find(KEY).orElseThrow(() -> new ConfigException(UpgradeWatch.NO_UPGRADE));
-      ObjectNode fields = CanonicalJson.read(current.body()).deepCopy();
+          view.find(UPGRADE).orElseThrow(() -> new ConfigException(UpgradeWatch.NO_UPGRADE));
+      ObjectNode fields = UpgradeStep.inForce(current, view.find(UpgradeStep.KEY).orElse(null));
       new DocumentCommit(spec.commandLine(), policy.json, false, false)
-          .run(List.of(document(edit(fields, view))), view);
+          .run(List.of(document(UpgradeStep.KEY, edit(fields, view))), view);
       return 0;
     }
   }
 
-  static ResourceDocument document(ObjectNode fields) {
+  static ResourceDocument document(ResourceKey key, ObjectNode fields) {
     ObjectNode document =
-        Json.MAPPER.createObjectNode().put("kind", KEY.kind()).put("name", KEY.name());
+        Json.MAPPER.createObjectNode().put("kind", key.kind()).put("name", key.name());
     return ResourceYaml.parse("upgrade", document.set("spec", fields).toString()).get(0);
   }
 

@@ -121,6 +121,7 @@ public final class ApplyWarnings {
                     .valueStream()
                     .flatMap(wave -> Fleet.texts(wave.path("sites")).stream())
                     .flatMap(site -> fleet.unknownSites("spec.waves", site));
+            case UPGRADE_STEP -> Stream.empty();
             case SITE -> site(key.name(), spec, fleet);
             case ROLLOUT -> rollout(key.name(), new RolloutSpec(spec), fleet);
           };

@@ -31,7 +31,9 @@ public enum Kind {
   /** A source, the models that run on it, and the sinks of their results. */
   PIPELINE("Pipeline"),
   /** The move of the nodes to another release of Rhizome, in waves of sites. */
-  UPGRADE("Upgrade");
+  UPGRADE("Upgrade"),
+  /** The stop, resumption or completion of an upgrade. */
+  UPGRADE_STEP("UpgradeStep");
 
   private final String text;
 

@@ -29,7 +29,7 @@ final class SemanticChecks {
       case ROLLOUT -> rollout(spec);
       case UPGRADE -> upgrade(spec);
       case PIPELINE -> PipelineChecks.check(spec);
-      case TENANT, MESH, SITE -> Optional.empty();
+      case TENANT, MESH, SITE, UPGRADE_STEP -> Optional.empty();
     };
   }
 

@@ -22,15 +22,19 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The parsed resource {@code Upgrade/mesh}.
+ * The parsed resource {@code Upgrade/mesh}, with its {@link UpgradeStep}.
  *
+ * @param step the spec of the step in force
+ * @param stepRevision the version of the stored step; 0 if there is none
  * @param attempt a hash of the releases and the attempt's number; a verdict does not change it
  * @param releases the ids of the manifests, by platform
- * @param verdict {@code stop}, {@code complete} or empty
+ * @param verdict "stop", "complete" or empty
  */
 record UpgradeDocument(
     String spec,
     long revision,
+    String step,
+    long stepRevision,
     String attempt,
     String version,
     SortedMap<String, Digest> releases,
@@ -49,10 +53,14 @@ record UpgradeDocument(
       releases.put(
           release.path("platform").asText(), Digest.parse(release.path("manifest").asText()));
     }
-    String identity = releases + "/" + spec.path("attempt").asLong(1);
+    Resource stored = policy.resources().get(UpgradeStep.KEY);
+    JsonNode step = UpgradeStep.inForce(resource, stored);
+    String identity = releases + "/" + step.path("attempt").asLong();
     return new UpgradeDocument(
         resource.body(),
         resource.version(),
+        step.toString(),
+        stored == null ? Change.ABSENT : stored.version(),
         Digest.sha256(identity.getBytes(StandardCharsets.UTF_8)).toString().substring(0, 8),
         spec.path("release").asText(),
         releases,
@@ -63,7 +71,7 @@ record UpgradeDocument(
             .waves(),
         Durations.parse(spec.path("trial").asText("5m")).orElseThrow(),
         Durations.parse(spec.path("skipAfter").asText("30m")).orElseThrow(),
-        spec.path("verdict").asText());
+        step.path("verdict").asText());
   }
 
   boolean isStopped() {

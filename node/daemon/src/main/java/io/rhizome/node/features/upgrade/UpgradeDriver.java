@@ -142,7 +142,7 @@ final class UpgradeDriver implements AutoCloseable {
     var unused =
         PolicyWatcher.ofKinds(
             node.policy(),
-            Kind.UPGRADE.text()::equals,
+            Set.of(Kind.UPGRADE.text(), Kind.UPGRADE_STEP.text())::contains,
             policy -> {
               policyChanged = true;
               wake();

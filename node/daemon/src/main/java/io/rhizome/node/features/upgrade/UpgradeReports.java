@@ -45,7 +45,9 @@ final class UpgradeReports {
             .setWave(attempt.wave() + 1)
             .setWaves(waves.last() + 1)
             .setSpec(document.spec())
-            .setDocumentVersion(document.revision());
+            .setDocumentVersion(document.revision())
+            .setStep(document.step())
+            .setStepVersion(document.stepRevision());
     if (attempt.isRunning() && attempt.wave() < waves.last()) {
       waves.obstacle(attempt.wave(), hosts, nowNanos).ifPresent(status::setWaitingFor);
     }

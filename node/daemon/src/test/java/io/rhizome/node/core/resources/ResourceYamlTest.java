@@ -76,6 +76,10 @@ class ResourceYamlTest {
       name: digits
       spec: {from: 3, to: 4, waves: [{sites: [berlin]}]}
       ---
+      kind: UpgradeStep
+      name: mesh
+      spec: {upgrade: abababababababababababababababababababababababababababababababab, attempt: 2, verdict: stop}
+      ---
       kind: Upgrade
       name: mesh
       spec:

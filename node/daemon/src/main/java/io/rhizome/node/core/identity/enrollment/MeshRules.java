@@ -4,6 +4,7 @@ package io.rhizome.node.core.identity.enrollment;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.Delegation;
+import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.ExpiryClock;
@@ -162,12 +163,16 @@ public final class MeshRules implements ProposalGuard {
         .orElseGet(() -> signedBy(operator, proposal));
   }
 
-  /** Refuses what a sign-in may not do. A delegate that could add an operator would outlast it. */
+  /**
+   * Refuses what a sign-in may not do. A delegate that could add an operator would outlast it. One
+   * that could write the Upgrade could bring back any release that was ever signed.
+   */
   public static void requireDelegable(Proposal proposal) throws PolicyException {
     for (Change change : proposal.changes()) {
       String kind = change.key().kind();
       if (kind.equals(EnrollmentKind.OPERATOR.text())
           || kind.equals(EnrollmentKind.PROTECTION.text())
+          || kind.equals(Kind.UPGRADE.text())
           || change.key().equals(Origin.ENDORSEMENT)
           || (kind.equals(EnrollmentKind.REVOKED.text()) && !revokesNodeOrSigner(proposal, change))
           || (kind.equals(EnrollmentKind.NODE.text()) && change.body() != null)) {

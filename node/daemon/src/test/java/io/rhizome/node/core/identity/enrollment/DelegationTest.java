@@ -164,6 +164,21 @@ final class DelegationTest {
 
   /** Threat model: a signed-in browser cannot "add or revoke operators". */
   @Test
+  void stopsAnUpgradeButChoosesNoRelease() throws Exception {
+    ResourceKey upgrade = new ResourceKey("Upgrade", "mesh");
+    for (Change change :
+        List.of(Change.put(upgrade, "{}", Change.ANY), Change.delete(upgrade, Change.ANY))) {
+      assertThatThrownBy(() -> propose(browser, List.of(change)))
+          .hasMessageContaining("use the operator's key");
+    }
+
+    String stop =
+        "{\"attempt\":1,\"upgrade\":\"%s\",\"verdict\":\"stop\"}".formatted("ab".repeat(32));
+    propose(browser, List.of(Change.put(new ResourceKey("UpgradeStep", "mesh"), stop, Change.ANY)));
+    assertThat(mesh.store.snapshot().get("UpgradeStep", "mesh")).isPresent();
+  }
+
+  @Test
   void removesANodeButChangesNoOperatorAndAdmitsNoNodeItself() throws Exception {
     for (List<Change> changes :
         List.of(

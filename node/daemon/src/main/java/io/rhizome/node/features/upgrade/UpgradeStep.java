@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.upgrade;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.core.resources.CanonicalJson;
+import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.store.Digest;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The resource {@code UpgradeStep/mesh}, which has the attempt and the verdict of an upgrade. It is
+ * apart from the {@code Upgrade}, so that a sign-in to the console can stop and resume, but cannot
+ * choose among the releases that an operator has ever signed.
+ */
+public final class UpgradeStep {
+  public static final ResourceKey KEY =
+      new ResourceKey(Kind.UPGRADE_STEP.text(), UpgradeDocument.NAME);
+
+  private UpgradeStep() {}
+
+  /** Returns the spec of the step in force: the stored one, unless that is of another upgrade. */
+  public static ObjectNode inForce(Resource upgrade, @Nullable Resource step) {
+    // An edit of the waves or the times must not end a stop.
+    ObjectNode identity = CanonicalJson.read(upgrade.body()).deepCopy();
+    identity.retain("releases", "attempt", "verdict");
+    String digest = Digest.sha256(identity.toString().getBytes(StandardCharsets.UTF_8)).toString();
+    JsonNode source = CanonicalJson.read(step == null ? "{}" : step.body());
+    if (!source.path("upgrade").asText().equals(digest)) {
+      source = CanonicalJson.read(upgrade.body());
+    }
+    ObjectNode spec = source.deepCopy();
+    return spec.retain("verdict")
+        .put("upgrade", digest)
+        .put("attempt", source.path("attempt").asLong(1));
+  }
+}
