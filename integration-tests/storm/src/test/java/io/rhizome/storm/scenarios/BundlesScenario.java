@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import java.util.zip.ZipOutputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 
@@ -220,15 +221,19 @@ final class BundlesScenario implements Scenario {
           .contains("policy names no release");
       Path archive = stick.resolveSibling("rhizome.tar");
       String jar = "lib/rhizome-node-cli-99.0.jar";
+      ByteArrayOutputStream emptyJar = new ByteArrayOutputStream();
+      new ZipOutputStream(emptyJar).close();
       try (TarArchiveOutputStream tar =
           new TarArchiveOutputStream(Files.newOutputStream(archive))) {
         for (String path :
             List.of("bin/rhizome", "bin/loader.sh", jar, "lib/a-windows-x86_64.jar")) {
           TarArchiveEntry entry = new TarArchiveEntry("rhizome/" + path);
           entry.setMode(0755);
-          entry.setSize(path.length());
+          byte[] content =
+              path.equals(jar) ? emptyJar.toByteArray() : path.getBytes(StandardCharsets.US_ASCII);
+          entry.setSize(content.length);
           tar.putArchiveEntry(entry);
-          tar.write(path.getBytes(StandardCharsets.US_ASCII));
+          tar.write(content);
           tar.closeArchiveEntry();
         }
       }
@@ -236,8 +241,9 @@ final class BundlesScenario implements Scenario {
 
       assertThat(take(FOLLOWER, write("release", "--release")).orThrow().out())
           .contains("took release 99.0 for windows-x86_64");
-      String blob = "models/blobs/" + Digest.sha256(jar.getBytes(StandardCharsets.US_ASCII));
-      assertThat(mesh.node(FOLLOWER).directory().resolve(blob)).hasContent(jar);
+      String blob = "models/blobs/" + Digest.sha256(emptyJar.toByteArray());
+      assertThat(mesh.node(FOLLOWER).directory().resolve(blob))
+          .hasBinaryContent(emptyJar.toByteArray());
     }
 
     /** A bundle also spares a link that is up. */

@@ -9,7 +9,7 @@ import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.ResourceDocument;
 import io.rhizome.node.core.resources.ResourceYaml;
-import io.rhizome.node.features.upgrade.UpgradeStep;
+import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;

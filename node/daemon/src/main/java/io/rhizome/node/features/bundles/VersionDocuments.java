@@ -4,6 +4,7 @@ package io.rhizome.node.features.bundles;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.core.resources.CanonicalJson;
 import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import java.util.List;
@@ -69,7 +70,7 @@ record VersionDocuments(PolicySnapshot policy) {
   /** The ids of the releases that the Upgrade names, by platform. */
   SortedMap<String, String> releases() {
     SortedMap<String, String> ids = new TreeMap<>();
-    for (JsonNode release : upgrade().path("releases")) {
+    for (JsonNode release : spec(Kind.UPGRADE.text(), "mesh").path("releases")) {
       ids.put(release.path("platform").asText(), release.path("manifest").asText());
     }
     return ids;
@@ -77,11 +78,11 @@ record VersionDocuments(PolicySnapshot policy) {
 
   /** Returns whether the Upgrade lets sites switch without hearing from the earlier waves. */
   boolean isUpgradeComplete() {
-    return upgrade().path("verdict").asText().equals("complete");
-  }
-
-  private JsonNode upgrade() {
-    return spec("Upgrade", "mesh");
+    return policy
+        .get(Kind.UPGRADE.text(), "mesh")
+        .map(upgrade -> UpgradeStep.inForce(upgrade, policy.resources().get(UpgradeStep.KEY)))
+        .filter(step -> step.path("verdict").asText().equals("complete"))
+        .isPresent();
   }
 
   private JsonNode spec(String kind, String name) {

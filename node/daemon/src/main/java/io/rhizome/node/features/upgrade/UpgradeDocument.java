@@ -6,6 +6,7 @@ import io.rhizome.node.core.fleet.WaveSites;
 import io.rhizome.node.core.resources.CanonicalJson;
 import io.rhizome.node.core.resources.ResourceRules;
 import io.rhizome.node.core.resources.SitePatterns;
+import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.node.core.resources.ResourceDocument;
 import io.rhizome.node.core.resources.ResourceYaml;
+import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;

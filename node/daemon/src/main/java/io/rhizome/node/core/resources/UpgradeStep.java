@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.features.upgrade;
+package io.rhizome.node.core.resources;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.rhizome.node.core.resources.CanonicalJson;
-import io.rhizome.node.core.resources.Kind;
+import com.google.common.hash.Hashing;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
-import io.rhizome.store.Digest;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -17,8 +15,7 @@ import org.jspecify.annotations.Nullable;
  * choose among the releases that an operator has ever signed.
  */
 public final class UpgradeStep {
-  public static final ResourceKey KEY =
-      new ResourceKey(Kind.UPGRADE_STEP.text(), UpgradeDocument.NAME);
+  public static final ResourceKey KEY = new ResourceKey(Kind.UPGRADE_STEP.text(), "mesh");
 
   private UpgradeStep() {}
 
@@ -27,7 +24,8 @@ public final class UpgradeStep {
     // An edit of the waves or the times must not end a stop.
     ObjectNode identity = CanonicalJson.read(upgrade.body()).deepCopy();
     identity.retain("releases", "attempt", "verdict");
-    String digest = Digest.sha256(identity.toString().getBytes(StandardCharsets.UTF_8)).toString();
+    String digest =
+        Hashing.sha256().hashString(identity.toString(), StandardCharsets.UTF_8).toString();
     JsonNode source = CanonicalJson.read(step == null ? "{}" : step.body());
     if (!source.path("upgrade").asText().equals(digest)) {
       source = CanonicalJson.read(upgrade.body());
