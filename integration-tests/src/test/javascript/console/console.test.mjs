@@ -454,6 +454,7 @@ test("an operator stops and resumes an upgrade", async () => {
   await signAndApply();
   await sees("completed, wave 1 of 1", region("Upgrade"));
   await operate("policy", "rm", "Upgrade/mesh");
+  await operate("policy", "rm", "UpgradeStep/mesh");
 });
 
 test("an operator creates a key that works, and revokes it", async () => {
