@@ -128,9 +128,13 @@ record PolicyStatuses(
   Optional<String> siteRisk() {
     List<String> voters = here.getVotersList();
     SortedMap<String, Integer> votes = new TreeMap<>();
+    // Votes do not cross a metered link, so a fleet's ships are no remedy. Some are always silent.
+    boolean anyMetered = answers.values().stream().anyMatch(PolicyStatuses::isFarFromAllVoters);
     for (NodeInfo info : nodes) {
       boolean voting = voters.contains(info.getNodeId());
-      if (voting || NodeChoice.isUp(info)) {
+      PolicyStatusResponse status = answers.get(info.getNodeId());
+      boolean metered = status == null ? anyMetered : isFarFromAllVoters(status);
+      if (voting || (NodeChoice.isUp(info) && !metered)) {
         votes.merge(info.getLabelsOrDefault("site", ""), voting ? 1 : 0, Integer::sum);
       }
     }
@@ -150,6 +154,10 @@ record PolicyStatuses(
                         site.getValue(),
                         voters.size(),
                         remedy(votes.size(), voters.size())));
+  }
+
+  private static boolean isFarFromAllVoters(PolicyStatusResponse status) {
+    return status.getVotersCount() > 0 && status.getMeteredVotersCount() == status.getVotersCount();
   }
 
   private static String remedy(int sites, int voters) {

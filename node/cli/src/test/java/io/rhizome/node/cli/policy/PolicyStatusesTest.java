@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PolicyStatusResponse;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -13,6 +14,11 @@ import org.junit.jupiter.api.Test;
 /** A node's id starts with its site. */
 class PolicyStatusesTest {
   private static String risk(String nodes, String voters) {
+    return risk(nodes, voters, new TreeMap<>());
+  }
+
+  private static String risk(
+      String nodes, String voters, SortedMap<String, PolicyStatusResponse> answers) {
     return new PolicyStatuses(
             PolicyStatusResponse.newBuilder().addAllVoters(List.of(voters.split(" ", -1))).build(),
             Stream.of(nodes.split(" ", -1))
@@ -24,7 +30,7 @@ class PolicyStatusesTest {
                             .putLabels("site", id.substring(0, 1))
                             .build())
                 .toList(),
-            new TreeMap<>())
+            answers)
         .siteRisk()
         .orElse("");
   }
@@ -35,6 +41,18 @@ class PolicyStatusesTest {
         .contains("if site a is lost: it holds 2 of 3 votes", "no priced, capped or thin link");
     assertThat(risk("a1 b1 b2", "a1 b1 b2")).contains("site b", "add a node at a third site");
     assertThat(risk("a1 b1 c1", "b1")).contains("site b", "voters: 3");
+  }
+
+  @Test
+  void isSilentAboutAHeadOfficeWhoseOtherSitesAreAllMetered() {
+    List<String> office = List.of("h1", "h2", "h3");
+    PolicyStatusResponse free = PolicyStatusResponse.newBuilder().addAllVoters(office).build();
+    TreeMap<String, PolicyStatusResponse> answers = new TreeMap<>();
+    answers.put("a1", free.toBuilder().addAllMeteredVoters(office).build());
+    assertThat(risk("h1 h2 h3 a1 b1", "h1 h2 h3", answers)).isEmpty();
+
+    answers.put("b1", free);
+    assertThat(risk("h1 h2 h3 a1 b1", "h1 h2 h3", answers)).contains("site h");
   }
 
   @Test
