@@ -159,12 +159,24 @@ public final class ApplyWarnings {
                         "spec.links: there is no site", to, fleet.places().map(Place::site))));
   }
 
+  private static String withShareHint(String site, String warning) {
+    return site.matches("[1-9][0-9]?|100")
+        ? "spec.waves: there is no site '%s'; for a share of the sites, write `--wave %<s%%`, or `share: %<s` in a document"
+            .formatted(site)
+        : warning;
+  }
+
   private static Stream<String> rollout(String model, RolloutSpec spec, Fleet fleet) {
     List<String> warnings = new ArrayList<>();
     JsonNode waves = spec.json().path("waves");
     for (JsonNode wave : waves) {
       Fleet.texts(wave.path("sites"))
-          .forEach(site -> fleet.unknownSites("spec.waves", site).forEach(warnings::add));
+          .forEach(
+              site ->
+                  fleet
+                      .unknownSites("spec.waves", site)
+                      .map(warning -> withShareHint(site, warning))
+                      .forEach(warnings::add));
     }
     if (waves.isEmpty() && spec.json().path("approval").asText().equals("manual")) {
       warnings.add(

@@ -23,6 +23,7 @@ final class ApplyWarningsTest {
       textBlock =
           """
       Rollout m from: 1, to: 2, waves: [{sites: [berlinn]}] | no node is at the site 'berlinn'; did you mean 'berlin'?
+      Rollout m from: 1, to: 2, waves: [{sites: ['5']}] | write `--wave 5%`
       Rollout m from: 1, to: 3                     | no node has version 3 of 'm'
       Rollout m from: 1, to: 2                     | version 2 of 'm' is only on nodes that are away, such as node-2
       Rollout m from: 1, to: 2, approval: manual   | spec.approval has no effect
