@@ -52,6 +52,9 @@ public final class RetireCommand implements Callable<Integer> {
           "Fail if placed copies, results or the vote are still moving after this time (default: 5m).")
   String timeout = "5m";
 
+  /** True if the whole site goes, so that the copies which were placed for it are not needed. */
+  boolean withSite;
+
   @Override
   public Integer call() throws Exception {
     Duration limit = NodeDrain.parseTimeout(timeout);
@@ -74,6 +77,9 @@ public final class RetireCommand implements Callable<Integer> {
     PrintWriter progress = policy.json ? spec.commandLine().getErr() : out;
     Retirement retirement =
         new Retirement(policy, key.name(), Retirement.Engines.COUNT, limit, progress::println);
+    if (withSite) {
+      retirement.acceptFewerCopies();
+    }
     Optional<String> remedy = retirement.freeMesh(force);
     if (remedy.isPresent()) {
       return refuse(shown, remedy.get(), retirement);

@@ -65,6 +65,7 @@ final class Retirement {
   private final Duration limit;
   private final Consumer<String> print;
   private @Nullable NodeInfo drained;
+  private boolean acceptsFewerCopies;
 
   Retirement(
       PolicyOption policy, String id, Engines engines, Duration limit, Consumer<String> print)
@@ -76,6 +77,11 @@ final class Retirement {
     this.id = id;
     this.limit = limit;
     this.print = print;
+  }
+
+  /** Lets placed copies go that no other node can take, unless they are a model's last. */
+  void acceptFewerCopies() {
+    acceptsFewerCopies = true;
   }
 
   /** True if the node was up, and has been drained. */
@@ -195,7 +201,12 @@ final class Retirement {
     List<String> losses = new ArrayList<>();
     if (NodeChoice.isUp(node)) {
       try (NodeClient client = entry.connectTo(node)) {
-        losses.addAll(new NodeDrain(client, operator, print).run(true, limit).unmoved());
+        List<String> unmoved = new NodeDrain(client, operator, print).run(true, limit).unmoved();
+        if (acceptsFewerCopies) {
+          unmoved.forEach(print);
+        } else {
+          losses.addAll(unmoved);
+        }
       }
       drained = node;
       lastCopies().ifPresent(copies -> handOverAll(copies, losses));

@@ -33,8 +33,7 @@ final class SiteRemoveCommand implements Callable<Integer> {
 
   @Option(
       names = "--force",
-      description =
-          "Go on although models, jobs or queued results would be lost, or copies stay short.")
+      description = "Go on although models, jobs or queued results would be lost.")
   boolean force;
 
   @Override
@@ -60,6 +59,7 @@ final class SiteRemoveCommand implements Callable<Integer> {
       retire.policy = policy;
       retire.name = node;
       retire.force = force;
+      retire.withSite = true;
       int status = retire.call();
       if (status != 0) {
         return status;
