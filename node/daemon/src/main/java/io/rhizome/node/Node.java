@@ -73,6 +73,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -97,6 +98,8 @@ public final class Node implements AutoCloseable {
   private volatile Supplier<List<PairedComputer>> pairedComputers = List::of;
   private final Relays relays;
   private final MeshServer mesh;
+  private Function<NodeId, CompletableFuture<Void>> callerLookup =
+      caller -> CompletableFuture.completedFuture(null);
   private final ApiServer api;
   private final RestServer rest;
   private final RevocationNotice revocation;
@@ -175,6 +178,7 @@ public final class Node implements AutoCloseable {
                 cluster.channels,
                 streams));
     mesh = startMeshServer(ports);
+    mesh.setLookup(callerLookup);
     cluster.membership.onChange(view -> relays.onMembershipChange());
     relays.start(mesh, gossip, cluster.blocking, requests.routing::mayCarry);
     cluster.enrolled.onChange(now -> relays.closeRevoked());
@@ -204,7 +208,13 @@ public final class Node implements AutoCloseable {
     add(new RevocationsFeature(node, policy.store, policy.epochs));
     add(new MembersFeature(node, cluster.sightingsFile));
     SitesFeature sites = add(new SitesFeature(node));
-    cluster.peerAddresses.setFurther(add(new DirectoryFeature(node))::leads);
+    DirectoryFeature directory =
+        add(
+            new DirectoryFeature(
+                node, policy.farAdmissions, policy.strangers, policy.leadsAndSeeds()));
+    cluster.peerAddresses.setFurther(directory::leads);
+    quorum.setFarNodes(directory::addFarNodesTo);
+    callerLookup = directory::findCaller;
     add(new ModelsFeature(node, sites));
     add(new UpgradeFeature(node, process.program(), this::isReady, restart::complete));
     add(new ConflictsFeature(node));

@@ -15,11 +15,15 @@ import io.rhizome.node.core.cluster.join.AddressCalls;
 import io.rhizome.node.core.cluster.join.MeshKeySeeker;
 import io.rhizome.node.core.cluster.join.VoterSearch;
 import io.rhizome.node.core.discovery.ContainerNetworks;
+import io.rhizome.node.core.fleet.WaveSites;
 import io.rhizome.node.core.identity.enrollment.FirstPolicy;
+import io.rhizome.node.core.identity.enrollment.FleetExcerpts;
 import io.rhizome.node.core.identity.enrollment.Founding;
 import io.rhizome.node.core.identity.enrollment.MeshRules;
 import io.rhizome.node.core.identity.enrollment.VotingRights;
 import io.rhizome.node.core.identity.origins.AdmissionExchange;
+import io.rhizome.node.core.identity.origins.FarAdmissions;
+import io.rhizome.node.core.identity.origins.FarNodeRule;
 import io.rhizome.node.core.identity.origins.MeshVerifier;
 import io.rhizome.node.core.identity.origins.RefusedPolicy;
 import io.rhizome.node.core.identity.revocations.Revocations;
@@ -42,11 +46,13 @@ import io.rhizome.node.features.quorum.peers.FeedPace;
 import io.rhizome.node.features.quorum.peers.GrpcEpochExchange;
 import io.rhizome.node.features.quorum.peers.GrpcPolicySource;
 import io.rhizome.node.features.quorum.peers.GrpcVoterTransport;
+import io.rhizome.node.features.sites.SiteTerms;
 import io.rhizome.node.policy.ElapsedTime;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.NodePolicyStore;
 import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.ProposalGuard;
 import io.rhizome.node.policy.raft.AtomixPolicyStore;
@@ -62,7 +68,9 @@ import java.time.ZoneOffset;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -85,6 +93,10 @@ final class PolicyWiring {
   final Epochs epochs;
   final Revocations revocations;
   final RevokingStore store;
+
+  final FarAdmissions farAdmissions;
+  final AddressCalls strangers;
+  private final FleetExcerpts excerpts;
   private final GrpcVoterTransport voters;
   private final RefusedPolicy refused;
   private final VotingRights votingRights;
@@ -102,7 +114,28 @@ final class PolicyWiring {
             cluster.meshId,
             cluster.enrolled::current,
             () -> epochs.current().map(EpochStatement::number).orElse(0L),
-            refused::add);
+            refused::add,
+            new FarNodeRule(cluster.id, PolicyWiring::findLeaves));
+    farAdmissions =
+        new FarAdmissions(
+            cluster.identity,
+            cluster.enrolled,
+            this::trustedPolicy,
+            verifier,
+            node -> cluster.channels.links().prices().isLeaf(cluster.traffic.siteOf(node)),
+            node ->
+                cluster
+                    .membership
+                    .get()
+                    .member(node)
+                    .filter(member -> member.status().usable())
+                    .isPresent());
+    excerpts =
+        new FleetExcerpts(
+            new FleetExcerpts.Rules(PolicyWiring::findLeaves, WaveSites::findEnds),
+            () -> store().status().voters(),
+            cluster.membership);
+    strangers = new AddressCalls(cluster.loops, cluster.tls.clientOfStrangers(), cluster.tunnels);
     votingRights = new VotingRights(cluster.enrolled::current, epochs::current);
     voters = new GrpcVoterTransport(cluster.channels, votingRights::accepts);
     revocations =
@@ -116,7 +149,7 @@ final class PolicyWiring {
     quorum = cluster.shutdown.add(openQuorum(rules));
     // Only the first start of an initial node may precede the mesh's first policy.
     long leastVersion =
-        Math.max(cluster.enrollments.known().policy().version(), cluster.isFirstStart() ? 0 : 1);
+        Math.max(cluster.enrollments.known().leastPolicyVersion(), cluster.isFirstStart() ? 0 : 1);
     PolicyStore shown =
         cluster.shutdown.add(
             new NodePolicyStore(
@@ -126,6 +159,7 @@ final class PolicyWiring {
                 quorum.thread(),
                 cluster.runtime::nanos));
     revocations.follow(shown);
+    farAdmissions.refuseSuccessorsOf(revocations::isDeleted);
     store =
         new RevokingStore(
             cluster.id,
@@ -133,6 +167,7 @@ final class PolicyWiring {
             revocations,
             rules,
             verifier,
+            farAdmissions::addTo,
             delay ->
                 task ->
                     cluster.runtime.delayed(delay).execute(() -> cluster.blocking.execute(task)));
@@ -155,34 +190,54 @@ final class PolicyWiring {
             cluster.enrolled::current,
             KnownRules.get().routers(),
             () -> LocalTime.ofInstant(cluster.runtime.wall().instant(), ZoneOffset.UTC));
+    cluster.enrolled.onChange(now -> routing.onEnrollments());
     // Created last, so that access and routing have the policy when it counts as arrived.
     first = new FirstPolicy(store(), leastVersion, quorum.replayed());
     access.closeWhile(first::isAwaited);
     voterSearch = openVoterSearch(revocation);
   }
 
-  private VoterSearch openVoterSearch(RevocationNotice revocation) throws SSLException {
+  private static Predicate<String> findLeaves(PolicySnapshot policy) {
+    return SiteTerms.of(policy)::isLeaf;
+  }
+
+  private boolean takesExcerpt(NodeId node) {
+    return cluster.channels.links().prices().takesExcerpt(cluster.traffic.siteOf(node));
+  }
+
+  /** Returns a source of the addresses at which nodes that are out of contact may be. */
+  Supplier<List<Endpoint>> leadsAndSeeds() {
     Supplier<List<Endpoint>> leads = cluster.peerAddresses.inTurn();
     // A seed's name may lead to nodes that have joined since.
-    Supplier<List<Endpoint>> leadsAndSeeds =
-        () ->
-            Stream.concat(leads.get().stream(), cluster.advertisement.otherSeeds().stream())
-                .distinct()
-                .toList();
+    return () ->
+        Stream.concat(leads.get().stream(), cluster.advertisement.otherSeeds().stream())
+            .distinct()
+            .toList();
+  }
+
+  private VoterSearch openVoterSearch(RevocationNotice revocation) {
     return new VoterSearch(
         cluster.identity,
         cluster.meshId,
         cluster.enrolled,
-        new AdmissionExchange(cluster.enrolled, store, verifier),
+        new AdmissionExchange(
+            cluster.id,
+            cluster.enrolled,
+            store,
+            verifier,
+            node ->
+                takesExcerpt(node)
+                    ? excerpts.of(store.image()).filter(index -> index.serves(node))
+                    : Optional.empty()),
         epochs,
         revocations,
         cluster.state,
         new VoterSearch.Ports(
             quorum.store()::status,
             cluster.membership,
-            leadsAndSeeds,
+            leadsAndSeeds(),
             cluster.peers,
-            new AddressCalls(cluster.loops, cluster.tls.clientOfStrangers(), cluster.tunnels),
+            strangers,
             quorum::onReferral,
             revocation::onRevoked,
             blocking),
@@ -291,6 +346,7 @@ final class PolicyWiring {
             epochs,
             cluster.membership,
             cluster.enrolled,
+            farAdmissions::addTo,
             new VoterLinks(
                 cluster.channels.links()::isMetered,
                 cluster.channels.links()::dialsOutOnly,
@@ -377,7 +433,8 @@ final class PolicyWiring {
         follower ->
             FeedPace.on(cluster.channels.links().to(follower), access.strictestMaxAgeNanos()),
         node -> cluster.channels.links().to(node).isMetered(),
-        node -> cluster.channels.links().prices().takesExcerpt(cluster.traffic.siteOf(node)),
+        this::takesExcerpt,
+        excerpts::of,
         founder,
         cluster.members,
         () ->

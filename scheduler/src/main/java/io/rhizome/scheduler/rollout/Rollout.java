@@ -285,6 +285,9 @@ public final class Rollout {
                     .collect(Collectors.joining(", ")));
       }
     }
+    if (view.admitted() == RolloutView.UNCOUNTED) {
+      return Optional.of("requests are too few, and this leaf cannot tell how many nodes are away");
+    }
     return 2 * view.nodes().size() >= view.admitted()
         ? Optional.empty()
         : Optional.of(

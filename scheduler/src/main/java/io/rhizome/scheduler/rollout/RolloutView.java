@@ -26,6 +26,9 @@ public record RolloutView(
     Set<Long> retained,
     Predicate<NodeId> remote,
     boolean givesUpModel) {
+  /** The {@code admitted} of a leaf, which does not know the size of its fleet. */
+  public static final int UNCOUNTED = Integer.MAX_VALUE;
+
   private static final int CONTACTS = 2;
 
   /**

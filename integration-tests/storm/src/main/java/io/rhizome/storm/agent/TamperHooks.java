@@ -66,9 +66,9 @@ public final class TamperHooks {
   @Hook(
       kind = AFTER,
       of = {
-        NODE + "features/quorum/peers/FollowerStream.bytes([B)Lcom/google/protobuf/ByteString;",
+        NODE + "features/quorum/peers/FollowerCursor.bytes([B)Lcom/google/protobuf/ByteString;",
         NODE
-            + "core/cluster/join/VoterSearch.answer(Lio/rhizome/mesh/v1/FindVotersRequest;)Lio/rhizome/mesh/v1/FindVotersResponse;"
+            + "core/cluster/join/VoterSearch.answer(Lio/rhizome/gossip/NodeId;Lio/rhizome/mesh/v1/FindVotersRequest;)Lio/rhizome/mesh/v1/FindVotersResponse;"
       })
   public static Object send(Object truth) {
     return LIES.getOrDefault(Host.current(), UnaryOperator.identity()).apply(truth);

@@ -18,7 +18,8 @@ import java.util.List;
 
 /**
  * The fleet guide with the office h and the ships a to d. The ships hold votes at first, because no
- * document prices their links. The ship d is added by command, and c misses a rollout.
+ * document prices their links. The ship d is added by command, and c misses a rollout. Node 8 on d
+ * and node 9 on b are no founders, so the excerpts of other ships lack their admissions.
  */
 final class FleetDutiesScenario implements Scenario {
   private static final List<Integer> OFFICE = List.of(1, 2, 3);
@@ -62,11 +63,11 @@ final class FleetDutiesScenario implements Scenario {
       aNodeJoinsThroughAShip(mesh);
       shipsServeEachOtherAndRecoverWithoutTheOffice(mesh);
 
-      mesh.operate(1, "site", "rm", "d", "--force");
+      mesh.operate(1, "site", "rm", "a");
       assertThat(mesh.json(1, "site", "ls").findValuesAsText("site"))
-          .containsExactly("a", "b", "c", "h");
+          .containsExactly("b", "c", "d", "h");
       // Three ships are no leaves.
-      mesh.eventually(() -> assertThat(savedPolicy(mesh, 4)).isEqualTo(savedPolicy(mesh, 1)));
+      mesh.eventually(() -> assertThat(savedPolicy(mesh, 8)).isEqualTo(savedPolicy(mesh, 1)));
     }
   }
 
@@ -91,6 +92,7 @@ final class FleetDutiesScenario implements Scenario {
         .contains("3 of the 3 votes");
     assertThat(mesh.voters()).isEqualTo(OFFICE);
 
+    assertThat(mesh.operate(1, "policy", "status").out()).doesNotContain("WARNING");
     mesh.operate(1, "site", "add", "typo", "--no-wait");
     assertThat(mesh.operate(1, "token", "ls").out()).contains("site=typo");
     mesh.operate(1, "site", "rm", "typo");
@@ -164,6 +166,8 @@ final class FleetDutiesScenario implements Scenario {
         .contains("Excerpt", "Node")
         .doesNotContain("Token", "Certificate");
     assertThat(savedPolicy(mesh, 8).list("Certificate")).hasSize(1);
+    assertThat(savedPolicy(mesh, 4).list("Node")).hasSize(7);
+    assertThat(savedPolicy(mesh, 8).list("Node")).hasSize(8);
   }
 
   private static void aNodeJoinsThroughAShip(ScriptedMesh mesh) throws Exception {
@@ -171,6 +175,7 @@ final class FleetDutiesScenario implements Scenario {
         JoinText.parse(mesh.operate(6, "token", "create", "--label", "site=b").out().strip());
     assertThat(token.getSeeds(0).getAddress()).startsWith(mesh.node(6).address() + ":");
     mesh.join("b", JoinText.of(token.toBuilder().clearSeeds().addSeeds(token.getSeeds(0)).build()));
+    mesh.eventually(() -> assertThat(savedPolicy(mesh, 9).list("Node")).hasSize(8));
   }
 
   private static void shipsServeEachOtherAndRecoverWithoutTheOffice(ScriptedMesh mesh)
@@ -184,26 +189,41 @@ final class FleetDutiesScenario implements Scenario {
     """);
     mesh.pushBuiltIn(8, "timer", "far", "--param", "service_millis=1");
     World.Work inferFar =
-        () -> ScriptedMesh.succeeded(mesh.infer(5, "far", REQUEST, ScriptedMesh.LIMIT));
+        () -> ScriptedMesh.succeeded(mesh.infer(9, "far", REQUEST, ScriptedMesh.LIMIT));
     mesh.eventually(inferFar);
     assertThat(mesh.copies(1, "far", 1, "READY")).containsExactly(8);
 
+    assertThat(savedPolicy(mesh, 8).list("Node")).hasSize(8);
+    assertThat(mesh.json(4, "node", "ls").findValuesAsText("name")).contains("node-8", "node-9");
+    mesh.eventually(() -> mesh.operate(4, "status", "--on", "node-9"));
+    mesh.world().pass(Duration.ofSeconds(15));
+
     OFFICE.forEach(mesh::kill);
-    mesh.kill(5);
-    mesh.restart(5);
+    // They forget the admissions that they have learned.
+    List.of(5, 8, 9).forEach(mesh::kill);
+    mesh.restart(List.of(5, 8, 9));
     mesh.eventually(inferFar);
-    assertThat(mesh.json(5, "policy", "ls", "Node")).hasSize(9);
+    mesh.eventually(
+        () -> ScriptedMesh.succeeded(mesh.infer(5, "far", REQUEST, ScriptedMesh.LIMIT)));
+    mesh.eventually(() -> assertThat(mesh.json(5, "policy", "ls", "Node")).hasSize(9));
+    mesh.eventually(() -> assertThat(mesh.json(6, "policy", "ls", "Node")).hasSize(9));
     assertThat(mesh.tryToOperate(5, "token", "ls").err()).contains("at a leaf", "head office");
     assertThat(mesh.tryToOperate(6, "policy", "recover", "--from", "node-6").err())
         .contains("--from-excerpt");
 
+    assertThat(
+            mesh.tryToOperate(6, "policy", "recover", "--from", "node-6", "--from-excerpt").err())
+        .contains("--expel-unknown");
     mesh.eventually(
-        () -> mesh.operate(6, "policy", "recover", "--from", "node-6", "--from-excerpt"));
+        () ->
+            mesh.operate(
+                6, "policy", "recover", "--from", "node-6", "--from-excerpt", "--expel-unknown"));
     mesh.restart(OFFICE);
     mesh.eventually(() -> assertThat(mesh.voters()).isEqualTo(OFFICE));
     assertThat(mesh.json(1, "policy", "ls").findValuesAsText("kind"))
         .contains("Node", "Placement")
         .doesNotContain("Excerpt", "Token");
+    assertThat(mesh.json(1, "policy", "ls", "Node")).hasSize(9);
     mesh.eventually(() -> assertThat(savedPolicy(mesh, 6).isExcerpt()).isTrue());
   }
 }

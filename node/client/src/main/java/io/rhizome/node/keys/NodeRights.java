@@ -20,7 +20,7 @@ public record NodeRights(Vote vote, List<String> tenants, List<String> models) {
   /** Stands for the callers without a tenant. No tenant can have this name. */
   public static final String NO_TENANT = "-";
 
-  /** Every node stores every admission, so each list is short. */
+  /** Most nodes store every admission, so each list is short. */
   public static final int MAX_NAMES = 16;
 
   private static final String ANY = "*";

@@ -68,7 +68,8 @@ public record EpochStatement(
     PolicyRecord order =
         new PolicyRecord(version, id, "operator:" + operator, stampMillis, List.of());
     return new PolicyImage(
-        new PolicySnapshot(version, last.snapshot().with(PolicySnapshot.EXCERPT, null).resources()),
+        new PolicySnapshot(
+            version, last.select(key -> !PolicySnapshot.isMark(key)).snapshot().resources()),
         List.of(order),
         last.origins());
   }

@@ -30,6 +30,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The voter may send an {@linkplain PolicySnapshot#isExcerpt excerpt}. The store then appends
  * changes to its copy, and gets the rest from {@link WithheldPolicy} if a reader asks for it.
+ * Versions that are {@linkplain PolicyRecord#blank blank} cause no write.
  */
 public final class FollowerPolicyStore implements PolicyStore {
   private static final Logger log = LoggerFactory.getLogger(FollowerPolicyStore.class);
@@ -72,6 +73,10 @@ public final class FollowerPolicyStore implements PolicyStore {
   private boolean currentUntilNotified;
   private FollowerCopy saved;
   private boolean saveFailed;
+
+  /** True from a voter's image until it is saved. Its records do not lead to it from the copy. */
+  private boolean tookImage;
+
   private long savedAtNanos;
   private @Nullable Runnable cancelStream;
   private @Nullable Stream stream;
@@ -253,12 +258,21 @@ public final class FollowerPolicyStore implements PolicyStore {
         || !current
         || currentUntilNotified
         || stream.owesSinceNanos.isPresent()
-        || !isSaved(image());
+        || hasUnsavedChanges(image());
+  }
+
+  private boolean hasUnsavedChanges(PolicyImage image) {
+    PolicyImage last = saved.image();
+    return !isSaved(image)
+        && !(image.snapshot().lacksFarNodes()
+            && voters.equals(saved.voters())
+            && image.snapshot().resources().equals(last.snapshot().resources())
+            && image.origins().equals(last.origins()));
   }
 
   private boolean isSaved(PolicyImage image) {
     return image.snapshot().version() == saved.image().snapshot().version()
-        && image.snapshot().isExcerpt() == saved.image().snapshot().isExcerpt()
+        && !image.snapshot().isOtherForm(saved.image().snapshot())
         && image.lacksOrigins() == saved.image().lacksOrigins()
         && voters.equals(saved.voters());
   }
@@ -281,24 +295,23 @@ public final class FollowerPolicyStore implements PolicyStore {
     if (stream != null && stream.isStalled()) {
       stream.end("it does not send a committed change");
     }
-    following
-        .onTick(nanoTime.getAsLong())
-        .ifPresent(
-            voter -> {
-              Stream next = new Stream(voter);
-              stream = next;
-              cancelStream =
-                  file == null
-                      ? source.follow(voter, machine.followAfter(voter), next)
-                      : source.followExcerpt(
-                          voter, machine.followAfter(voter), machine.isExcerpt(), next);
-            });
+    following.onTick(nanoTime.getAsLong()).ifPresent(this::openStream);
     if (currentUntilNotified) {
       confirmed.onNewest(snapshot().version(), nanoTime.getAsLong());
     }
-    if (nanoTime.getAsLong() - savedAtNanos >= SAVE_NANOS) {
+    if (nanoTime.getAsLong() - savedAtNanos >= SAVE_NANOS && hasUnsavedChanges(image())) {
       save(image());
     }
+  }
+
+  private void openStream(NodeId voter) {
+    Stream next = new Stream(voter);
+    stream = next;
+    long after = machine.followAfter(voter);
+    cancelStream =
+        file == null
+            ? source.follow(voter, after, next)
+            : source.followExcerpt(voter, after, machine.image().snapshot(), written, next);
   }
 
   /**
@@ -316,6 +329,8 @@ public final class FollowerPolicyStore implements PolicyStore {
       }
       saved = next;
       saveFailed = false;
+      tookImage &=
+          image.snapshot().version() != machine.version() || machine.image().replaces(image);
     } catch (IOException e) {
       if (!saveFailed) {
         log.error("cannot save policy to disk, will retry: {}", e.getMessage());
@@ -328,6 +343,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   private boolean append(ImageFile to, FollowerCopy next) throws IOException {
     PolicySnapshot last = saved.image().snapshot();
     return !saveFailed
+        && !tookImage
         && last.isExcerpt()
         && !saved.image().lacksOrigins()
         && next.image().snapshot().isExcerpt()
@@ -431,6 +447,7 @@ public final class FollowerPolicyStore implements PolicyStore {
           () -> {
             try {
               machine.onImage(voter, image, image());
+              tookImage |= image.snapshot().lacksFarNodes() || snapshot().lacksFarNodes();
               show();
             } catch (PolicyException e) {
               refuse(e);
@@ -448,13 +465,26 @@ public final class FollowerPolicyStore implements PolicyStore {
       runIfCurrent(
           () -> {
             long next = machine.version() + 1;
-            if (record.version() != next) {
+            boolean skips = record.version() > next && machine.image().snapshot().lacksFarNodes();
+            if (record.version() != next && !skips) {
               end("it sent version %d instead of %d".formatted(record.version(), next));
               return;
             }
             try {
               machine.onRecord(voter, record, digest);
               show();
+            } catch (PolicyException e) {
+              refuse(e);
+            }
+          });
+    }
+
+    @Override
+    public void onDigest(Bytes digest) {
+      runIfCurrent(
+          () -> {
+            try {
+              machine.onDigest(voter, digest);
             } catch (PolicyException e) {
               refuse(e);
             }
@@ -520,6 +550,11 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   private long onCommitted(long version) {
     written = Math.max(written, version);
+    if (stream != null && machine.version() < written && snapshot().lacksFarNodes()) {
+      // The version may be blank, which the voter sends at once only if it is asked to.
+      stopStream();
+      openStream(stream.voter);
+    }
     if (stream != null) {
       stream.onWritten();
     }

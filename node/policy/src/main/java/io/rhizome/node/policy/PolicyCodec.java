@@ -105,7 +105,7 @@ public final class PolicyCodec {
       throw new IllegalStateException("every JDK has SHA-256", e);
     }
     for (Resource resource : snapshot.resources().values()) {
-      if (!resource.key().equals(PolicySnapshot.EXCERPT)) {
+      if (!PolicySnapshot.isMark(resource.key())) {
         digest.update(
             written(
                 out -> {
@@ -191,7 +191,8 @@ public final class PolicyCodec {
   public static byte[] encode(PolicyImage image) {
     OriginTable table = new OriginTable();
     image.origins().values().forEach(table::number);
-    image.records().forEach(record -> table.number(record.origin()));
+    List<PolicyRecord> records = image.recordsWithoutBlanks();
+    records.forEach(record -> table.number(record.origin()));
     boolean signed = !table.all().isEmpty();
     return written(
         out -> {
@@ -214,8 +215,8 @@ public final class PolicyCodec {
             text(out, resource.author());
             out.writeLong(resource.stampMillis());
           }
-          out.writeInt(image.records().size());
-          for (PolicyRecord record : image.records()) {
+          out.writeInt(records.size());
+          for (PolicyRecord record : records) {
             if (signed) {
               out.writeInt(table.number(record.origin()));
             }
@@ -255,8 +256,8 @@ public final class PolicyCodec {
     }
     long version = in.readLong();
     SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
-    // The mark of an excerpt counts against no limit.
-    for (int left = count(in, PolicyLimits.MAX_RESOURCES + 1); left > 0; left--) {
+    // The marks of an excerpt count against no limit.
+    for (int left = count(in, PolicyLimits.MAX_RESOURCES + 2); left > 0; left--) {
       ResourceKey key = key(in);
       long changed = in.readLong();
       String body = text(in, PolicyLimits.MAX_BODY_BYTES);
@@ -273,7 +274,7 @@ public final class PolicyCodec {
     for (int left = count(in, PolicyLimits.MAX_RECORDS); left > 0; left--) {
       records.add(readRecord(in, signed ? table.get(in.readInt()) : null));
     }
-    return new PolicyImage(new PolicySnapshot(version, resources), records, origins);
+    return new PolicyImage(new PolicySnapshot(version, resources), records, origins).withBlanks();
   }
 
   static byte[] encode(FollowerCopy copy) {
@@ -321,7 +322,7 @@ public final class PolicyCodec {
   static byte[] encodeRecordsAfter(long version, PolicyImage image) {
     return written(
         out -> {
-          for (PolicyRecord record : image.records()) {
+          for (PolicyRecord record : image.recordsWithoutBlanks()) {
             if (record.version() > version) {
               writeAlone(out, record);
             }

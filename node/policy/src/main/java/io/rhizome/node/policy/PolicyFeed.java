@@ -18,7 +18,10 @@ public final class PolicyFeed {
     return image;
   }
 
-  /** Publishes a state if it replaces the current one. Watchers hear only of new versions. */
+  /**
+   * Publishes a state if it replaces the current one. Watchers hear of new versions, and of a
+   * change in the admissions that an excerpt has.
+   */
   public void publish(PolicyImage next) {
     synchronized (this) {
       if (!next.replaces(image)) {

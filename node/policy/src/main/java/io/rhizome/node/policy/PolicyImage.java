@@ -2,11 +2,14 @@
 package io.rhizome.node.policy;
 
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 
 /**
  * The complete state of a {@link PolicyMachine}, from which it can be restored. Immutable.
@@ -66,6 +69,54 @@ public record PolicyImage(
     return index < 0 || index >= records.size()
         ? Optional.empty()
         : Optional.of(records.get((int) index));
+  }
+
+  /** Counts the {@linkplain PolicyRecord#blank blank} versions since the last change. */
+  public int countTrailingBlanks() {
+    int count = 0;
+    while (count < records.size() && records.get(records.size() - 1 - count).isBlank()) {
+      count++;
+    }
+    return count;
+  }
+
+  /** Returns the records that are encoded. The last one gives the version even if it is blank. */
+  List<PolicyRecord> recordsWithoutBlanks() {
+    return records.stream()
+        .filter(record -> !record.isBlank() || record.version() == snapshot.version())
+        .toList();
+  }
+
+  /** Reverses {@link #recordsWithoutBlanks}. */
+  PolicyImage withBlanks() {
+    if (!snapshot.lacksFarNodes() || records.isEmpty()) {
+      return this;
+    }
+    Map<Long, PolicyRecord> known = new HashMap<>();
+    records.forEach(record -> known.put(record.version(), record));
+    long last = Math.max(0, snapshot.version());
+    long first = Math.max(records.get(0).version(), last - PolicyLimits.MAX_RECORDS + 1);
+    return new PolicyImage(
+        snapshot,
+        LongStream.rangeClosed(first, last)
+            .mapToObj(version -> known.getOrDefault(version, PolicyRecord.blank(version)))
+            .toList(),
+        origins);
+  }
+
+  /** Returns this image with further resources and their origins. Its own ones take precedence. */
+  public PolicyImage withMissing(PolicyImage more) {
+    SortedMap<ResourceKey, Resource> resources = new TreeMap<>(snapshot.resources());
+    SortedMap<ResourceKey, Origin> signed = new TreeMap<>(origins);
+    more.snapshot
+        .resources()
+        .forEach(
+            (key, resource) -> {
+              if (resources.putIfAbsent(key, resource) == null) {
+                signed.compute(key, (same, tombstone) -> more.origins.get(key));
+              }
+            });
+    return new PolicyImage(new PolicySnapshot(snapshot.version(), resources), records, signed);
   }
 
   /** Returns whether a change after the given version is a deletion, or has been evicted. */

@@ -172,11 +172,17 @@ public final class PolicyMachine {
   }
 
   /**
-   * Applies a record.
+   * Applies a record. An excerpt that lacks far nodes takes skipped versions for blank ones.
    *
    * @throws IllegalArgumentException if it is not the next version
    */
   public void replay(PolicyRecord record) {
+    if (record.version() > version + 1 && resources.containsKey(PolicySnapshot.FLEET)) {
+      version = Math.max(version, record.version() - 1 - PolicyLimits.MAX_RECORDS);
+      while (version < record.version() - 1) {
+        remember(PolicyRecord.blank(++version));
+      }
+    }
     if (record.version() != version + 1) {
       throw new IllegalArgumentException(
           "version %d cannot follow %d".formatted(record.version(), version));

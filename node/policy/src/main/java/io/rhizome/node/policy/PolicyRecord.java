@@ -32,6 +32,18 @@ public record PolicyRecord(
     this(version, id, author, stampMillis, changes, null);
   }
 
+  /**
+   * Returns the record of a version that does not concern a leaf. An excerpt that {@linkplain
+   * PolicySnapshot#lacksFarNodes lacks far nodes} sends and stores only the last of a run of them.
+   */
+  public static PolicyRecord blank(long version) {
+    return new PolicyRecord(version, new ProposalId(0, version), "", 0, List.of());
+  }
+
+  public boolean isBlank() {
+    return author.isEmpty() && changes.isEmpty() && origin == null;
+  }
+
   /** Returns this record as releases before 0.5 read it. */
   public PolicyRecord withoutOrigin() {
     return new PolicyRecord(version, id, author, stampMillis, changes);

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,9 @@ public record PolicySnapshot(long version, SortedMap<ResourceKey, Resource> reso
 
   /** The resource that marks an excerpt. No proposal can write it, and no voter has it. */
   public static final ResourceKey EXCERPT = new ResourceKey("Excerpt", "mesh");
+
+  /** The second mark of an excerpt that lacks the admissions of far leaves. */
+  public static final ResourceKey FLEET = new ResourceKey("Excerpt", "fleet");
 
   /** The resource that makes nodes verify policy. See {@link PolicyVerifier}. */
   public static final ResourceKey PROTECTION = new ResourceKey("Protection", "mesh");
@@ -44,6 +48,25 @@ public record PolicySnapshot(long version, SortedMap<ResourceKey, Resource> reso
     return resources.containsKey(EXCERPT);
   }
 
+  /** Returns whether this excerpt also leaves out the admissions of the nodes at other leaves. */
+  public boolean lacksFarNodes() {
+    return resources.containsKey(FLEET);
+  }
+
+  /** Returns whether a key is one of the marks of an excerpt, which nobody signs. */
+  public static boolean isMark(ResourceKey key) {
+    return key.kind().equals(EXCERPT.kind());
+  }
+
+  /** Returns a hash of the marks' bodies, by which a voter sees whether a leaf has the newest. */
+  public int hashMarks() {
+    return Stream.of(EXCERPT, FLEET)
+        .map(key -> resources.get(key))
+        .map(mark -> mark == null ? "" : mark.body())
+        .toList()
+        .hashCode();
+  }
+
   /** Returns whether every resource has an {@link Origin}, which every node verifies. */
   public boolean isProtected() {
     return resources.containsKey(PROTECTION);
@@ -56,14 +79,24 @@ public record PolicySnapshot(long version, SortedMap<ResourceKey, Resource> reso
     return new PolicySnapshot(version, changed);
   }
 
-  /** Returns the SHA-256 of all keys and bodies, without the mark of an excerpt. */
+  /** Returns the SHA-256 of all keys and bodies, without the marks of an excerpt. */
   public Bytes digest() {
     return PolicyCodec.digest(this);
   }
 
   /** Returns whether this is a later version, or the other form of the same version. */
   boolean replaces(PolicySnapshot other) {
-    return version > other.version
-        || (version == other.version && isExcerpt() != other.isExcerpt());
+    return version > other.version || (version == other.version && isOtherForm(other));
+  }
+
+  /** Returns whether the voters have left out other resources than in another snapshot. */
+  public boolean isOtherForm(PolicySnapshot other) {
+    return isExcerpt() != other.isExcerpt()
+        || lacksFarNodes() != other.lacksFarNodes()
+        || (lacksFarNodes() && digestsDiffer(other));
+  }
+
+  private boolean digestsDiffer(PolicySnapshot other) {
+    return !resources.equals(other.resources) && !digest().equals(other.digest());
   }
 }

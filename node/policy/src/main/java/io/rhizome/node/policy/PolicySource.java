@@ -65,6 +65,9 @@ public interface PolicySource {
       onRecord(record);
     }
 
+    /** Receives the digest that the excerpt must have after all that has been sent. */
+    default void onDigest(Bytes digest) {}
+
     /** Signals the end of the stream. */
     void onEnd(String why);
   }
@@ -79,8 +82,12 @@ public interface PolicySource {
   /**
    * Like {@link #follow}, but the voter may send an excerpt. It changes between an excerpt and the
    * whole policy with an image, which may have the version that the follower has already.
+   *
+   * @param held the follower's policy
+   * @param awaited a version that the voter must send at once, even if it is blank
    */
-  default Runnable followExcerpt(NodeId voter, long after, boolean hasExcerpt, Listener listener) {
+  default Runnable followExcerpt(
+      NodeId voter, long after, PolicySnapshot held, long awaited, Listener listener) {
     return follow(voter, after, listener);
   }
 

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -95,6 +96,9 @@ final class PolicyWatchers {
     private volatile boolean stopped;
     private volatile long deliveredVersion;
 
+    /** The mark of the excerpt that was delivered. No record tells of a new cut of admissions. */
+    private @Nullable Resource deliveredMark = markOf(newest.get());
+
     Reader(PolicyWatcher watcher, long deliveredVersion) {
       this.watcher = watcher;
       this.deliveredVersion = deliveredVersion;
@@ -118,16 +122,31 @@ final class PolicyWatchers {
     /** Returns false if the watcher is up to date. */
     private boolean readNext(PolicyImage image) {
       if (image.snapshot().version() <= deliveredVersion) {
-        return false;
+        return image.snapshot().version() == deliveredVersion && deliverNewCut(image);
       }
       Optional<PolicyRecord> next = image.recordAfter(deliveredVersion);
       if (next.isPresent() && notifyWatcher(() -> watcher.onRecord(next.get()))) {
         deliveredVersion = next.get().version();
       } else {
+        deliveredMark = markOf(image);
         notifyWatcher(() -> watcher.onSnapshot(image.snapshot()));
         deliveredVersion = image.snapshot().version();
       }
       return true;
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Each image brings its own instance of the mark.
+    private boolean deliverNewCut(PolicyImage image) {
+      if (markOf(image) == deliveredMark) {
+        return false;
+      }
+      deliveredMark = markOf(image);
+      notifyWatcher(() -> watcher.onSnapshot(image.snapshot()));
+      return true;
+    }
+
+    private static @Nullable Resource markOf(PolicyImage image) {
+      return image.snapshot().resources().get(PolicySnapshot.FLEET);
     }
 
     /** Returns false if the watcher threw. */

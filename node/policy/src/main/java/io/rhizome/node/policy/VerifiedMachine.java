@@ -42,10 +42,6 @@ final class VerifiedMachine {
     return image.snapshot().version();
   }
 
-  boolean isExcerpt() {
-    return image.snapshot().isExcerpt();
-  }
-
   /** Returns the version after which to follow a voter. */
   long followAfter(NodeId voter) {
     return (wantsImage || image.lacksOrigins()) && !refusedImages.contains(voter)
@@ -111,9 +107,19 @@ final class VerifiedMachine {
       verifier.report(Optional.of(voter), String.valueOf(e.getMessage()));
       throw e;
     }
+    requireDigest(voter, next, digest);
+  }
+
+  /** Compares the state with a voter's. A leaf also learns so that it needs other admissions. */
+  void onDigest(NodeId voter, Bytes digest) throws PolicyException {
+    requireDigest(voter, image, digest);
+  }
+
+  private void requireDigest(NodeId voter, PolicyImage next, Bytes digest) throws PolicyException {
     if (digest.size() > 0
         && !refusedImages.contains(voter)
         && !digest.equals(next.snapshot().digest())) {
+      wantsImage = true;
       throw new PolicyException(
           PolicyException.Code.CONFLICT, "its policy differs from this node's");
     }

@@ -106,7 +106,7 @@ final class WithheldPolicy {
   private static PolicyException unavailable(String why) {
     return new PolicyException(
         PolicyException.Code.NO_QUORUM,
-        "this node is at a leaf, so it holds policy without join tokens and other nodes' certificates, and "
+        "this node is at a leaf, so it holds policy without join tokens, other nodes' certificates and other leaves' admissions, and "
             + why
             + "; try again, or use a node of the head office");
   }

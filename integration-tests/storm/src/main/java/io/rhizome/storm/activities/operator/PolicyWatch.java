@@ -133,7 +133,8 @@ final class PolicyWatch {
 
   /**
    * A follower saves its copy once a second, and at once only for a deletion. So a restart may undo
-   * the version that it showed last, but none that it has shown twice.
+   * the version that it showed last, but none that it has shown twice. A leaf does not save the
+   * versions that change nothing of its excerpt.
    */
   private void checkProgress(MeshNode node, Sight before, Sight now) {
     boolean restarted = !before.program.equals(now.program);
@@ -147,7 +148,7 @@ final class PolicyWatch {
       shown.merge(node, now.version(), Math::max);
       boolean follows = now.status.path("role").asText().equals("FOLLOWER");
       if (!follows || (!restarted && before.version() == now.version())) {
-        saved.put(node, now.version());
+        saved.merge(node, now.version() - now.status.path("skipped_versions").asLong(), Math::max);
       }
     }
   }

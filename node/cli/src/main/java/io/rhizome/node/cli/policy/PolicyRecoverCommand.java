@@ -70,6 +70,12 @@ final class PolicyRecoverCommand implements Callable<Integer> {
   boolean fromExcerpt;
 
   @Option(
+      names = "--expel-unknown",
+      description =
+          "With --from-excerpt in a protected mesh: expel the nodes of other leaves that this leaf has not met.")
+  boolean expelUnknown;
+
+  @Option(
       names = "--force",
       description = "Recover even if a majority is in reach, for nodes that refuse its policy.")
   boolean force;
@@ -182,6 +188,7 @@ final class PolicyRecoverCommand implements Callable<Integer> {
           .recover(
               RecoverRequest.newBuilder()
                   .setTakesExcerpt(fromExcerpt)
+                  .setExpelsUnknown(expelUnknown)
                   .setForce(force)
                   .setEpoch(ByteString.copyFrom(PolicyCodec.encode(order)))
                   .build())

@@ -57,6 +57,10 @@ public final class EnrollmentsWriter {
 
   private void write() {
     Enrollments next = newest.get();
+    if (!failed && next.policy().equals(saved.policy())) {
+      saved = next; // Learned admissions are not saved.
+      return;
+    }
     if (!failed && mayLag.test(saved) && next.onlyAddsNodesTo(saved)) {
       deferred = next;
       return;

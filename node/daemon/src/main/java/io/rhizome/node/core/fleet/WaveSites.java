@@ -2,17 +2,29 @@
 package io.rhizome.node.core.fleet;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.base.Suppliers;
 import io.rhizome.node.base.text.Glob;
+import io.rhizome.node.core.resources.CanonicalJson;
+import io.rhizome.node.core.resources.FleetSummary;
+import io.rhizome.node.core.resources.Kind;
+import io.rhizome.node.core.resources.SitePatterns;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.scheduler.Rendezvous;
+import io.rhizome.store.release.Release;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * Finds the sites of the waves of a rollout or an upgrade. All nodes find the same, because only
@@ -26,8 +38,31 @@ import java.util.regex.Pattern;
  * @param selected the indices of the waves with a share or a pattern
  */
 public record WaveSites(List<Set<String>> waves, Set<Integer> selected) {
+  /**
+   * Reads the waves of a {@code Rollout} or an {@code Upgrade}, also at a leaf that lacks far
+   * nodes.
+   */
+  public static WaveSites of(Resource document, PolicySnapshot policy) {
+    ResourceKey key = document.key();
+    return of(
+        key.kind().equals(Kind.UPGRADE.text()) ? Release.NAME : key.name(),
+        CanonicalJson.read(document.body()).path("waves"),
+        Suppliers.memoize(() -> SitePatterns.admittedSites(policy, document.version())),
+        FleetSummary.in(policy).waveEnds().getOrDefault(key.toString(), List.of()));
+  }
+
   /** Reads {@code spec.waves}. Calls {@code admitted} only for a share or a pattern. */
   public static WaveSites of(String model, JsonNode spec, Supplier<Set<String>> admitted) {
+    return of(model, spec, admitted, List.of());
+  }
+
+  /**
+   * Reads the waves from some of the sites.
+   *
+   * @param ends the {@link #ends} that all sites give; empty if {@code admitted} has them all
+   */
+  static WaveSites of(
+      String model, JsonNode spec, Supplier<Set<String>> admitted, List<String> ends) {
     WaveSites found = new WaveSites(new ArrayList<>(), new TreeSet<>());
     // A site that a wave names is in no other.
     Set<String> named = new HashSet<>();
@@ -43,8 +78,18 @@ public record WaveSites(List<Set<String>> waves, Set<Integer> selected) {
       }
       if (wave.has("share") || sites.size() < entries.size()) {
         found.selected.add(found.waves.size());
-        List<String> matching = matching(model, entries, admitted.get());
-        long wanted = (long) Math.ceil(matching.size() * wave.path("share").asInt(100) / 100.0);
+        Set<String> known = new HashSet<>(admitted.get());
+        ends.stream().filter(end -> !end.isEmpty()).forEach(known::add);
+        List<String> matching = matching(model, entries, known);
+        if (found.waves.size() < ends.size()) {
+          matching = matching.subList(0, matching.indexOf(ends.get(found.waves.size())) + 1);
+        }
+        long wanted =
+            (long)
+                Math.ceil(
+                    matching.size()
+                        * (ends.isEmpty() ? wave.path("share").asInt(100) : 100)
+                        / 100.0);
         matching.stream()
             .filter(site -> !taken.contains(site) && !named.contains(site))
             .limit(Math.max(1, wanted - matching.stream().filter(taken::contains).count()))
@@ -54,6 +99,31 @@ public record WaveSites(List<Set<String>> waves, Set<Integer> selected) {
       found.waves.add(sites);
     }
     return found;
+  }
+
+  /** Returns {@link FleetSummary#waveEnds} for the whole policy. */
+  public static SortedMap<String, List<String>> findEnds(PolicySnapshot policy) {
+    SortedMap<String, List<String>> ends = new TreeMap<>();
+    for (Kind kind : List.of(Kind.ROLLOUT, Kind.UPGRADE)) {
+      for (Resource document : policy.list(kind.text()).values()) {
+        WaveSites waves = of(document, policy);
+        if (!waves.selected.isEmpty()) {
+          ends.put(document.key().toString(), waves.ends());
+        }
+      }
+    }
+    return ends;
+  }
+
+  /** Returns the last site of each wave that selects any, and an empty text for the others. */
+  List<String> ends() {
+    return IntStream.range(0, waves.size())
+        .mapToObj(
+            wave ->
+                selected.contains(wave)
+                    ? waves.get(wave).stream().reduce("", (one, next) -> next)
+                    : "")
+        .toList();
   }
 
   private static List<String> entries(JsonNode wave) {

@@ -11,6 +11,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.outbound.Tunnels;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.identity.EnrolledMembers;
+import io.rhizome.node.core.mesh.inbound.HeldReads;
 import io.rhizome.node.core.mesh.inbound.InboundHandshakeTime;
 import io.rhizome.node.core.mesh.inbound.ProgressLimit;
 import io.rhizome.node.core.mesh.link.ConnectionTimeouts;
@@ -54,6 +55,8 @@ final class MeshConnections {
   private final LongSupplier nanoClock;
   private volatile Function<RelayTicket, @Nullable CircuitEnd> circuits = ticket -> null;
   private volatile @Nullable ServerChannel listening;
+  private volatile Function<NodeId, CompletableFuture<Void>> lookup =
+      peer -> CompletableFuture.completedFuture(null);
 
   /** The addresses of a connection that this node opened to a relay. */
   private record Dialled(@Nullable SocketAddress local, SocketAddress relay) {}
@@ -181,6 +184,10 @@ final class MeshConnections {
     }
   }
 
+  void setLookup(Function<NodeId, CompletableFuture<Void>> next) {
+    lookup = next;
+  }
+
   /** Records a connection's peer after the TLS handshake. */
   void identified(@Nullable SocketAddress local, SocketAddress from, NodeId peer) {
     Connection connection = open.getOrDefault(new Dialled(local, from), open.get(from));
@@ -189,6 +196,27 @@ final class MeshConnections {
     }
     endHandshake(connection);
     connection.peer = peer;
+    CompletableFuture<Void> found = lookup.apply(peer);
+    if (found.isDone()) {
+      admit(connection, peer);
+      return;
+    }
+    // The peer's first call follows this event by a round trip, so it waits for the lookup.
+    Channel channel = connection.channel;
+    HeldReads held = new HeldReads();
+    channel.pipeline().addFirst(held);
+    var unused =
+        found.whenCompleteAsync(
+            (done, failure) -> {
+              if (channel.isActive()) {
+                channel.pipeline().remove(held);
+                admit(connection, peer);
+              }
+            },
+            channel.eventLoop());
+  }
+
+  private void admit(Connection connection, NodeId peer) {
     connection.known = true;
     ConnectionTimeouts.install(connection.channel, () -> links.to(peer));
     if (enrolled.isNode(peer)) {

@@ -21,7 +21,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
  * The gRPC server of the mesh port, which requires mutual TLS. Offers joining and pairing to any
@@ -116,6 +118,14 @@ public final class MeshServer implements AutoCloseable {
    */
   public void acceptThrough(NodeId relay, Endpoint at, RelayTicket ticket) {
     connections.acceptThrough(relay, at, ticket, loops);
+  }
+
+  /**
+   * Sets what finds the admission of a peer that connects. Its calls wait for the result, so the
+   * number of lookups and their time must be bounded.
+   */
+  public void setLookup(Function<NodeId, CompletableFuture<Void>> lookup) {
+    connections.setLookup(lookup);
   }
 
   /** Closes the connections of nodes that are not admitted any more. Thread-safe. */

@@ -7,6 +7,7 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,7 +40,7 @@ public final class SitePatterns {
     Map<String, Resource> documents = new TreeMap<>();
     policy.list(Kind.SITE.text()).forEach((key, document) -> documents.put(key.name(), document));
     SortedMap<ResourceKey, Resource> sites = new TreeMap<>();
-    match(documents, SitePatterns::patternOf, () -> admittedSites(policy, policy.version()))
+    match(documents, SitePatterns::patternOf, () -> knownSites(policy))
         .forEach(
             (site, document) -> {
               ResourceKey key = new ResourceKey(Kind.SITE.text(), site);
@@ -93,11 +94,23 @@ public final class SitePatterns {
     return sites;
   }
 
+  /** The sites with an admitted node. A leaf that lacks far nodes knows only some of them. */
+  public static Set<String> knownSites(PolicySnapshot policy) {
+    Set<String> sites = new HashSet<>(admittedSites(policy, Long.MAX_VALUE));
+    sites.addAll(FleetSummary.in(policy).sites());
+    return sites;
+  }
+
+  /** Returns the site in the body of an admission; empty if it has none. */
+  public static String siteIn(String admission) {
+    return CanonicalJson.read(admission).at("/labels/site").asText();
+  }
+
   /** The sites with a node that was admitted up to a version of policy. */
   public static Set<String> admittedSites(PolicySnapshot policy, long version) {
     return policy.resources().values().stream()
         .filter(node -> node.key().kind().equals(NODE) && node.version() <= version)
-        .map(node -> CanonicalJson.read(node.body()).at("/labels/site").asText())
+        .map(node -> siteIn(node.body()))
         .filter(site -> !site.isEmpty())
         .collect(Collectors.toSet());
   }

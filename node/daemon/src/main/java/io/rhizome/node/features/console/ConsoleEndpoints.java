@@ -11,15 +11,18 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.access.Permission;
 import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.PolicyErrors;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
+import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.node.request.api.json.RequestFields;
 import io.rhizome.node.request.ports.rest.RestRoutes;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
@@ -83,6 +86,7 @@ public record ConsoleEndpoints(
   private CompletableFuture<JsonNode> planRemoval(NodeId node) {
     return policy
         .snapshotWith(NodeCertificate.key(node))
+        .thenCompose(known -> withAdmission(known, EnrollmentKind.NODE.key(node)))
         .<JsonNode>handle(
             (known, failure) -> {
               if (failure != null) {
@@ -92,5 +96,11 @@ public record ConsoleEndpoints(
                   .plan(node);
             })
         .toCompletableFuture();
+  }
+
+  private CompletionStage<PolicySnapshot> withAdmission(PolicySnapshot known, ResourceKey key) {
+    return known.lacksFarNodes() && !known.resources().containsKey(key)
+        ? policy.snapshotWith(key).thenApply(found -> known.with(key, found.resources().get(key)))
+        : CompletableFuture.completedFuture(known);
   }
 }

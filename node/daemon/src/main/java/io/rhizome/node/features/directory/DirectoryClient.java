@@ -10,9 +10,11 @@ import io.rhizome.gossip.Relaying;
 import io.rhizome.mesh.v1.DirectoryServiceGrpc;
 import io.rhizome.mesh.v1.FarMember;
 import io.rhizome.mesh.v1.FindMembersRequest;
+import io.rhizome.mesh.v1.FindMembersResponse;
 import io.rhizome.mesh.v1.ListMeetingPointsRequest;
 import io.rhizome.mesh.v1.MeetingPoints;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.origins.FarAdmissions;
 import io.rhizome.node.core.members.FarMembers;
 import io.rhizome.node.core.members.FarMembers.Question;
 import io.rhizome.node.core.members.Sighting;
@@ -25,8 +27,11 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Asks the nodes that are no leaves. Thread-safe; does not block. */
@@ -38,6 +43,10 @@ final class DirectoryClient implements FarMembers.Directory {
   private final Supplier<MembershipView> membership;
   private final Supplier<Enrollments> enrollments;
   private final MeshChannels channels;
+  private final FarAdmissions admissions;
+  private final Supplier<Set<NodeId>> fetched;
+  private final Executor blocking;
+  private final AdmissionPages pages;
   private volatile Core core = new Core(-1, false);
 
   /**
@@ -48,10 +57,27 @@ final class DirectoryClient implements FarMembers.Directory {
   DirectoryClient(
       Supplier<MembershipView> membership,
       Supplier<Enrollments> enrollments,
-      MeshChannels channels) {
+      MeshChannels channels,
+      FarAdmissions admissions,
+      Supplier<Set<NodeId>> fetched,
+      Executor blocking,
+      LongSupplier nanoClock) {
+    this.admissions = admissions;
+    this.fetched = fetched;
+    this.blocking = blocking;
+    pages =
+        new AdmissionPages(
+            admissions,
+            request -> call(DirectoryServiceGrpc.getListAdmissionsMethod(), request),
+            blocking,
+            nanoClock);
     this.membership = membership;
     this.enrollments = enrollments;
     this.channels = channels;
+  }
+
+  AdmissionPages pages() {
+    return pages;
   }
 
   String siteOf(NodeId node) {
@@ -80,7 +106,9 @@ final class DirectoryClient implements FarMembers.Directory {
 
   @Override
   public boolean isFar(NodeId node) {
-    return isLeaf() && isAtLeaf(node) && !siteOf(node).equals(channels.links().traffic().site());
+    return isLeaf()
+        && (enrollments.get().mayBeFarNode(node)
+            || (isAtLeaf(node) && !siteOf(node).equals(channels.links().traffic().site())));
   }
 
   @Override
@@ -105,19 +133,51 @@ final class DirectoryClient implements FarMembers.Directory {
 
   @Override
   public CompletableFuture<List<Member>> ask(Question question) {
+    boolean all = question.subject() == FarMembers.Subject.ALL;
+    Set<NodeId> known = admissions.keptNodes();
+    known.retainAll(fetched.get());
     FindMembersRequest request =
         FindMembersRequest.newBuilder()
+            .setTakesAdmissions(!all && enrollments.get().isProtected())
+            .addAllKnown(
+                known.stream().limit(FarAdmissions.MAX_PASSED).map(NodeId::prefix).toList())
             .setSubject(question.subject().name())
             .setName(question.name())
             .setVersion(question.version())
             .build();
-    return call(DirectoryServiceGrpc.getFindMembersMethod(), request)
+    CompletableFuture<Void> listed =
+        all && enrollments.get().policy().lacksFarNodes()
+            ? pages.fetchAll()
+            : CompletableFuture.completedFuture(null);
+    return listed
+        .thenCompose(done -> find(request))
         .thenApply(
             response ->
                 response.getMembersList().stream()
                     .map(DirectoryClient::read)
-                    .filter(member -> isFar(member.id()))
+                    .filter(member -> enrollments.get().isNode(member.id()) && isFar(member.id()))
                     .toList());
+  }
+
+  /** Learns the admission of one node, which may be this one. */
+  CompletableFuture<?> askForAdmission(NodeId node) {
+    return find(
+        FindMembersRequest.newBuilder()
+            .setSubject(FarMembers.Subject.NODE.name())
+            .setName(node.toString())
+            .setTakesAdmissions(true)
+            .build());
+  }
+
+  private CompletableFuture<FindMembersResponse> find(FindMembersRequest request) {
+    return call(DirectoryServiceGrpc.getFindMembersMethod(), request)
+        .thenCompose(
+            response ->
+                response.getAdmissionsCount() == 0
+                    ? CompletableFuture.completedFuture(response)
+                    : CompletableFuture.runAsync(
+                            () -> admissions.learn(response.getAdmissionsList()), blocking)
+                        .thenApply(done -> response));
   }
 
   CompletableFuture<MeetingPoints> askForMeetingPoints() {

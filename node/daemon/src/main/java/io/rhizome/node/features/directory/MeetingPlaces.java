@@ -2,6 +2,7 @@
 package io.rhizome.node.features.directory;
 
 import io.rhizome.gossip.Endpoint;
+import io.rhizome.gossip.Member;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.mesh.v1.MeetingPoints;
 import io.rhizome.node.base.runtime.SlowingSchedule;
@@ -71,6 +72,10 @@ final class MeetingPlaces {
         .filter(member -> member.status().usable())
         .forEach(member -> leads.remove(member.state().mesh()));
     return leads;
+  }
+
+  boolean contains(Member member) {
+    return parse(latest).contains(member.state().mesh());
   }
 
   private static List<Endpoint> parse(MeetingPoints points) {

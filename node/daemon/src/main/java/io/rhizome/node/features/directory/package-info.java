@@ -6,6 +6,10 @@
  *
  * <p>A request for a far model: {@code EnteringRequest} -> {@code FarMembers} -> {@code
  * DirectoryClient} -> a peer's {@code DirectoryService} -> {@code DirectoryAnswers}.
+ *
+ * <p>In a protected mesh a leaf also lacks the admissions of other leaves. They come with the
+ * directory's answers, from {@code CallerLookups} and {@code AdmissionPages}, or from {@code
+ * Introductions} while no directory is in reach.
  */
 @NullMarked
 package io.rhizome.node.features.directory;

@@ -9,6 +9,7 @@ import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.core.access.Caller;
 import io.rhizome.node.core.access.Permission;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.request.ports.grpc.AccessGuard;
 import io.rhizome.node.request.ports.grpc.MethodPermissions;
@@ -108,7 +109,8 @@ public final class EntriesFeature extends EntryServiceGrpc.EntryServiceImplBase 
       return true;
     }
     NodeId id = NodeId.of(bytes.toByteArray());
-    return !node.enrolled().current().isNode(id)
+    Enrollments known = node.enrolled().current();
+    return (!known.isNode(id) && !known.mayBeFarNode(id))
         || view.member(id).filter(member -> !routes.mayEnterAt(member)).isPresent();
   }
 }

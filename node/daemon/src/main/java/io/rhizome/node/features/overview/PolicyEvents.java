@@ -36,9 +36,7 @@ record PolicyEvents(
       return;
     }
     List<Change> changes =
-        record.changes().stream()
-            .filter(change -> !change.key().equals(PolicySnapshot.EXCERPT))
-            .toList();
+        record.changes().stream().filter(change -> !PolicySnapshot.isMark(change.key())).toList();
     if (changes.isEmpty() && !record.beginsEpoch()) {
       return; // This node's excerpt leaves the changes out.
     }

@@ -5,6 +5,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.fleet.FleetNode;
+import io.rhizome.node.core.identity.enrollment.ExcerptIndex;
 import io.rhizome.node.core.identity.revocations.RevocationSet;
 import io.rhizome.node.core.members.KnownMembers;
 import io.rhizome.node.core.mesh.PeerService;
@@ -16,10 +17,12 @@ import io.rhizome.node.features.quorum.peers.PolicyFeedService;
 import io.rhizome.node.features.quorum.peers.RaftService;
 import io.rhizome.node.features.quorum.peers.VotingEpoch;
 import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -50,6 +53,7 @@ public final class PolicyFeature implements Feature {
       Function<NodeId, FeedPace> pace,
       Predicate<NodeId> metered,
       Predicate<NodeId> atLeaf,
+      Function<PolicyImage, Optional<ExcerptIndex>> indexes,
       @Nullable BootstrapProposer founder,
       KnownMembers members,
       Supplier<List<Problem>> problems) {
@@ -66,6 +70,7 @@ public final class PolicyFeature implements Feature {
             new VotingEpoch(epochs, quorum::voterEpoch),
             pace,
             atLeaf,
+            indexes,
             quorum.thread());
     this.service =
         new PolicyService(
@@ -94,6 +99,11 @@ public final class PolicyFeature implements Feature {
   /** See {@link PolicyService#applyRevocations}. */
   public void applyRevocations(Supplier<RevocationSet> known) {
     service.applyRevocations(known);
+  }
+
+  /** See {@link PolicyService#setFarNodes}. */
+  public void setFarNodes(PolicyService.FarNodes source) {
+    service.setFarNodes(source);
   }
 
   /** See {@link PolicyService#refuseLosses}. */

@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -78,6 +79,15 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
   private volatile Losses losses = proposal -> CompletableFuture.completedFuture(List.of());
 
   private volatile Supplier<RevocationSet> revocations = () -> RevocationSet.EMPTY;
+
+  private volatile FarNodes farNodes = CompletableFuture::completedFuture;
+
+  /** Adds the admissions of other leaves to an excerpt, as far as they can be fetched. */
+  @FunctionalInterface
+  public interface FarNodes {
+    /** Does not block. */
+    CompletionStage<PolicyImage> addTo(PolicyImage excerpt);
+  }
 
   /** Names the data that a proposal would strand. */
   @FunctionalInterface
@@ -123,6 +133,11 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
                             .asRuntimeException());
                   }
                 });
+  }
+
+  /** Sets the source of far nodes, which commands expect in an excerpt. */
+  public void setFarNodes(FarNodes source) {
+    farNodes = source;
   }
 
   /** Refuses proposals with such losses, unless they are forced. */
@@ -175,7 +190,7 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
     ImageSender sender = new ImageSender(parts);
     parts.setOnReadyHandler(sender);
     var unused =
-        (request.getTakesExcerpt() ? CompletableFuture.completedFuture(own) : store.whole())
+        (request.getTakesExcerpt() ? farNodes.addTo(own) : store.whole())
             .whenComplete(
                 (image, failure) -> {
                   if (failure == null) {
@@ -294,6 +309,9 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
             .setVersion(status.version())
             .setProtected(store.snapshot().isProtected())
             .setMesh(mesh);
+    if (store.snapshot().lacksFarNodes()) {
+      answer.setSkippedVersions(store.image().countTrailingBlanks());
+    }
     status.voters().forEach(voter -> answer.addVoters(voter.toString()));
     status.voters().stream()
         .filter(metered)
@@ -324,6 +342,14 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
           Status.FAILED_PRECONDITION
               .withDescription(
                   "this node is at a leaf, so it holds policy without join tokens and other nodes' certificates; recover from a node of the head office, or lose those with --from-excerpt")
+              .asRuntimeException());
+      return;
+    }
+    if (store.snapshot().lacksFarNodes() && !request.getExpelsUnknown()) {
+      observer.onError(
+          Status.FAILED_PRECONDITION
+              .withDescription(
+                  "this node is at a leaf, so it knows the nodes of other leaves only as far as it has met them, and a recovery from it expels all others; recover from a node of the head office, or check `rhizome node ls` here and add --expel-unknown; `rhizome policy restore BACKUP --credentials` then admits the others again")
               .asRuntimeException());
       return;
     }

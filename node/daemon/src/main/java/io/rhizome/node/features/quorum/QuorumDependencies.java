@@ -7,6 +7,7 @@ import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.features.quorum.peers.PeerPolicy;
 import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySource;
 import io.rhizome.node.policy.VotingPolicyStore;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * The ports through which voter membership reaches other nodes and stores. Only {@link
@@ -30,6 +32,7 @@ import java.util.function.Supplier;
  * @param epochs the newest known epoch
  * @param membership the gossip view
  * @param enrolled the nodes that belong to the mesh
+ * @param addFarNodes adds the admissions that a leaf has learned to its excerpt
  * @param links tells which nodes should not vote
  */
 public record QuorumDependencies(
@@ -40,6 +43,7 @@ public record QuorumDependencies(
     Epochs epochs,
     Supplier<MembershipView> membership,
     EnrolledMembers enrolled,
+    UnaryOperator<PolicyImage> addFarNodes,
     VoterLinks links,
     NodeRuntime runtime) {
   /** Makes this node a voter. */

@@ -447,7 +447,9 @@ final class QuorumDriver {
               PolicyImage last = lastImage();
               run.image =
                   order.begin(
-                      new PolicyExcerpt(order.node()).withoutStrays(last),
+                      ports
+                          .addFarNodes()
+                          .apply(new PolicyExcerpt(order.node()).withoutStrays(last)),
                       ProposalId.random(ports.runtime().entropy()),
                       ports.runtime().wallMillis());
               recovery.prepare(order, run.image);

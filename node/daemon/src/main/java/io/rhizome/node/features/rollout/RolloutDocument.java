@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.mesh.v1.RolloutState;
 import io.rhizome.node.core.fleet.WaveSites;
 import io.rhizome.node.core.resources.ResourceRules;
-import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -47,11 +46,7 @@ record RolloutDocument(
       throws PolicyException, JsonProcessingException {
     new ResourceRules().check(Change.put(resource.key(), resource.body(), Change.ANY));
     JsonNode spec = JSON.readTree(resource.body());
-    WaveSites waves =
-        WaveSites.of(
-            resource.key().name(),
-            spec.path("waves"),
-            () -> SitePatterns.admittedSites(policy, resource.version()));
+    WaveSites waves = WaveSites.of(resource, policy);
     CanaryAnalysis analysis =
         new CanaryAnalysis(
             nanos(spec.path("duration").asText("5m")),

@@ -4,6 +4,7 @@ package io.rhizome.node.features.rollout;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.core.fleet.FleetNode;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.mesh.DutyRanks;
 import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.core.mesh.gossip.RareUpdates;
@@ -11,6 +12,7 @@ import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.placement.PlacementFeature;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
+import io.rhizome.scheduler.rollout.RolloutView;
 import java.util.List;
 
 /** Moves a model from one version to the next, as the Rollout documents of policy ask. */
@@ -28,7 +30,7 @@ public final class RolloutFeature implements Feature {
                     node.state(),
                     new RolloutDriver.Dependencies(
                         node.membership(),
-                        () -> node.enrolled().current().nodes().size(),
+                        () -> countNodes(node.enrolled().current()),
                         id -> duties.of(id) != DutyRanks.WELL_CONNECTED,
                         () -> node.policy().image().records(),
                         node.models(),
@@ -40,6 +42,10 @@ public final class RolloutFeature implements Feature {
                         node.runtime())));
     placement.followVersions(driver::versions);
     driver.watch(node.policy());
+  }
+
+  private static int countNodes(Enrollments known) {
+    return known.policy().lacksFarNodes() ? RolloutView.UNCOUNTED : known.nodes().size();
   }
 
   @Override

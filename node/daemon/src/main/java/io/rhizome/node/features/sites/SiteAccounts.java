@@ -8,6 +8,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.UsageCounts;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.link.BackgroundTraffic;
 import io.rhizome.node.core.mesh.link.LinkTraffic;
@@ -62,6 +63,9 @@ public final class SiteAccounts implements SitePrices {
    */
   private volatile Set<String> voterSites;
 
+  private final ParsedResources<SiteTerms.Site> sites =
+      new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse);
+  private volatile Enrollments members = Enrollments.NONE;
   private volatile SiteTerms terms;
   private volatile MonthlyUsage usage;
 
@@ -86,13 +90,24 @@ public final class SiteAccounts implements SitePrices {
     this.policy = policy;
     voterSites = findVoterSites();
     this.budget = new SiteBudget(self);
-    ParsedResources<SiteTerms.Site> sites =
-        new ParsedResources<>(Kind.SITE.text(), SiteTerms::parse);
+
     this.terms = SiteTerms.of(policy.snapshot(), sites);
     this.usage = restoreMonth();
-    var unused =
-        PolicyWatcher.ofKinds(
-            policy, SitePatterns::dependsOn, now -> terms = SiteTerms.of(now, sites));
+    var unused = PolicyWatcher.ofKinds(policy, SitePatterns::dependsOn, now -> readTerms());
+  }
+
+  /** Finds the terms of the far nodes' sites that a leaf has learned. */
+  void onEnrollments(Enrollments now) {
+    members = now;
+    if (now.policy().lacksFarNodes()) {
+      readTerms();
+    }
+  }
+
+  private void readTerms() {
+    synchronized (sites) {
+      terms = SiteTerms.of(members.addFarNodesTo(policy.snapshot()), sites);
+    }
   }
 
   private MonthlyUsage restoreMonth() {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.rhizome.node.core.mesh.link.SitePrices;
+import io.rhizome.node.core.resources.FleetSummary;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.policy.ParsedResources;
@@ -38,9 +39,6 @@ import org.slf4j.LoggerFactory;
 public final class SiteTerms implements SitePrices {
   /** The time that placement gets to copy models before an expected outage. */
   private static final Duration OUTAGE_LEAD = Duration.ofMinutes(15);
-
-  /** The least number of sites that form a fleet. Fewer cost each other little. */
-  private static final int MIN_LEAVES = 4;
 
   private static final String EDGE = "edge";
   private static final String CLOUD = "cloud";
@@ -98,8 +96,7 @@ public final class SiteTerms implements SitePrices {
 
   static SiteTerms of(PolicySnapshot policy, ParsedResources<Site> parsed) {
     return new SiteTerms(
-        parsed.of(SitePatterns.expand(policy)),
-        () -> SitePatterns.admittedSites(policy, policy.version()));
+        parsed.of(SitePatterns.expand(policy)), () -> SitePatterns.knownSites(policy));
   }
 
   /**
@@ -253,7 +250,7 @@ public final class SiteTerms implements SitePrices {
             found.removeAll(site.links().keySet());
           }
         });
-    return found.size() < MIN_LEAVES ? Set.of() : found;
+    return found.size() < FleetSummary.MIN_LEAVES ? Set.of() : found;
   }
 
   /**

@@ -4,6 +4,7 @@ package io.rhizome.node.features.sites;
 import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.core.cluster.Membership;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.MeshChannels;
 import io.rhizome.node.core.mesh.PeerCalls;
@@ -40,4 +41,6 @@ public interface SitesContext extends FeatureContext {
   Path stateDirectory();
 
   LinkProfiles links();
+
+  PolicyEnrolledMembers enrolled();
 }

@@ -37,6 +37,7 @@ public final class SitesFeature implements Feature {
             node.state().in("links"),
             node.runtime().wall());
     node.links().setPriced(accounts);
+    node.enrolled().onChange(accounts::onEnrollments);
     inventory =
         new LocalInventory(
             node.stateDirectory(),

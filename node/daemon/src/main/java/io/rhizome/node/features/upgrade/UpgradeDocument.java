@@ -5,14 +5,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.core.fleet.WaveSites;
 import io.rhizome.node.core.resources.CanonicalJson;
 import io.rhizome.node.core.resources.ResourceRules;
-import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.core.resources.UpgradeStep;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.store.Digest;
-import io.rhizome.store.release.Release;
 import io.rhizome.text.Durations;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -65,11 +63,7 @@ record UpgradeDocument(
         Digest.sha256(identity.getBytes(StandardCharsets.UTF_8)).toString().substring(0, 8),
         spec.path("release").asText(),
         releases,
-        WaveSites.of(
-                Release.NAME,
-                spec.path("waves"),
-                () -> SitePatterns.admittedSites(policy, resource.version()))
-            .waves(),
+        WaveSites.of(resource, policy).waves(),
         Durations.parse(spec.path("trial").asText("5m")).orElseThrow(),
         Durations.parse(spec.path("skipAfter").asText("30m")).orElseThrow(),
         step.path("verdict").asText());

@@ -62,6 +62,10 @@ public final class PolicyRouting implements Routing {
   private final ParsedResources<Site> parsedSites =
       new ParsedResources<>(SITE, resource -> site(resource.key().name(), spec(resource)));
   private volatile Rules rules;
+
+  /** The policy of the rules if it lacks far nodes. */
+  private PolicySnapshot applied = PolicySnapshot.EMPTY;
+
   private volatile Map<String, LinkState> avoidedLinks = Collections.emptyMap();
 
   /** A route with its router, if it names one. */
@@ -121,7 +125,15 @@ public final class PolicyRouting implements Routing {
     avoidedLinks = links;
   }
 
-  private void applyPolicy(PolicySnapshot policy) {
+  /** Finds the sites of the far nodes that a leaf has learned, before a request can go to one. */
+  public synchronized void onEnrollments() {
+    if (applied.lacksFarNodes()) {
+      applyPolicy(applied);
+    }
+  }
+
+  private synchronized void applyPolicy(PolicySnapshot policy) {
+    applied = policy.lacksFarNodes() ? policy : PolicySnapshot.EMPTY;
     List<Routed> routes = new ArrayList<>();
     for (Resource resource : policy.list(ROUTE).values()) {
       routes.add(routed(route(resource)));
@@ -130,7 +142,8 @@ public final class PolicyRouting implements Routing {
         Comparator.comparingInt((Routed routed) -> routed.route().specificity())
             .reversed()
             .thenComparing(routed -> routed.route().name()));
-    Map<String, Site> sites = parsedSites.of(SitePatterns.expand(policy));
+    Map<String, Site> sites =
+        parsedSites.of(SitePatterns.expand(enrollments.get().addFarNodesTo(policy)));
     List<Router> own = routes.stream().filter(Routed::own).map(Routed::router).toList();
     rules = new Rules(List.copyOf(routes), sites, with(byDefault, own), with(engineDefault, own));
   }

@@ -152,6 +152,7 @@ final class VirtualMember {
         epochs,
         membership,
         new AllAdmitted(),
+        policy -> policy,
         links,
         NodeRuntime.system());
   }

@@ -213,6 +213,7 @@ public final class JoinClient {
                       .setSignature(ByteString.copyFrom(key.sign(statement)))
                       .setTokenId(key.id())
                       .setTakesOrigins(true)
+                      .setTakesNoFarNodes(true)
                       .build());
       requireSigned(response);
       return new Joined(addresses.get(winner), response);

@@ -23,7 +23,6 @@ import io.rhizome.node.core.identity.enrollment.JoinDenial;
 import io.rhizome.node.core.identity.enrollment.JoinHandler;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.identity.enrollment.RevokedBody;
-import io.rhizome.node.core.identity.origins.AdmissionExchange;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.EnrolledPeerInterceptor;
 import io.rhizome.node.core.resources.PolicyErrors;
@@ -97,12 +96,17 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     var unused =
         handler
             .join(joiner, request)
+            .thenCompose(
+                joined ->
+                    voters
+                        .admissions()
+                        .encodeForJoiner(NodeId.ofPublicKey(joiner.getEncoded()), request))
             .whenComplete(
-                (joined, failure) -> {
+                (admissions, failure) -> {
                   if (failure != null) {
                     observer.onError(status(failure));
                   } else {
-                    observer.onNext(joinResponse(request));
+                    observer.onNext(joinResponse(admissions));
                     observer.onCompleted();
                   }
                 });
@@ -120,17 +124,14 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     return cause instanceof StatusRuntimeException status ? status : PolicyErrors.toStatus(cause);
   }
 
-  /** Builds the response from the policy store, because {@link #enrolled} may lag behind. */
-  private JoinResponse joinResponse(JoinRequest request) {
+  private JoinResponse joinResponse(byte[] admissions) {
     JoinResponse.Builder joinResponse =
         JoinResponse.newBuilder()
             .setEpoch(voters.epoch())
             .setClientsOpen(clientsOpen.getAsBoolean())
             .setProxiedNeedKeys(proxiedNeedKeys)
             .setAllowsUpgrades(allowsUpgrades)
-            .setAdmissions(
-                ByteString.copyFrom(
-                    AdmissionExchange.encode(store.image(), request.getTakesOrigins())));
+            .setAdmissions(ByteString.copyFrom(admissions));
     store.status().voters().forEach(id -> joinResponse.addVoters(ByteString.copyFrom(id.bytes())));
     return joinResponse.build();
   }
@@ -165,7 +166,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     NodeId caller = CallingPeer.KEY.get();
     Optional<String> revocation = enrolled.current().revocation(caller);
     if (enrolled.isNode(caller)) {
-      observer.onNext(voters.answer(request));
+      observer.onNext(voters.answer(caller, request));
     } else if (revocation.isPresent()) {
       observer.onNext(voters.answerRevoked(caller, revocation.get()));
     } else {

@@ -221,6 +221,7 @@ public final class VoterSearch {
     return FindVotersRequest.newBuilder()
         .setEpoch(epoch())
         .setTakesOrigins(true)
+        .setTakesNoFarNodes(true)
         .setAdmissionsAfter(withAdmissions ? Math.max(1, enrolled.current().policy().version()) : 0)
         .build();
   }
@@ -342,13 +343,17 @@ public final class VoterSearch {
         .build();
   }
 
+  AdmissionExchange admissions() {
+    return admissions;
+  }
+
   /** The newest epoch, encoded; empty before the first recovery. */
   ByteString epoch() {
     return ByteString.copyFrom(epochs.encoded());
   }
 
   /** Answers an admitted node. */
-  FindVotersResponse answer(FindVotersRequest request) {
+  FindVotersResponse answer(NodeId caller, FindVotersRequest request) {
     if (!request.getEpoch().equals(epoch())) {
       ports.blocking().execute(() -> epochs.learnEpoch(request.getEpoch().toByteArray()));
     }
@@ -368,7 +373,7 @@ public final class VoterSearch {
     }
     Enrollments now = enrolled.current();
     if (request.getAdmissionsAfter() > 0 && now.policy().version() > request.getAdmissionsAfter()) {
-      answer.setAdmissions(ByteString.copyFrom(admissions.encode(request.getTakesOrigins())));
+      answer.setAdmissions(ByteString.copyFrom(admissions.encode(caller, request)));
     }
     return answer.build();
   }

@@ -13,7 +13,9 @@ import io.rhizome.node.policy.ResourceKey;
 import java.security.PublicKey;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -22,14 +24,27 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The mesh's members at one policy version. Immutable. */
+/**
+ * The mesh's members at one policy version. A leaf that {@linkplain PolicySnapshot#lacksFarNodes
+ * lacks far nodes} has only those of them that it has learned. Immutable.
+ */
 public final class Enrollments implements EnrolledMembers {
   /** No members. */
-  public static final Enrollments NONE = new Enrollments(PolicySnapshot.EMPTY, 0);
+  public static final Enrollments NONE = new Enrollments(PolicySnapshot.EMPTY, List.of(), 0);
 
   private static final Logger log = LoggerFactory.getLogger(Enrollments.class);
 
   private final PolicySnapshot policy;
+
+  /** The admissions that were learned from peers, whether they count now or not. */
+  private final List<Resource> learned;
+
+  /** The learned admissions that count: policy lacks them, and has not revoked them. */
+  private final Map<ResourceKey, Resource> far = new HashMap<>();
+
+  /** The changes that came without a new version of policy. */
+  private final long amendments;
+
   private final SortedMap<NodeId, Roster.Entry> nodes = new TreeMap<>();
   private final SortedMap<NodeId, Roster.Entry> operators = new TreeMap<>();
 
@@ -39,10 +54,8 @@ public final class Enrollments implements EnrolledMembers {
   /** Null until it is first asked for. Each chat needs it, to hash its prompt. */
   private volatile @Nullable Bytes meshKey;
 
-  /** The number of changes that these members have had without a new version of policy. */
-  private final long amendments;
-
-  private Enrollments(PolicySnapshot policy, long amendments) {
+  private Enrollments(PolicySnapshot policy, List<Resource> learned, long amendments) {
+    this.learned = learned;
     this.amendments = amendments;
     this.policy = policy;
   }
@@ -57,12 +70,30 @@ public final class Enrollments implements EnrolledMembers {
     SortedMap<ResourceKey, Resource> kept = new TreeMap<>(next.resources());
     kept.keySet()
         .removeIf(
-            key -> EnrollmentKind.of(key.kind()).isEmpty() || PolicyExcerpt.mayLack(key.kind()));
-    Enrollments made =
-        new Enrollments(
-            new PolicySnapshot(next.version(), kept),
-            amendments + (next.version() > 0 && next.version() == policy.version() ? 1 : 0));
-    kept.forEach(
+            key ->
+                !key.equals(PolicySnapshot.FLEET)
+                    && (EnrollmentKind.of(key.kind()).isEmpty()
+                        || PolicyExcerpt.mayLack(key.kind())));
+    return derive(new PolicySnapshot(next.version(), kept), learned);
+  }
+
+  /** Returns these members with other learned admissions. */
+  Enrollments withLearned(List<Resource> admissions) {
+    return derive(policy, List.copyOf(admissions));
+  }
+
+  private Enrollments derive(PolicySnapshot next, List<Resource> admissions) {
+    boolean sameVersion = next.version() > 0 && next.version() == policy.version();
+    Enrollments made = new Enrollments(next, admissions, amendments + (sameVersion ? 1 : 0));
+    SortedMap<ResourceKey, Resource> all = new TreeMap<>(next.resources());
+    for (Resource admission : next.lacksFarNodes() ? admissions : List.<Resource>of()) {
+      ResourceKey key = admission.key();
+      if (!all.containsKey(EnrollmentKind.REVOKED.key(key.name()))
+          && all.putIfAbsent(key, admission) == null) {
+        made.far.put(key, admission);
+      }
+    }
+    all.forEach(
         (key, resource) -> {
           try {
             made.add(key, resource, this);
@@ -91,7 +122,7 @@ public final class Enrollments implements EnrolledMembers {
       Resource resource,
       Enrollments before,
       SortedMap<NodeId, Roster.Entry> known) {
-    Resource old = before.policy.resources().get(key);
+    Resource old = before.policy.resources().getOrDefault(key, before.far.get(key));
     Roster.Entry same = known.get(NodeId.parse(key.name()));
     return same != null && old != null && old.body().equals(resource.body())
         ? same
@@ -136,6 +167,43 @@ public final class Enrollments implements EnrolledMembers {
   /** A number that grows with each change of the members, also if policy has not committed it. */
   public long revision() {
     return policy.version() + amendments;
+  }
+
+  /**
+   * Returns a version that the saved copy of policy has reached. A leaf saves no blank versions.
+   */
+  public long leastPolicyVersion() {
+    return policy.lacksFarNodes()
+        ? policy.resources().values().stream()
+            .filter(resource -> !PolicySnapshot.isMark(resource.key()))
+            .mapToLong(Resource::version)
+            .filter(
+                version -> version <= policy.version()) // A later one is an uncommitted revocation.
+            .max()
+            .orElse(0)
+        : policy.version();
+  }
+
+  /**
+   * Returns an excerpt with the learned admissions, so that {@code Site} patterns meet their sites.
+   */
+  public PolicySnapshot addFarNodesTo(PolicySnapshot excerpt) {
+    if (far.isEmpty()) {
+      return excerpt;
+    }
+    SortedMap<ResourceKey, Resource> all = new TreeMap<>(far);
+    all.putAll(excerpt.resources());
+    return new PolicySnapshot(excerpt.version(), all);
+  }
+
+  /** Returns whether a node counts only because this leaf has learned its admission. */
+  public boolean isLearned(NodeId id) {
+    return !far.isEmpty() && far.containsKey(EnrollmentKind.NODE.key(id));
+  }
+
+  /** Returns whether a key that is no {@linkplain #isNode node} here may be one at another leaf. */
+  public boolean mayBeFarNode(NodeId id) {
+    return policy.lacksFarNodes() && !isNode(id) && revoked(id).isEmpty();
   }
 
   /** The mesh that proposals must name; empty if none was founded yet. */

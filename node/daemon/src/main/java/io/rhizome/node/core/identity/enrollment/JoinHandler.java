@@ -89,7 +89,7 @@ public final class JoinHandler {
     if (!status.isOk()) {
       return CompletableFuture.failedFuture(status.asRuntimeException());
     }
-    if (isAdmitted(joiner)) {
+    if (isAdmitted(store.snapshot(), joiner)) {
       return admit(joiner, statement, request);
     }
     if (store.snapshot().isExcerpt() && !takeLookup()) {
@@ -98,13 +98,19 @@ public final class JoinHandler {
               Code.NO_QUORUM,
               "too many nodes are joining through this leaf; try again in ten minutes, or use a token from the head office"));
     }
-    return withToken(
-        request,
-        policy -> {
-          // Verify the token first, so that outsiders cannot fill the bounded set of used nonces.
-          TokenBody unused = signedToken(policy, request);
-          return admit(joiner, statement, request);
-        });
+    return findAdmission(joiner)
+        .thenCompose(
+            admitted ->
+                admitted
+                    ? admit(joiner, statement, request)
+                    : withToken(
+                        request,
+                        policy -> {
+                          // Verify the token first, so that outsiders cannot fill the bounded set
+                          // of used nonces.
+                          TokenBody unused = signedToken(policy, request);
+                          return admit(joiner, statement, request);
+                        }));
   }
 
   private synchronized boolean takeLookup() {
@@ -159,9 +165,20 @@ public final class JoinHandler {
         .whenComplete((joined, failure) -> joining.decrementAndGet());
   }
 
-  private boolean isAdmitted(PublicKey joiner) {
-    NodeId id = NodeId.ofPublicKey(joiner.getEncoded());
-    return store.snapshot().resources().containsKey(EnrollmentKind.NODE.key(id));
+  private static ResourceKey keyOf(PublicKey joiner) {
+    return EnrollmentKind.NODE.key(NodeId.ofPublicKey(joiner.getEncoded()));
+  }
+
+  private static boolean isAdmitted(PolicySnapshot policy, PublicKey joiner) {
+    return policy.resources().containsKey(keyOf(joiner));
+  }
+
+  /** A leaf that lacks far nodes asks a voter, because the joiner may be at another leaf. */
+  private CompletionStage<Boolean> findAdmission(PublicKey joiner) {
+    PolicySnapshot own = store.snapshot();
+    return own.lacksFarNodes() && !isAdmitted(own, joiner)
+        ? store.snapshotWith(keyOf(joiner)).thenApply(policy -> isAdmitted(policy, joiner))
+        : CompletableFuture.completedFuture(isAdmitted(own, joiner));
   }
 
   /** Returns the request's token from policy, after verifying its signature. */
@@ -175,16 +192,20 @@ public final class JoinHandler {
 
   private CompletionStage<Void> attempt(
       PublicKey joiner, JoinStatement statement, JoinRequest request, int left) {
-    if (isAdmitted(joiner)) {
-      // The joiner is retrying after a lost response.
-      return CompletableFuture.completedFuture(null);
-    }
-    return withToken(
-        request,
-        policy ->
-            propose(
-                proposal(policy, joiner, statement, request),
-                left > 1 ? () -> attempt(joiner, statement, request, left - 1) : null));
+    // A joiner that is admitted is retrying after a lost response.
+    return findAdmission(joiner)
+        .thenCompose(
+            admitted ->
+                admitted
+                    ? CompletableFuture.completedFuture(null)
+                    : withToken(
+                        request,
+                        policy ->
+                            propose(
+                                proposal(policy, joiner, statement, request),
+                                left > 1
+                                    ? () -> attempt(joiner, statement, request, left - 1)
+                                    : null)));
   }
 
   private CompletionStage<Void> propose(

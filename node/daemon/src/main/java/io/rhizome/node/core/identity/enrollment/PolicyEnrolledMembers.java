@@ -7,6 +7,7 @@ import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
+import io.rhizome.node.policy.Resource;
 import java.security.PublicKey;
 import java.util.List;
 import java.util.Optional;
@@ -49,11 +50,17 @@ public final class PolicyEnrolledMembers implements EnrolledMembers {
    * Applies a snapshot from a voter, unless it is older than the saved membership, as at startup.
    */
   public synchronized void adopt(PolicySnapshot policy) {
-    if (policy.version() <= current.policy().version()
+    PolicySnapshot held = current.policy();
+    boolean mayBeNewCut = policy.lacksFarNodes() || held.lacksFarNodes();
+    if (policy.version() < held.version()
+        || (policy.version() == held.version() && !mayBeNewCut)
         || !policy.resources().containsKey(EnrollmentKind.FOUNDING.only())) {
       return;
     }
-    publish(current.after(filter.apply(policy)));
+    Enrollments next = current.after(filter.apply(policy));
+    if (!next.policy().equals(held)) {
+      publish(next);
+    }
   }
 
   /**
@@ -71,6 +78,16 @@ public final class PolicyEnrolledMembers implements EnrolledMembers {
     PolicySnapshot filtered = filter.apply(current.policy());
     if (filtered != current.policy()) {
       publish(current.after(filtered));
+    }
+  }
+
+  /** Replaces the admissions that were learned from peers. The caller has verified them. */
+  public synchronized void setLearned(List<Resource> admissions) {
+    Enrollments next = current.withLearned(admissions);
+    if (next.policy().lacksFarNodes()) {
+      publish(next);
+    } else {
+      current = next;
     }
   }
 

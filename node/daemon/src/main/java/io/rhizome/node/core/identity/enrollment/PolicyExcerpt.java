@@ -21,7 +21,7 @@ import java.util.TreeMap;
  * other nodes. Every version keeps its record, which may be empty. The body of {@link
  * PolicySnapshot#EXCERPT} names the CA of the newest certificate that was left out.
  *
- * <p>Admissions stay, because two leaves must authenticate each other while no voter is in reach.
+ * <p>All admissions stay, unless the mesh is protected; see {@link ExcerptIndex}.
  */
 public record PolicyExcerpt(NodeId node) {
   /** Returns whether an excerpt may lack resources of a kind. */
@@ -29,7 +29,7 @@ public record PolicyExcerpt(NodeId node) {
     return kind.equals(NodeCertificate.KIND) || kind.equals(EnrollmentKind.TOKEN.text());
   }
 
-  private boolean lacks(ResourceKey key) {
+  boolean lacks(ResourceKey key) {
     return mayLack(key.kind()) && !key.equals(NodeCertificate.key(node));
   }
 

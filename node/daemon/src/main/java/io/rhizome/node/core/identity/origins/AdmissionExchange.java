@@ -5,31 +5,73 @@ import static io.rhizome.node.core.identity.origins.OriginSignatures.denied;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.FindVotersRequest;
+import io.rhizome.mesh.v1.JoinRequest;
 import io.rhizome.mesh.v1.JoinResponse;
 import io.rhizome.mesh.v1.JoinToken;
 import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.ExcerptIndex;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.identity.enrollment.ProtectionBody;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyStore;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * Passes the mesh's members to a node that cannot follow the voters yet, because it is joining or
  * knows none of the present ones. In a protected mesh they come with their origins. Thread-safe.
+ *
+ * @param excerpts gives the index if a node needs no admissions of far nodes
  */
 public record AdmissionExchange(
-    PolicyEnrolledMembers enrolled, PolicyStore store, MeshVerifier verifier) {
+    NodeId self,
+    PolicyEnrolledMembers enrolled,
+    PolicyStore store,
+    MeshVerifier verifier,
+    Function<NodeId, Optional<ExcerptIndex>> excerpts) {
 
-  /** Encodes this node's members for a peer. */
-  public byte[] encode(boolean takesOrigins) {
+  /**
+   * Encodes this node's members for a peer; empty if it lacks far nodes, which the peer may need.
+   */
+  public byte[] encode(NodeId peer, FindVotersRequest request) {
     Enrollments known = enrolled.current();
-    return known.isProtected() && takesOrigins
-        ? encode(store.image(), true)
+    if (known.policy().lacksFarNodes() || store.snapshot().lacksFarNodes()) {
+      return new byte[0];
+    }
+    return known.isProtected() && request.getTakesOrigins()
+        ? encode(formFor(peer, request.getTakesNoFarNodes()), true)
         : EnrollmentFile.encode(known);
+  }
+
+  /** Encodes the members for a node that has just joined. A leaf may have to fetch them. */
+  public CompletionStage<byte[]> encodeForJoiner(NodeId joiner, JoinRequest request) {
+    PolicyImage own = formFor(joiner, request.getTakesNoFarNodes());
+    boolean suffices =
+        !store.snapshot().lacksFarNodes() || (request.getTakesNoFarNodes() && isAtSameSite(joiner));
+    return (suffices ? CompletableFuture.completedFuture(own) : store.whole())
+        .thenApply(policy -> encode(policy, request.getTakesOrigins()));
+  }
+
+  private boolean isAtSameSite(NodeId joiner) {
+    Enrollments held = Enrollments.of(store.snapshot());
+    return held.isNode(joiner)
+        && Objects.equals(held.labels(joiner).get("site"), held.labels(self).get("site"));
+  }
+
+  private PolicyImage formFor(NodeId peer, boolean takesNoFarNodes) {
+    return Optional.of(peer)
+        .filter(any -> takesNoFarNodes)
+        .flatMap(excerpts)
+        .map(index -> index.excerptFor(peer))
+        .orElseGet(store::image);
   }
 
   /** Encodes the members of a policy for a peer. */
@@ -44,12 +86,27 @@ public record AdmissionExchange(
     if (offered.snapshot().version() <= enrolled.current().policy().version()) {
       return;
     }
+    PolicyImage held = store.image();
+    PolicyImage merged =
+        offered.snapshot().lacksFarNodes() ? withHeldNodes(offered, held) : offered;
     try {
-      verifier.checkAdmissions(store.image(), offered);
-      enrolled.adopt(offered.snapshot());
+      verifier.checkAdmissions(held, merged);
+      enrolled.adopt(merged.snapshot());
     } catch (PolicyException e) {
       verifier.report(Optional.of(voter), String.valueOf(e.getMessage()));
     }
+  }
+
+  /** The offer has no {@code Site} documents that would explain why it leaves a node out. */
+  private static PolicyImage withHeldNodes(PolicyImage offered, PolicyImage held) {
+    return offered.withMissing(
+        held.select(
+            key ->
+                key.kind().equals(EnrollmentKind.NODE.text())
+                    && !offered
+                        .snapshot()
+                        .resources()
+                        .containsKey(EnrollmentKind.REVOKED.key(key.name()))));
   }
 
   /** Checks a seed's members against the protection that the token names, if it names one. */

@@ -9,6 +9,7 @@ import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
 import io.rhizome.node.core.identity.enrollment.ProtectionBody;
 import io.rhizome.node.core.identity.origins.PolicyTransition.Side;
+import io.rhizome.node.core.resources.FleetSummary;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Origin;
@@ -47,6 +48,7 @@ public final class MeshVerifier implements PolicyVerifier {
   private final String mesh;
   private final Supplier<Enrollments> known;
   private final LongSupplier epoch;
+  private final FarNodeRule farNodes;
   private final BiConsumer<Optional<NodeId>, String> refusals;
   private volatile @Nullable Root root;
 
@@ -64,6 +66,17 @@ public final class MeshVerifier implements PolicyVerifier {
       Supplier<Enrollments> known,
       LongSupplier epoch,
       BiConsumer<Optional<NodeId>, String> refusals) {
+    this(mesh, known, epoch, refusals, FarNodeRule.NONE);
+  }
+
+  /** Creates the verifier of a node that may be at a leaf. */
+  public MeshVerifier(
+      String mesh,
+      Supplier<Enrollments> known,
+      LongSupplier epoch,
+      BiConsumer<Optional<NodeId>, String> refusals,
+      FarNodeRule farNodes) {
+    this.farNodes = farNodes;
     this.mesh = mesh;
     this.known = known;
     this.epoch = epoch;
@@ -165,12 +178,13 @@ public final class MeshVerifier implements PolicyVerifier {
 
   @Override
   public void checkReceived(PolicyImage held, PolicyImage next) throws PolicyException {
-    checkReceived(side(held), side(next));
+    checkReceived(
+        side(held, farNodes.lackedBy(held, next)), side(next, farNodes.droppedBy(held, next)));
   }
 
-  private Side side(PolicyImage image) {
+  private static Side side(PolicyImage image, Predicate<ResourceKey> far) {
     boolean excerpt = image.snapshot().isExcerpt();
-    return new Side(image, key -> excerpt && PolicyExcerpt.mayLack(key.kind()));
+    return new Side(image, key -> (excerpt && PolicyExcerpt.mayLack(key.kind())) || far.test(key));
   }
 
   /** Returns the members of a policy with their origins, as {@link #checkAdmissions} takes them. */
@@ -179,16 +193,20 @@ public final class MeshVerifier implements PolicyVerifier {
   }
 
   private static boolean isAdmission(ResourceKey key) {
-    return EnrollmentKind.of(key.kind()).filter(kind -> kind != EnrollmentKind.TOKEN).isPresent();
+    return key.equals(PolicySnapshot.FLEET)
+        || EnrollmentKind.of(key.kind()).filter(kind -> kind != EnrollmentKind.TOKEN).isPresent();
   }
 
   /** Checks the members that a peer offers to a node that cannot follow the voters yet. */
   public void checkAdmissions(PolicyImage held, PolicyImage offered) throws PolicyException {
     Predicate<ResourceKey> others = key -> !isAdmission(key);
-    checkReceived(new Side(admissionsOf(held), others), new Side(admissionsOf(offered), others));
+    checkReceived(
+        new Side(admissionsOf(held), others.or(farNodes.lackedBy(held, offered))),
+        new Side(admissionsOf(offered), others));
   }
 
   private void checkReceived(Side held, Side next) throws PolicyException {
+    requireReadableSummary(next.image().snapshot());
     Enrollments members = known.get();
     String own = protectionOf(held.image().snapshot());
     String enrolled = protectionOf(members.policy());
@@ -212,6 +230,14 @@ public final class MeshVerifier implements PolicyVerifier {
     if (next.version() - epochStart > MAX_UNSIGNED_VERSIONS
         && next.version() - newestSignedBasis(next.image()) > MAX_UNSIGNED_VERSIONS) {
       throw denied("version %d is far beyond what any operator has seen".formatted(next.version()));
+    }
+  }
+
+  private static void requireReadableSummary(PolicySnapshot policy) throws PolicyException {
+    try {
+      FleetSummary unused = FleetSummary.in(policy);
+    } catch (IllegalArgumentException e) {
+      throw denied("the summary of the fleet is malformed: " + e.getMessage());
     }
   }
 

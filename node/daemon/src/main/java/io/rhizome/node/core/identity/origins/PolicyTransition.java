@@ -96,7 +96,7 @@ final class PolicyTransition {
 
   void check() throws PolicyException {
     SortedSet<ResourceKey> changed = ChangedKeys.between(held.image(), next.image());
-    changed.remove(PolicySnapshot.EXCERPT);
+    changed.removeIf(PolicySnapshot::isMark);
     for (ResourceKey key : changed) {
       try {
         checkResource(key);
@@ -325,14 +325,14 @@ final class PolicyTransition {
     for (long version = held.version(); version < next.version(); version++) {
       PolicyRecord record = next.image().recordAfter(version).orElseThrow();
       for (Change change : record.changes()) {
-        if (!change.key().equals(PolicySnapshot.EXCERPT)) {
+        if (!PolicySnapshot.isMark(change.key())) {
           requireSigned(record, change);
           written.put(change.key(), change.body());
         }
       }
     }
     SortedSet<ResourceKey> keys = ChangedKeys.between(held.image(), next.image());
-    keys.remove(PolicySnapshot.EXCERPT);
+    keys.removeIf(PolicySnapshot::isMark);
     keys.addAll(written.keySet());
     for (ResourceKey key : keys) {
       String expected = written.containsKey(key) ? written.get(key) : held.body(key);

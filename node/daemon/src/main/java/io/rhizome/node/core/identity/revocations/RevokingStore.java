@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * Policy for the proposals that enter the mesh at this node. It refuses those that rest on a
@@ -34,6 +35,7 @@ import java.util.function.Function;
  * policy allows, the revocation joins the node's {@link Revocations} all the same. Thread-safe.
  *
  * @param rules the rules that a leader applies
+ * @param addFarNodes adds the admissions that a leaf has learned, so that it can revoke those nodes
  * @param delayed gives threads that may block, and that run a task after a time
  */
 public record RevokingStore(
@@ -42,6 +44,7 @@ public record RevokingStore(
     Revocations revocations,
     ProposalGuard rules,
     PolicyVerifier verifier,
+    UnaryOperator<PolicyImage> addFarNodes,
     Function<Duration, Executor> delayed)
     implements PolicyStore {
   /** An honest refusal follows from a change that reaches this node within this time. */
@@ -153,7 +156,7 @@ public record RevokingStore(
    * have before a new key. {@link Revocations} verifies it.
    */
   private Optional<Origin> decide(Proposal proposal) {
-    PolicyImage own = image();
+    PolicyImage own = addFarNodes.apply(image());
     if (isOvertakenByNewKey(own, proposal)) {
       return originOf(own, proposal);
     }
@@ -191,7 +194,7 @@ public record RevokingStore(
 
   private boolean isAllowed(Proposal proposal) {
     try {
-      rules.check(snapshot(), proposal);
+      rules.check(addFarNodes.apply(image()).snapshot(), proposal);
       return true;
     } catch (PolicyException e) {
       return false;

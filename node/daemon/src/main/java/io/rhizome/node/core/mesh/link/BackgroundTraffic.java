@@ -9,6 +9,7 @@ import io.rhizome.mesh.v1.DirectoryServiceGrpc;
 import io.rhizome.mesh.v1.DriftPeerServiceGrpc;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.mesh.v1.GossipServiceGrpc;
+import io.rhizome.mesh.v1.IntroductionServiceGrpc;
 import io.rhizome.mesh.v1.JobExchangeGrpc;
 import io.rhizome.mesh.v1.JobQuoteServiceGrpc;
 import io.rhizome.mesh.v1.LinkProbeServiceGrpc;
@@ -67,7 +68,8 @@ public final class BackgroundTraffic {
     GOSSIP(
         GossipServiceGrpc.SERVICE_NAME,
         SightingServiceGrpc.SERVICE_NAME,
-        DirectoryServiceGrpc.SERVICE_NAME),
+        DirectoryServiceGrpc.SERVICE_NAME,
+        IntroductionServiceGrpc.SERVICE_NAME),
     POLICY(
         PolicyFeedServiceGrpc.SERVICE_NAME,
         AcquaintanceServiceGrpc.SERVICE_NAME,

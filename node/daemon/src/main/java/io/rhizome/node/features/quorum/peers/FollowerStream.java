@@ -2,26 +2,20 @@
 package io.rhizome.node.features.quorum.peers;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.rhizome.gossip.NodeId;
-import io.rhizome.mesh.v1.FollowPolicyRequest;
 import io.rhizome.mesh.v1.FollowPolicyResponse;
 import io.rhizome.mesh.v1.Newest;
 import io.rhizome.mesh.v1.Voters;
-import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
-import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStatus;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
-import io.rhizome.node.policy.Resource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -33,33 +27,23 @@ final class FollowerStream {
   private final VotingEpoch epoch;
   private final ServerCallStreamObserver<FollowPolicyResponse> follower;
   private final Supplier<FeedPace> pace;
-  private final PolicyExcerpt excerpt;
-  private final BooleanSupplier wantsExcerpt;
-  private final boolean takesOrigins;
-  private boolean hasExcerpt;
-  private boolean sentDigest;
+  private final FollowerCursor cursor;
   private FeedPace announced = FeedPace.USUAL;
   private long announcedVersion;
   private int quietSeconds;
-  private long sent;
+
   private @Nullable Voters sentVoters;
   private boolean closed;
 
   FollowerStream(
       PolicyStore store,
       VotingEpoch epoch,
-      FollowPolicyRequest request,
-      PolicyExcerpt excerpt,
-      BooleanSupplier wantsExcerpt,
+      FollowerCursor cursor,
       Supplier<FeedPace> pace,
       ServerCallStreamObserver<FollowPolicyResponse> follower) {
     this.store = store;
     this.epoch = epoch;
-    this.sent = request.getAfter();
-    this.hasExcerpt = request.getHasExcerpt();
-    this.takesOrigins = request.getTakesOrigins();
-    this.excerpt = excerpt;
-    this.wantsExcerpt = wantsExcerpt;
+    this.cursor = cursor;
     this.pace = pace;
     this.follower = follower;
   }
@@ -68,7 +52,7 @@ final class FollowerStream {
   void start(Runnable ended) {
     Runnable stop =
         store.watch(
-            sent,
+            cursor.sent(),
             new PolicyWatcher() {
               @Override
               public void onRecord(PolicyRecord record) {
@@ -108,8 +92,11 @@ final class FollowerStream {
     // A change may limit the age of policy, so it must not find the follower's policy old.
     boolean confirmsChange = !announced.equals(FeedPace.USUAL);
     // A follower that knows where a run of records ends shows none of the states on the way.
-    boolean beginsRun = status.version() - sent > 1;
-    boolean announces = (confirmsChange || beginsRun) && announcedVersion < status.version();
+    boolean beginsRun = status.version() - cursor.sent() > 1;
+    boolean announces =
+        (confirmsChange || beginsRun)
+            && announcedVersion < status.version()
+            && !cursor.lacksOnlyBlanks(store.image());
     if (follower.isReady() && (announces || !voters.equals(sentVoters))) {
       sentVoters = voters;
       announced = pace.get();
@@ -144,46 +131,11 @@ final class FollowerStream {
     closed = true;
   }
 
-  /** Sends the next record or a full image. Returns false if the follower is up to date. */
+  /** Returns false if the follower is up to date. */
   private boolean sendNext(PolicyImage image) {
-    boolean wanted = wantsExcerpt.getAsBoolean();
-    boolean sameForm = wanted == hasExcerpt;
-    long version = image.snapshot().version();
-    if (sent > version || (sent == version && sameForm)) {
-      return false;
-    }
-    FollowPolicyResponse.Builder next = FollowPolicyResponse.newBuilder();
-    Optional<PolicyRecord> record = image.recordAfter(sent);
-    // Records go first, so that a revocation does not wait for a change of form.
-    if (record.isPresent() && (sameForm || sent > 0) && !missesProtection(image)) {
-      PolicyRecord form = hasExcerpt ? excerpt.of(record.get()) : record.get();
-      next.setRecord(bytes(PolicyCodec.encode(takesOrigins ? form : form.withoutOrigin())));
-      if (++sent == version && !sentDigest && takesOrigins && image.snapshot().isProtected()) {
-        sentDigest = true;
-        next.setDigest(bytes(formOf(image).snapshot().digest().toArray()));
-      }
-    } else {
-      hasExcerpt = wanted;
-      next.setImage(bytes(PolicyCodec.encode(formOf(image))));
-      sent = version;
-    }
-    follower.onNext(next.build());
-    return true;
-  }
-
-  private PolicyImage formOf(PolicyImage whole) {
-    PolicyImage form = hasExcerpt ? excerpt.of(whole) : whole;
-    return takesOrigins ? form : form.withoutOrigins();
-  }
-
-  /** A follower that knows of the protection would refuse the records that precede it. */
-  private boolean missesProtection(PolicyImage image) {
-    Resource protection = image.snapshot().resources().get(PolicySnapshot.PROTECTION);
-    return takesOrigins && protection != null && sent < protection.version();
-  }
-
-  private static ByteString bytes(byte[] encoded) {
-    return UnsafeByteOperations.unsafeWrap(encoded);
+    Optional<FollowPolicyResponse> next = cursor.next(image, announcedVersion);
+    next.ifPresent(follower::onNext);
+    return next.isPresent();
   }
 
   private static Voters voters(PolicyStatus status, byte[] epoch) {

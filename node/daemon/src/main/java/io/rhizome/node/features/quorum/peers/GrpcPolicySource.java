@@ -24,6 +24,7 @@ import io.rhizome.node.core.resources.PolicyErrors;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.PolicyCodec;
 import io.rhizome.node.policy.PolicyLimits;
+import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicySource;
 import io.rhizome.node.policy.PolicyVerifier;
 import io.rhizome.node.policy.Proposal;
@@ -96,13 +97,18 @@ public final class GrpcPolicySource implements PolicySource {
   }
 
   @Override
-  public Runnable followExcerpt(NodeId voter, long after, boolean hasExcerpt, Listener listener) {
+  public Runnable followExcerpt(
+      NodeId voter, long after, PolicySnapshot held, long awaited, Listener listener) {
     return stream(
         voter,
         FollowPolicyRequest.newBuilder()
             .setAfter(after)
             .setTakesExcerpt(true)
-            .setHasExcerpt(hasExcerpt),
+            .setHasExcerpt(held.isExcerpt())
+            .setTakesNoFarNodes(true)
+            .setLacksFarNodes(held.lacksFarNodes())
+            .setMarksHash(held.hashMarks())
+            .setAwaited(awaited),
         listener);
   }
 
@@ -214,7 +220,7 @@ public final class GrpcPolicySource implements PolicySource {
               listener.onRecord(
                   PolicyCodec.record(response.getRecord().toByteArray()),
                   Bytes.of(response.getDigest().toByteArray()));
-          case NEWS_NOT_SET -> {}
+          case NEWS_NOT_SET -> listener.onDigest(Bytes.of(response.getDigest().toByteArray()));
         }
       } catch (IllegalArgumentException e) {
         cancel();

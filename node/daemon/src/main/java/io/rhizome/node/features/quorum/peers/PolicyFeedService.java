@@ -12,7 +12,7 @@ import io.rhizome.mesh.v1.FollowPolicyResponse;
 import io.rhizome.mesh.v1.GetResourceRequest;
 import io.rhizome.mesh.v1.GetResourceResponse;
 import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
-import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
+import io.rhizome.node.core.identity.enrollment.ExcerptIndex;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.resources.PolicyErrors;
 import io.rhizome.node.policy.Epochs;
@@ -25,6 +25,7 @@ import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.v1.ProposeRequest;
 import io.rhizome.v1.ProposeResponse;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -40,6 +41,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
   private final VotingEpoch epoch;
   private final Function<NodeId, FeedPace> pace;
   private final Predicate<NodeId> atLeaf;
+  private final Function<PolicyImage, Optional<ExcerptIndex>> indexes;
   private final FollowerStreams streams = new FollowerStreams(MAX_FOLLOWERS);
 
   /**
@@ -48,6 +50,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
    * @param epoch the epoch in which this node votes
    * @param pace gives the pace of a follower that takes rare heartbeats
    * @param atLeaf tests whether a follower needs only an excerpt
+   * @param indexes gives what cuts excerpts without far nodes, if the policy allows them
    * @param thread sends the heartbeats; the caller shuts it down
    */
   public PolicyFeedService(
@@ -56,7 +59,9 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
       VotingEpoch epoch,
       Function<NodeId, FeedPace> pace,
       Predicate<NodeId> atLeaf,
+      Function<PolicyImage, Optional<ExcerptIndex>> indexes,
       ScheduledExecutorService thread) {
+    this.indexes = indexes;
     this.self = self;
     this.store = store;
     this.epoch = epoch;
@@ -86,9 +91,7 @@ public final class PolicyFeedService extends PolicyFeedServiceGrpc.PolicyFeedSer
         new FollowerStream(
             store,
             epoch,
-            request,
-            new PolicyExcerpt(follower),
-            () -> request.getTakesExcerpt() && atLeaf.test(follower),
+            new FollowerCursor(follower, request, () -> atLeaf.test(follower), indexes),
             () -> request.getTakesRareHeartbeats() ? pace.apply(follower) : FeedPace.USUAL,
             (ServerCallStreamObserver<FollowPolicyResponse>) observer);
     if (!streams.add(stream)) {

@@ -58,6 +58,7 @@ public final class RevokingNode {
             revocations,
             new MeshRules(mesh.id, null, change -> {}, wallMillis::get),
             mesh.verifier,
+            same -> same,
             delay -> Runnable::run);
   }
 

@@ -124,6 +124,7 @@ final class LeafFeedTest {
                     new VotingEpoch(epochs, () -> ""),
                     any -> FeedPace.USUAL,
                     any -> atLeaf,
+                    any -> Optional.empty(),
                     thread))
             .build()
             .start();

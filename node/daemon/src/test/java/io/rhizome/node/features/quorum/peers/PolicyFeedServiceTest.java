@@ -62,7 +62,8 @@ class PolicyFeedServiceTest {
       InProcessChannelBuilder.forName("policy-feed").directExecutor().build();
   private volatile FeedPace pace = FeedPace.USUAL;
   private final PolicyFeedService feed =
-      new PolicyFeedService(VOTER, voter, NO_EPOCH, any -> pace, any -> false, thread);
+      new PolicyFeedService(
+          VOTER, voter, NO_EPOCH, any -> pace, any -> false, any -> Optional.empty(), thread);
   private Server server;
 
   private static void denyMallory(PolicySnapshot policy, Proposal proposal) throws PolicyException {
@@ -268,7 +269,14 @@ class PolicyFeedServiceTest {
         InProcessServerBuilder.forName("no-vote")
             .directExecutor()
             .addService(
-                new PolicyFeedService(VOTER, first, NO_EPOCH, any -> pace, any -> false, thread))
+                new PolicyFeedService(
+                    VOTER,
+                    first,
+                    NO_EPOCH,
+                    any -> pace,
+                    any -> false,
+                    any -> Optional.empty(),
+                    thread))
             .build()
             .start();
     ManagedChannel toOther = InProcessChannelBuilder.forName("no-vote").directExecutor().build();
@@ -308,6 +316,7 @@ class PolicyFeedServiceTest {
                     new VotingEpoch(older, () -> ""),
                     any -> pace,
                     any -> false,
+                    any -> Optional.empty(),
                     thread))
             .build()
             .start();
@@ -353,6 +362,7 @@ class PolicyFeedServiceTest {
                     new VotingEpoch(known, begun::label),
                     any -> pace,
                     any -> false,
+                    any -> Optional.empty(),
                     thread))
             .build()
             .start();

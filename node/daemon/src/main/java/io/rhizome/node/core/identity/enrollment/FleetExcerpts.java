@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity.enrollment;
+
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicySnapshot;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Keeps the {@link ExcerptIndex} of the newest policy, which all leaves share. Thread-safe. */
+public final class FleetExcerpts {
+  private final Rules rules;
+  private final Supplier<List<NodeId>> voters;
+  private final Supplier<MembershipView> membership;
+  private long viewVersion = -1;
+  private Set<NodeId> older = Set.of();
+  private @Nullable Built built;
+
+  /**
+   * What features derive from policy.
+   *
+   * @param leaves gives the test for the sites that are leaves while they have no voter
+   * @param waveEnds gives {@link FleetSummary#waveEnds}
+   */
+  public record Rules(
+      Function<PolicySnapshot, Predicate<String>> leaves,
+      Function<PolicySnapshot, SortedMap<String, List<String>>> waveEnds) {}
+
+  private record Built(long version, List<NodeId> voters, Set<NodeId> older, ExcerptIndex index) {}
+
+  public FleetExcerpts(
+      Rules rules, Supplier<List<NodeId>> voters, Supplier<MembershipView> membership) {
+    this.rules = rules;
+    this.voters = voters;
+    this.membership = membership;
+  }
+
+  /** Returns the index of a policy; empty unless that is whole and protected. */
+  public Optional<ExcerptIndex> of(PolicyImage policy) {
+    PolicySnapshot snapshot = policy.snapshot();
+    return snapshot.isProtected() && !snapshot.isExcerpt() && !policy.origins().isEmpty()
+        ? Optional.of(index(policy, voters.get(), membership.get()))
+        : Optional.empty();
+  }
+
+  private synchronized ExcerptIndex index(
+      PolicyImage policy, List<NodeId> voting, MembershipView view) {
+    if (view.version() != viewVersion) {
+      viewVersion = view.version();
+      older =
+          view.members().values().stream()
+              .filter(member -> !member.relaying().ranksDuties())
+              .map(Member::id)
+              .collect(Collectors.toSet());
+    }
+    long version = policy.snapshot().version();
+    if (built == null
+        || built.version() != version
+        || !built.voters().equals(voting)
+        || !built.older().equals(older)) {
+      built = new Built(version, voting, older, new ExcerptIndex(policy, rules, voting, older));
+    }
+    return built.index();
+  }
+}

@@ -1,0 +1,415 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.core.identity.origins;
+
+import com.google.protobuf.ByteString;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.ListAdmissionsResponse;
+import io.rhizome.mesh.v1.WitnessedAdmission;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.core.identity.enrollment.ExcerptIndex;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Roster;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.EpochStatement;
+import io.rhizome.node.policy.Origin;
+import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyLimits;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Proof;
+import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The admissions of far nodes that a leaf has learned, because its excerpt lacks them. They are
+ * kept in memory, and count in {@link PolicyEnrolledMembers} until policy revokes or replaces them.
+ *
+ * <p>An admission must pass the checks of policy. It also needs a <em>witness</em>: a node that is
+ * no leaf, and has it in its policy. The origin alone would not do, because whoever has seen a
+ * token can sign a join that was never committed, even after the token is used up.
+ *
+ * <p>Thread-safe. The methods that sign or verify take milliseconds for each admission.
+ */
+public final class FarAdmissions {
+  /** The witnessed admissions that are kept. */
+  public static final int MAX_KEPT = 512;
+
+  /** The admissions in one answer to a peer. */
+  public static final int MAX_PASSED = 64;
+
+  private static final int PAGE = 256;
+  private static final byte[] DOMAIN = "rhizome-admission-v1\0".getBytes(StandardCharsets.US_ASCII);
+  private static final Logger log = LoggerFactory.getLogger(FarAdmissions.class);
+
+  private final Identity self;
+  private final PolicyEnrolledMembers enrolled;
+  private final Supplier<PolicyImage> policy;
+  private final MeshVerifier verifier;
+  private final Predicate<NodeId> atLeaf;
+  private final Predicate<NodeId> inUse;
+  private final int maxKept;
+
+  /** The least recently learned comes first. */
+  private final Map<NodeId, Learned> kept = new LinkedHashMap<>();
+
+  /** All far nodes, while an operator lists them. They are not passed on. */
+  private final Map<NodeId, Learned> listed = new HashMap<>();
+
+  private volatile @Nullable Learned own;
+  private volatile Predicate<ResourceKey> revokedByOperator = key -> false;
+
+  /**
+   * A verified admission.
+   *
+   * @param seenAt the witness's version of policy
+   */
+  private record Learned(Resource resource, Origin origin, long seenAt, WitnessedAdmission shown) {
+    NodeId id() {
+      return NodeId.parse(resource.key().name());
+    }
+  }
+
+  /**
+   * Creates an empty set.
+   *
+   * @param atLeaf tests whether a node's site is a leaf
+   * @param inUse tests for the nodes whose admissions are dropped last
+   */
+  public FarAdmissions(
+      Identity self,
+      PolicyEnrolledMembers enrolled,
+      Supplier<PolicyImage> policy,
+      MeshVerifier verifier,
+      Predicate<NodeId> atLeaf,
+      Predicate<NodeId> inUse) {
+    this(self, enrolled, policy, verifier, atLeaf, inUse, MAX_KEPT);
+  }
+
+  FarAdmissions(
+      Identity self,
+      PolicyEnrolledMembers enrolled,
+      Supplier<PolicyImage> policy,
+      MeshVerifier verifier,
+      Predicate<NodeId> atLeaf,
+      Predicate<NodeId> inUse,
+      int maxKept) {
+    this.maxKept = maxKept;
+    this.self = self;
+    this.enrolled = enrolled;
+    this.policy = policy;
+    this.verifier = verifier;
+    this.atLeaf = atLeaf;
+    this.inUse = inUse;
+  }
+
+  /**
+   * Refuses the nodes that have their key from one that an operator has revoked, committed or not.
+   */
+  public void refuseSuccessorsOf(Predicate<ResourceKey> revoked) {
+    revokedByOperator = revoked;
+  }
+
+  /** Signs as a witness. Empty if the node is not admitted, or every excerpt has its admission. */
+  public Optional<WitnessedAdmission> witness(NodeId node) {
+    PolicyImage now = policy.get();
+    ResourceKey key = EnrollmentKind.NODE.key(node);
+    if (!ExcerptIndex.canBeShown(now, key)) {
+      return Optional.empty();
+    }
+    byte[] image =
+        PolicyCodec.encode(
+            imageOf(
+                now.snapshot().version(),
+                List.of(read(now, key, WitnessedAdmission.getDefaultInstance()))));
+    return Optional.of(
+        WitnessedAdmission.newBuilder()
+            .setImage(ByteString.copyFrom(image))
+            .setWitness(ByteString.copyFrom(self.nodeId().bytes()))
+            .setSignature(ByteString.copyFrom(self.sign(signedBytes(image))))
+            .build());
+  }
+
+  /** Returns the admissions that follow a version, for a leaf's {@link #addPage}. */
+  public ListAdmissionsResponse pageAfter(long version) {
+    PolicyImage now = policy.get();
+    List<Learned> next =
+        now.snapshot().list(EnrollmentKind.NODE.text()).values().stream()
+            .filter(node -> node.version() > version && ExcerptIndex.canBeShown(now, node.key()))
+            .sorted(Comparator.comparingLong(Resource::version))
+            .limit(PAGE)
+            .map(node -> read(now, node.key(), WitnessedAdmission.getDefaultInstance()))
+            .toList();
+    return ListAdmissionsResponse.newBuilder()
+        .setImage(ByteString.copyFrom(PolicyCodec.encode(imageOf(now.snapshot().version(), next))))
+        .setMore(next.size() == PAGE)
+        .build();
+  }
+
+  /** Keeps the valid ones of a peer's admissions. Returns whether any node was unknown. */
+  public boolean learn(List<WitnessedAdmission> offered) {
+    List<Learned> valid =
+        verify(
+            offered.stream()
+                .limit(MAX_KEPT)
+                .flatMap(each -> readWitnessed(each).stream())
+                .toList());
+    if (valid.isEmpty()) {
+      return false;
+    }
+    synchronized (this) {
+      boolean unknown = false;
+      for (Learned next : valid) {
+        if (next.id().equals(self.nodeId())) {
+          own = next;
+          continue;
+        }
+        Learned before = kept.remove(next.id());
+        unknown |= before == null;
+        kept.put(next.id(), before == null ? next : newer(before, next));
+        if (kept.size() > maxKept) {
+          dropOne(next.id());
+        }
+      }
+      publish();
+      return unknown;
+    }
+  }
+
+  private void dropOne(NodeId spared) {
+    kept.remove(
+        kept.keySet().stream()
+            .filter(node -> !node.equals(spared) && !inUse.test(node))
+            .findFirst()
+            .orElseGet(() -> kept.keySet().iterator().next()));
+  }
+
+  /**
+   * Keeps a page until {@link #dropPages}. The caller got it from a node that is no leaf, so that
+   * is its witness.
+   *
+   * @return the version of its last admission; 0 if it is empty
+   */
+  public long addPage(ListAdmissionsResponse page) {
+    PolicyImage image = PolicyCodec.image(page.getImage().toByteArray());
+    List<Learned> offered =
+        image.snapshot().resources().keySet().stream()
+            .limit(PAGE)
+            .map(key -> read(image, key, WitnessedAdmission.getDefaultInstance()))
+            .toList();
+    List<Learned> valid = verify(offered);
+    synchronized (this) {
+      if (!valid.isEmpty() && listed.size() < PolicyLimits.MAX_RESOURCES) {
+        valid.forEach(next -> listed.merge(next.id(), next, FarAdmissions::newer));
+        publish();
+      }
+    }
+    return offered.stream().mapToLong(each -> each.resource().version()).max().orElse(0);
+  }
+
+  public synchronized void dropPages() {
+    if (!listed.isEmpty()) {
+      listed.clear();
+      publish();
+    }
+  }
+
+  /**
+   * Forgets revoked nodes, and all that a recovery may have expelled. Call it every few seconds.
+   */
+  public synchronized void dropOutdated() {
+    boolean dropped = kept.values().removeIf(this::isOutdated);
+    if (listed.values().removeIf(this::isOutdated) || dropped) {
+      publish();
+    }
+  }
+
+  private boolean isOutdated(Learned admission) {
+    Enrollments now = enrolled.current();
+    return now.revoked(admission.id()).isPresent()
+        || admission.origin().chain().stream()
+            .map(link -> link.proposal().proof())
+            .anyMatch(
+                proof ->
+                    proof.by() == Proof.By.NODE
+                        && revokedByOperator.test(OriginSignatures.signerKey(proof)))
+        || admission.seenAt() / EpochStatement.VERSIONS
+            < now.policy().version() / EpochStatement.VERSIONS;
+  }
+
+  /** Returns this node's admission; empty if it has none that other leaves would accept. */
+  public Optional<WitnessedAdmission> own() {
+    return Optional.ofNullable(own).filter(this::canBePassedOn).map(Learned::shown);
+  }
+
+  /** Returns whether other leaves may lack this node's admission, and it has none to show. */
+  public boolean needsOwn() {
+    return own().isEmpty()
+        && ExcerptIndex.canBeShown(policy.get(), EnrollmentKind.NODE.key(self.nodeId()));
+  }
+
+  /** Returns the nodes whose witnessed admissions are kept. */
+  public synchronized Set<NodeId> keptNodes() {
+    return new TreeSet<>(kept.keySet());
+  }
+
+  /** Returns some admissions for a peer, this node's first. */
+  public synchronized List<WitnessedAdmission> passOn(Predicate<NodeId> wanted) {
+    return Stream.concat(Stream.ofNullable(own), kept.values().stream())
+        .filter(each -> wanted.test(each.id()) && canBePassedOn(each))
+        .limit(MAX_PASSED)
+        .map(Learned::shown)
+        .toList();
+  }
+
+  private boolean canBePassedOn(Learned admission) {
+    return !isOutdated(admission)
+        && isWitness(NodeId.of(admission.shown().getWitness().toByteArray()));
+  }
+
+  /** Returns an excerpt with the admissions that it lacks and that were learned. */
+  public synchronized PolicyImage addTo(PolicyImage excerpt) {
+    if (!excerpt.snapshot().lacksFarNodes()) {
+      return excerpt;
+    }
+    List<Learned> valid =
+        all().stream()
+            .filter(
+                each ->
+                    !isOutdated(each)
+                        && !excerpt
+                            .snapshot()
+                            .resources()
+                            .containsKey(EnrollmentKind.REVOKED.key(each.id())))
+            .toList();
+    return excerpt.withMissing(imageOf(0, valid));
+  }
+
+  private Collection<Learned> all() {
+    Map<NodeId, Learned> all = new TreeMap<>(listed);
+    kept.forEach((node, next) -> all.merge(node, next, FarAdmissions::newer));
+    return all.values();
+  }
+
+  private void publish() {
+    enrolled.setLearned(all().stream().map(Learned::resource).toList());
+  }
+
+  private static Learned newer(Learned held, Learned next) {
+    return OriginAge.of(held.origin()).isAfter(OriginAge.of(next.origin())) ? held : next;
+  }
+
+  /** A learned node is no witness, or one thief could vouch for further keys. */
+  private boolean isWitness(NodeId node) {
+    return enrolled.current().policy().resources().containsKey(EnrollmentKind.NODE.key(node))
+        && !atLeaf.test(node);
+  }
+
+  private Optional<Learned> readWitnessed(WitnessedAdmission offered) {
+    try {
+      NodeId witness = NodeId.of(offered.getWitness().toByteArray());
+      byte[] encoded = offered.getImage().toByteArray();
+      if (!isWitness(witness)
+          || !enrolled.verify(
+              witness, signedBytes(encoded), offered.getSignature().toByteArray())) {
+        throw new IllegalArgumentException("no node that is no leaf has signed it");
+      }
+      PolicyImage image = PolicyCodec.image(encoded);
+      if (image.snapshot().resources().size() != 1) {
+        throw new IllegalArgumentException("it is not one resource");
+      }
+      return Optional.of(read(image, image.snapshot().resources().firstKey(), offered));
+    } catch (IllegalArgumentException e) {
+      log.debug("ignoring an admission that a peer has shown: {}", e.getMessage());
+      return Optional.empty();
+    }
+  }
+
+  private static Learned read(PolicyImage image, ResourceKey key, WitnessedAdmission shown) {
+    Resource resource = image.snapshot().resources().get(key);
+    Origin origin = image.origins().get(key);
+    if (resource == null
+        || origin == null
+        || !key.kind().equals(EnrollmentKind.NODE.text())
+        || !ExcerptIndex.canBeShown(image, key)) {
+      throw new IllegalArgumentException(key + " is no admission that a peer may show");
+    }
+    Roster.Entry unused = EntryBody.parse(key, resource.body());
+    return new Learned(resource, origin, image.snapshot().version(), shown);
+  }
+
+  /** Returns those that policy would accept. They are checked one by one only if any fails. */
+  private List<Learned> verify(List<Learned> offered) {
+    PolicyImage held = policy.get();
+    if (offered.isEmpty() || !held.snapshot().isProtected()) {
+      return List.of();
+    }
+    List<Learned> current = offered.stream().filter(each -> !isOutdated(each)).toList();
+    return passes(held, current)
+        ? current
+        : current.stream().filter(each -> passes(held, List.of(each))).toList();
+  }
+
+  private boolean passes(PolicyImage held, List<Learned> offered) {
+    try {
+      OriginSignatures signatures =
+          verifier
+              .signatures()
+              .orElseThrow(() -> OriginSignatures.denied("the mesh is not protected"));
+      for (Learned each : offered) {
+        signatures.require(each.origin());
+      }
+      verifier.checkReceived(held, held.withMissing(imageOf(0, offered)));
+      // The check above has skipped those that policy has, and that it may drop later.
+      return offered.stream().allMatch(FarAdmissions::isAsSigned)
+          && offered.stream().map(Learned::id).distinct().count() == offered.size();
+    } catch (PolicyException e) {
+      log.debug("ignoring an admission that a peer has shown: {}", e.getMessage());
+      return false;
+    }
+  }
+
+  private static boolean isAsSigned(Learned admission) {
+    Resource resource = admission.resource();
+    return admission
+        .origin()
+        .change(resource.key())
+        .map(Change::body)
+        .equals(Optional.of(resource.body()));
+  }
+
+  private static PolicyImage imageOf(long version, List<Learned> admissions) {
+    SortedMap<ResourceKey, Resource> resources = new TreeMap<>();
+    SortedMap<ResourceKey, Origin> origins = new TreeMap<>();
+    for (Learned each : admissions) {
+      resources.put(each.resource().key(), each.resource());
+      origins.put(each.resource().key(), each.origin());
+    }
+    return new PolicyImage(new PolicySnapshot(version, resources), List.of(), origins);
+  }
+
+  private static byte[] signedBytes(byte[] image) {
+    return ByteString.copyFrom(DOMAIN).concat(ByteString.copyFrom(image)).toByteArray();
+  }
+}

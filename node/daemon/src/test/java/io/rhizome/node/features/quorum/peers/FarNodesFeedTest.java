@@ -1,0 +1,296 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.node.features.quorum.peers;
+
+import static io.rhizome.node.core.identity.origins.SignedFleet.keyOf;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.FollowPolicyRequest;
+import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
+import io.rhizome.node.core.identity.origins.SignedFleet;
+import io.rhizome.node.core.identity.origins.SignedMesh;
+import io.rhizome.node.core.mesh.CallingPeer;
+import io.rhizome.node.core.mesh.link.LinkProfile;
+import io.rhizome.node.features.quorum.PolicyCopyFile;
+import io.rhizome.node.features.sites.SiteTerms;
+import io.rhizome.node.keys.Identity;
+import io.rhizome.node.policy.Change;
+import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.FollowerPolicyStore;
+import io.rhizome.node.policy.ImageFile;
+import io.rhizome.node.policy.Origin;
+import io.rhizome.node.policy.PolicyCodec;
+import io.rhizome.node.policy.PolicyException;
+import io.rhizome.node.policy.PolicyImage;
+import io.rhizome.node.policy.PolicyMachine;
+import io.rhizome.node.policy.PolicyRecord;
+import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Proposal;
+import io.rhizome.node.policy.ProposalId;
+import io.rhizome.node.policy.ResourceKey;
+import io.rhizome.store.state.StateDirectory;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The follower on ship-1 of a protected mesh, and its voter. */
+final class FarNodesFeedTest {
+  private static final ResourceKey KEY = new ResourceKey("ApiKey", "k");
+
+  private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
+  private final ManagedChannel channel =
+      InProcessChannelBuilder.forName("far-nodes").directExecutor().build();
+  private Path dir;
+  private SignedFleet fleet;
+  private SignedMesh mesh;
+  private NodeId ship;
+  private volatile List<NodeId> voters;
+  private ImageFile copy;
+  private Server server;
+  private FollowerPolicyStore leaf;
+  private PolicyEnrolledMembers enrolled;
+
+  @BeforeEach
+  void follow(@TempDir Path temporary) throws IOException {
+    dir = temporary;
+    fleet = new SignedFleet(dir);
+    mesh = fleet.mesh;
+    ship = fleet.ship(1).nodeId();
+    voters = List.of(mesh.first.nodeId());
+    StateDirectory files = StateDirectory.open(dir.resolve("policy"));
+    copy = PolicyCopyFile.copyIn(files);
+    Epochs epochs = new Epochs(mesh.id, epoch -> true, PolicyCopyFile.epochIn(files));
+    FeedPace rare = new FeedPace(3_600, Duration.ofHours(1));
+    server =
+        InProcessServerBuilder.forName("far-nodes")
+            .directExecutor()
+            .intercept(new CalledByShip())
+            .addService(
+                new PolicyFeedService(
+                    mesh.first.nodeId(),
+                    mesh.store,
+                    new VotingEpoch(epochs, () -> ""),
+                    any -> rare,
+                    any -> SiteTerms.of(mesh.store.snapshot()).takesExcerpt("ship-1"),
+                    fleet.excerpts(() -> voters)::of,
+                    thread))
+            .build()
+            .start();
+    leaf =
+        new FollowerPolicyStore(
+            new GrpcPolicySource(
+                id -> channel,
+                id -> LinkProfile.UNKNOWN,
+                id -> true,
+                epochs,
+                fleet.verifierOf(fleet.ship(1)),
+                Runnable::run),
+            copy,
+            thread,
+            System::nanoTime,
+            new Random(2));
+    enrolled = new PolicyEnrolledMembers(Enrollments.NONE);
+    enrolled.watchPolicy(leaf);
+    leaf.onVoters(voters);
+    await().until(() -> saved().lacksFarNodes() && enrolled.isNode(ship));
+  }
+
+  private final class CalledByShip implements ServerInterceptor {
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      return Contexts.interceptCall(
+          Context.current().withValue(CallingPeer.KEY, ship), call, headers, next);
+    }
+  }
+
+  @AfterEach
+  void stop() throws InterruptedException {
+    channel.shutdownNow();
+    server.shutdownNow();
+    thread.shutdownNow();
+    assertThat(thread.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
+  }
+
+  private PolicySnapshot saved() throws IOException {
+    return FollowerPolicyStore.savedImage(copy).snapshot();
+  }
+
+  @Test
+  void getsWhatConcernsItAcrossBlankVersionsAndReadsItBackFromDisk() throws IOException {
+    Identity far = fleet.join("far", "ship-9");
+    Identity mate = fleet.join("mate", "ship-1");
+    Identity core = fleet.join("core", "hq");
+    mesh.revoke(mesh.operator, EnrollmentKind.NODE, fleet.ship(5));
+
+    await().until(() -> saved().version() == mesh.store.snapshot().version());
+
+    assertThat(saved().list("Node"))
+        .containsKeys(keyOf(mate), keyOf(core))
+        .doesNotContainKey(keyOf(far));
+    assertThat(saved().list("Revoked")).hasSize(1);
+    await().until(() -> leaf.snapshot().equals(saved()));
+  }
+
+  @Test
+  void seesItsOwnBlankWriteAtOnce() {
+    long version = leaf.propose(fleet.signJoin("far", "ship-9")).toCompletableFuture().join();
+
+    await().until(() -> leaf.snapshot().version() == version);
+  }
+
+  @Test
+  void getsTheAdmissionsOfASiteWhileThatHasAVoter() throws IOException {
+    NodeId voter = fleet.ship(2).nodeId();
+
+    voters = List.of(mesh.first.nodeId(), voter);
+
+    await()
+        .until(
+            () -> enrolled.isNode(voter) && saved().list("Node").containsKey(keyOf(fleet.ship(2))));
+
+    voters = List.of(mesh.first.nodeId());
+    mesh.put(KEY, "{}");
+
+    await()
+        .until(
+            () ->
+                !enrolled.isNode(voter) && !saved().list("Node").containsKey(keyOf(fleet.ship(2))));
+    assertThat(saved().resources()).containsKey(KEY);
+  }
+
+  @Test
+  void getsAllAdmissionsWhileItIsNoLeaf() {
+    String ships = mesh.resource(SignedFleet.SHIPS).body();
+
+    mesh.delete(SignedFleet.SHIPS);
+
+    await().until(() -> !saved().isExcerpt() && enrolled.current().nodes().size() == 8);
+
+    mesh.put(SignedFleet.SHIPS, ships);
+
+    await().until(() -> saved().lacksFarNodes() && enrolled.current().nodes().size() == 4);
+  }
+
+  @Test
+  void isSentNothingForAJoinElsewhereAndOneSmallRecordAfterAHeartbeat() {
+    PolicySnapshot held = leaf.snapshot();
+    FollowerCursor cursor =
+        new FollowerCursor(
+            ship,
+            FollowPolicyRequest.newBuilder()
+                .setAfter(held.version())
+                .setTakesOrigins(true)
+                .setTakesExcerpt(true)
+                .setHasExcerpt(true)
+                .setTakesNoFarNodes(true)
+                .setLacksFarNodes(true)
+                .setMarksHash(held.hashMarks())
+                .build(),
+            () -> true,
+            fleet.excerpts(() -> voters)::of);
+    assertThat(cursor.next(mesh.store.image(), 0).orElseThrow().getDigest()).isNotEmpty();
+
+    for (int number = 6; number < 9; number++) {
+      fleet.join("ship-" + number, "ship-" + number);
+      assertThat(cursor.lacksOnlyBlanks(mesh.store.image())).isTrue();
+      assertThat(cursor.next(mesh.store.image(), held.version())).isEmpty();
+    }
+
+    long newest = mesh.store.snapshot().version();
+    assertThat(cursor.next(mesh.store.image(), newest).orElseThrow().getSerializedSize())
+        .isLessThan(50);
+    assertThat(cursor.sent()).isEqualTo(newest);
+  }
+
+  /** The documents state these sizes. */
+  @Test
+  void storesNoMoreAtFiveThousandAdmissionsThanAtFifty() throws IOException, PolicyException {
+    PolicyImage large = grownTo(5_000);
+
+    long atFifty = storedBytes(grownTo(50));
+    long atFiveThousand = storedBytes(large);
+
+    assertThat(PolicyCodec.encode(new PolicyExcerpt(ship).of(large)).length)
+        .isGreaterThan(4_500_000);
+    assertThat(atFiveThousand).isLessThanOrEqualTo(atFifty);
+    assertThat(atFifty).isLessThan(18_500);
+  }
+
+  /**
+   * Copies one real join. The copies' signatures are invalid, which shows that a leaf checks none.
+   */
+  private PolicyImage grownTo(int admissions) {
+    PolicyMachine machine = new PolicyMachine(mesh.store.image());
+    Origin join = Objects.requireNonNull(mesh.store.image().origins().get(keyOf(fleet.ship(5))));
+    String body = mesh.resource(keyOf(fleet.ship(5))).body();
+    for (int number = machine.snapshot().list("Node").size(); number < admissions; number++) {
+      NodeId node = NodeId.of(ByteBuffer.allocate(NodeId.BYTES).putInt(number).array());
+      List<Change> changes =
+          List.of(
+              Change.put(
+                  EnrollmentKind.NODE.key(node),
+                  body.replace("ship-5", "ship-" + (10 + number * 2 / 5)),
+                  Change.ABSENT),
+              join.proposal().changes().get(1));
+      Proposal proposal =
+          new Proposal(
+              new ProposalId(1, number),
+              mesh.id,
+              machine.version(),
+              changes,
+              join.proposal().proof());
+      machine.replay(
+          new PolicyRecord(
+              machine.version() + 1,
+              proposal.id(),
+              proposal.proof().author(),
+              0,
+              changes,
+              new Origin(proposal, join.grant())));
+    }
+    return machine.image();
+  }
+
+  /** Counts all files of a leaf's policy directory. */
+  private long storedBytes(PolicyImage whole) throws IOException, PolicyException {
+    PolicyImage excerpt =
+        PolicyCodec.image(PolicyCodec.encode(fleet.index(whole).excerptFor(ship)));
+    fleet.verifierOf(fleet.ship(1)).checkReceived(PolicyImage.EMPTY, excerpt);
+    Path path = dir.resolve("at-" + whole.snapshot().version());
+    StateDirectory files = StateDirectory.open(path);
+    FollowerPolicyStore.saveCopy(PolicyCopyFile.copyIn(files), voters, excerpt);
+    new EnrollmentFile(files).save(Enrollments.of(excerpt.snapshot()));
+    try (Stream<Path> all = Files.walk(path)) {
+      return all.filter(Files::isRegularFile).mapToLong(file -> file.toFile().length()).sum();
+    }
+  }
+}
