@@ -74,7 +74,7 @@ public final class FollowerPolicyStore implements PolicyStore {
   private FollowerCopy saved;
   private boolean saveFailed;
 
-  /** True from a voter's image until it is saved. Its records do not lead to it from the copy. */
+  /** True from a whole image until it is saved. Its records do not lead to it from the copy. */
   private boolean tookImage;
 
   private long savedAtNanos;
@@ -220,6 +220,7 @@ public final class FollowerPolicyStore implements PolicyStore {
 
   private void showDelivered(PolicyImage delivered) throws PolicyException {
     machine.adopt(delivered, image());
+    tookImage |= snapshot().lacksFarNodes();
     if (stream != null) {
       stream.end("newer policy came in a bundle");
     }

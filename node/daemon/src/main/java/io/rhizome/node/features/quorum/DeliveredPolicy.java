@@ -99,8 +99,7 @@ public final class DeliveredPolicy {
       throw new PolicyException(Code.DENIED, "it is not the whole policy of a protected mesh");
     }
     long number = epoch == null ? 0 : epoch.number();
-    new MeshVerifier(mesh, enrolled::current, () -> number, (sender, why) -> {})
-        .checkReceived(quorum.store().image(), image);
+    verifier.inEpoch(number).checkReceived(quorum.store().image(), image);
     if (epoch != null && isNew(epoch) && !epochs.isAuthentic(epoch) && !isSignedIn(image, epoch)) {
       throw new PolicyException(Code.DENIED, "no operator of this mesh signed its recovery");
     }

@@ -83,6 +83,11 @@ public final class MeshVerifier implements PolicyVerifier {
     this.refusals = refusals;
   }
 
+  /** Returns a verifier like this one that takes an epoch for the newest, and reports nothing. */
+  public MeshVerifier inEpoch(long number) {
+    return new MeshVerifier(mesh, known, () -> number, (sender, why) -> {}, farNodes);
+  }
+
   /** Returns the check of single origins; empty if this node knows of no protection. */
   public Optional<OriginSignatures> signatures() {
     return Optional.ofNullable(protectionOf(known.get().policy())).map(this::signatures);

@@ -161,6 +161,18 @@ final class FarNodesFeedTest {
   }
 
   @Test
+  void savesAllAdmissionsOfABundleWhileItHasNoVoter() throws IOException {
+    server.shutdownNow();
+    mesh.commit(mesh.succession(fleet.ship(2), mesh.identity("successor")));
+    PolicyImage delivered = new PolicyExcerpt(ship).of(mesh.put(KEY, "{}"));
+
+    leaf.adopt(delivered).toCompletableFuture().join();
+
+    assertThat(saved()).isEqualTo(delivered.snapshot());
+    assertThat(enrolled.current().nodes()).hasSize(8);
+  }
+
+  @Test
   void seesItsOwnBlankWriteAtOnce() {
     long version = leaf.propose(fleet.signJoin("far", "ship-9")).toCompletableFuture().join();
 
