@@ -13,6 +13,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.rhizome.node.Patience;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.base.runtime.EventLoops;
@@ -82,8 +83,8 @@ final class ApiServerTest {
   }
 
   /**
-   * Threat model: a caller without a key cannot "send a gRPC message over 4 KiB, or a proposal over
-   * 64 KiB".
+   * Threat model: a caller without a key cannot "send a gRPC message over 4 KiB, except a proposal
+   * or a piece of a bundle" or "send a proposal over 64 KiB".
    */
   @Test
   void limitsTheMessagesOfOpenMethods() throws Exception {
@@ -92,16 +93,22 @@ final class ApiServerTest {
     assertLimit(PolicyServiceGrpc.getProposeMethod(), 64 << 10, Status.Code.UNIMPLEMENTED);
   }
 
-  /** Threat model: a caller without a key cannot "take over 10 s to send a gRPC message". */
+  /**
+   * Threat model: a caller without a key cannot "take over 10 s to send a gRPC message, except in a
+   * signed bundle".
+   */
   @Test
-  void endsAnOpenCallWhoseMessageNeverArrives() throws Exception {
-    CompletableFuture<Status> closed = new CompletableFuture<>();
-    begin(AdminServiceGrpc.getChallengeMethod(), closed);
+  void endsAnOpenCallOrStreamWhoseMessageNeverArrives() throws Exception {
+    CompletableFuture<Status> call = new CompletableFuture<>();
+    CompletableFuture<Status> stream = new CompletableFuture<>();
+    begin(AdminServiceGrpc.getChallengeMethod(), call);
+    begin(ServerReflectionGrpc.getServerReflectionInfoMethod(), stream);
 
-    Status status = closed.get(10 + Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
-
-    assertThat(status.getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
-    assertThat(status.getDescription()).endsWith("after 10 s");
+    for (CompletableFuture<Status> closed : List.of(call, stream)) {
+      Status status = closed.get(10 + Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
+      assertThat(status.getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
+      assertThat(status.getDescription()).endsWith("after 10 s");
+    }
   }
 
   private void assertLimit(MethodDescriptor<?, ?> method, int maxBytes, Status.Code ofHandler)
