@@ -1,35 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.upkeep;
 
-import java.util.concurrent.Callable;
-import io.rhizome.it.Checkout;
-import java.time.Duration;
-import java.nio.file.Files;
-import java.io.IOException;
-import io.rhizome.it.InferResponses;
-import java.util.List;
-import io.rhizome.v1.ListNodesRequest;
-import io.rhizome.it.bench.MeshRow;
-import io.rhizome.node.protocol.inference.ModelInferRequest;
-import io.rhizome.v1.NodeInfo;
-import java.util.Optional;
-import io.rhizome.it.PaddedModel;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
-import java.util.Random;
-import io.rhizome.it.RealMesh;
 import io.grpc.StatusRuntimeException;
+import io.rhizome.it.Checkout;
+import io.rhizome.it.Digits;
+import io.rhizome.it.InferResponses;
+import io.rhizome.it.PaddedModel;
+import io.rhizome.it.RealMesh;
+import io.rhizome.it.bench.MeshRow;
+import io.rhizome.it.bench.Readings;
+import io.rhizome.it.bench.Scale;
 import io.rhizome.it.bench.wan.ThreeSites;
+import io.rhizome.it.bench.wan.WanLoad;
 import io.rhizome.it.wan.WanBed;
 import io.rhizome.it.wan.WanLink;
-import io.rhizome.it.bench.wan.WanLoad;
 import io.rhizome.it.wan.WanMesh;
 import io.rhizome.it.wan.WanNode;
 import io.rhizome.it.wan.WanSite;
-import io.rhizome.it.Digits;
-import io.rhizome.it.bench.Scale;
-import io.rhizome.it.bench.Readings;
+import io.rhizome.node.protocol.inference.ModelInferRequest;
+import io.rhizome.v1.ListNodesRequest;
+import io.rhizome.v1.NodeInfo;
+import java.io.IOException;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+
 /** A site that is cut off gets a model version and a deleted key by hand, and later its link. */
 final class BundleRow implements MeshRow<MeshRow.Workload> {
   private static final String MODEL = "carried";
@@ -40,7 +41,8 @@ final class BundleRow implements MeshRow<MeshRow.Workload> {
   /** Placement has planned for the whole mesh again by then. */
   private static final Duration WATCH = Duration.ofSeconds(20);
 
-  private static final Pattern SERVED = Pattern.compile("(?m)^rhizome_transfer_bytes_total\\{.*direction=\"out\".*} (\\S+)$");
+  private static final Pattern SERVED =
+      Pattern.compile("(?m)^rhizome_transfer_bytes_total\\{.*direction=\"out\".*} (\\S+)$");
 
   private static final String POLICY =
       """
@@ -81,12 +83,14 @@ final class BundleRow implements MeshRow<MeshRow.Workload> {
 
   @Override
   public MeshRow.Workload createMesh(Checkout checkout) throws IOException, InterruptedException {
-    WanMesh mesh = WanMesh.create(checkout, bed -> List.of(bed.addSite("a", WanLink.ofMillis(5)).addHost()));
+    WanMesh mesh =
+        WanMesh.create(checkout, bed -> List.of(bed.addSite("a", WanLink.ofMillis(5)).addHost()));
     return mesh.setUp(
         () -> {
           mesh.startAll();
           Path policy = Files.writeString(mesh.directory().resolve("ship.yaml"), POLICY);
-          RealMesh.repeatUntilDone(() -> mesh.node(1).tryToOperateInProcess("apply", "-f", policy.toString()));
+          RealMesh.repeatUntilDone(
+              () -> mesh.node(1).tryToOperateInProcess("apply", "-f", policy.toString()));
           WanSite ship = mesh.bed().addNatSite("c", WanLink.ofMillis(40));
           for (int i = 0; i < 2; i++) {
             String token = operate(mesh, "token", "create", "--label", "site=c", "--no-vote");
@@ -99,18 +103,27 @@ final class BundleRow implements MeshRow<MeshRow.Workload> {
   }
 
   @Override
-  public Readings run(MeshRow.Workload workload, Scale scale) throws IOException, InterruptedException {
+  public Readings run(MeshRow.Workload workload, Scale scale)
+      throws IOException, InterruptedException {
     WanMesh mesh = ((ThreeSites) workload).mesh();
     WanNode first = mesh.nodeOn("c1");
     WanSite site = first.host().site();
     ModelInferRequest request =
-        Digits.read(mesh.checkout().digitsModel().resolveSibling("digits-test.json")).rawRequest(0).toBuilder().setModelName(MODEL).build();
-    Ship ship = new Ship(List.of(first, mesh.nodeOn("c2")), request, operate(mesh, "key", "create", "bridge"));
+        Digits.read(mesh.checkout().digitsModel().resolveSibling("digits-test.json"))
+            .rawRequest(0)
+            .toBuilder()
+            .setModelName(MODEL)
+            .build();
+    Ship ship =
+        new Ship(
+            List.of(first, mesh.nodeOn("c2")), request, operate(mesh, "key", "create", "bridge"));
     push(mesh, 0);
     ThreeSites.require("version 1 and the key on board", () -> ship.countOthers(1, 200) == 0);
 
-    Callable<String> client = () -> InferResponses.servedBy(first.client().infer(request, EFFECT_LIMIT));
-    try (WanLoad load = new WanLoad(List.of(client), REQUEST_PAUSE, Integer.MAX_VALUE, this::note)) {
+    Callable<String> client =
+        () -> InferResponses.servedBy(first.client().infer(request, EFFECT_LIMIT));
+    try (WanLoad load =
+        new WanLoad(List.of(client), REQUEST_PAUSE, Integer.MAX_VALUE, this::note)) {
       site.cut();
       double servedBefore = servedBytes(mesh);
       long linkBefore = site.bytesIn() + site.bytesOut();
@@ -137,7 +150,8 @@ final class BundleRow implements MeshRow<MeshRow.Workload> {
           .with("effect_s", seconds)
           .with("file_bytes", (double) Files.size(Path.of(file)))
           .with("model_bytes", servedBytes(mesh) - servedBefore)
-          .with("link_share", (double) (site.bytesIn() + site.bytesOut() - linkBefore) / MODEL_BYTES);
+          .with(
+              "link_share", (double) (site.bytesIn() + site.bytesOut() - linkBefore) / MODEL_BYTES);
     } finally {
       site.restore();
     }
@@ -154,10 +168,19 @@ final class BundleRow implements MeshRow<MeshRow.Workload> {
       return others;
     }
 
-    private boolean servesItself(WanNode node, long version) throws IOException, InterruptedException {
+    private boolean servesItself(WanNode node, long version)
+        throws IOException, InterruptedException {
       try {
-        return node.client().infer(request, EFFECT_LIMIT).getModelVersion().equals(Long.toString(version))
-            && node.client().admin(EFFECT_LIMIT).listNodes(ListNodesRequest.getDefaultInstance()).getNodesList().stream()
+        return node.client()
+                .infer(request, EFFECT_LIMIT)
+                .getModelVersion()
+                .equals(Long.toString(version))
+            && node
+                .client()
+                .admin(EFFECT_LIMIT)
+                .listNodes(ListNodesRequest.getDefaultInstance())
+                .getNodesList()
+                .stream()
                 .filter(NodeInfo::getSelf)
                 .flatMap(self -> self.getModelsList().stream())
                 .anyMatch(held -> held.getVersion() == version && held.getState().equals("READY"));
@@ -167,23 +190,34 @@ final class BundleRow implements MeshRow<MeshRow.Workload> {
     }
   }
 
-  private static String operate(WanMesh mesh, String... words) throws IOException, InterruptedException {
+  private static String operate(WanMesh mesh, String... words)
+      throws IOException, InterruptedException {
     return mesh.node(1).tryToOperateInProcess(words).orThrow().out().trim();
   }
 
-  private static void push(WanMesh mesh, int paddingBytes) throws IOException, InterruptedException {
+  private static void push(WanMesh mesh, int paddingBytes)
+      throws IOException, InterruptedException {
     byte[] padding = new byte[paddingBytes];
     new Random(1).nextBytes(padding);
     Path file = mesh.directory().resolve(MODEL + ".onnx");
-    PaddedModel.writeOnnx(mesh.checkout().digitsModel().resolveSibling("digits.onnx"), file, padding);
+    PaddedModel.writeOnnx(
+        mesh.checkout().digitsModel().resolveSibling("digits.onnx"), file, padding);
     operate(mesh, "model", "push", file.toString(), "--name", MODEL);
   }
 
   private static int statusFor(WanNode node, String key) throws IOException, InterruptedException {
-    return node.http().send(node.request("/v2/models", key).build(), BodyHandlers.discarding()).statusCode();
+    return node.http()
+        .send(node.request("/v2/models", key).build(), BodyHandlers.discarding())
+        .statusCode();
   }
 
   private static double servedBytes(WanMesh mesh) throws IOException, InterruptedException {
-    return Double.parseDouble(SERVED.matcher(mesh.node(1).get("/metrics").body()).results().findFirst().orElseThrow().group(1));
+    return Double.parseDouble(
+        SERVED
+            .matcher(mesh.node(1).get("/metrics").body())
+            .results()
+            .findFirst()
+            .orElseThrow()
+            .group(1));
   }
 }

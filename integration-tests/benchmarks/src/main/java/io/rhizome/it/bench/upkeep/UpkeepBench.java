@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.upkeep;
 
-import io.rhizome.it.bench.MeshRow;
 import io.rhizome.it.bench.Figure;
 import io.rhizome.it.bench.Findings;
 import io.rhizome.it.bench.MeshBenchmark;
+import io.rhizome.it.bench.MeshRow;
 import io.rhizome.it.bench.Scale;
 import java.util.List;
 
@@ -64,7 +64,7 @@ public final class UpkeepBench extends MeshBenchmark<MeshRow.Workload> {
         findings.none(
             "unexplained", "exits.unexplained", "hangs.unexplained", "peerless.unexplained"),
         findings.none("bundle_not_applied", "bundle.not_applied"),
-findings.none("bundle_failed", "bundle.failed"),
+        findings.none("bundle_failed", "bundle.failed"),
         findings.atMost("bundle_link_share", 0.05, "bundle.link_share"));
   }
 

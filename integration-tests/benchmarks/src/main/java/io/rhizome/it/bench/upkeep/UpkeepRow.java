@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.it.bench.upkeep;
 
-import io.rhizome.it.bench.Readings;
-import io.rhizome.it.bench.Scale;
 import io.rhizome.it.Checkout;
 import io.rhizome.it.bench.MeshRow;
+import io.rhizome.it.bench.Readings;
+import io.rhizome.it.bench.Scale;
 import io.rhizome.it.wan.WanBed;
 import java.io.IOException;
 import java.util.Optional;
@@ -27,7 +27,8 @@ interface UpkeepRow extends MeshRow<MeshRow.Workload> {
   }
 
   @Override
-  default Readings run(MeshRow.Workload fleet, Scale scale) throws IOException, InterruptedException {
+  default Readings run(MeshRow.Workload fleet, Scale scale)
+      throws IOException, InterruptedException {
     return run((SmallFleet) fleet, scale);
   }
 
