@@ -42,7 +42,9 @@ final class ItemChoice {
     signers = Signing.ofManifests(members);
     routing = node.routing().under(policy);
     labels = site.labels();
-    followsAnother = bundle.writtenMillis() <= ledger.latestMillis();
+    followsAnother =
+        ledger.hasSeen(bundle.head().id())
+            || bundle.writtenMillis() <= ledger.latestMillis(node.runtime().wallMillis());
     late = followsAnother || bundle.version() < own.version();
   }
 

@@ -32,10 +32,14 @@ record Ledger(BundleLedger stored) {
     return stored.getKeptList().stream().map(BundleLedger.Kept::getId).toList();
   }
 
-  /** The time at which the latest bundle was written; 0 before the first. */
-  long latestMillis() {
+  /**
+   * The time at which the latest bundle was written; 0 before the first. A time in the future comes
+   * from a wrong clock, and does not count.
+   */
+  long latestMillis(long nowMillis) {
     return stored.getKeptList().stream()
         .mapToLong(BundleLedger.Kept::getWrittenMillis)
+        .filter(millis -> millis <= nowMillis)
         .max()
         .orElse(0);
   }
@@ -73,9 +77,23 @@ record Ledger(BundleLedger stored) {
             .build());
   }
 
-  /** Notes that a version of policy was the newest at a time, unless a later time is known. */
-  Ledger withConfirmation(long version, long millis) {
-    return millis <= stored.getConfirmedMillis()
+  /**
+   * Returns whether a confirmation replaces the known one. It does if its time or its version is
+   * later, or if the known time is in the future.
+   *
+   * @param millis 0 if the bundle confirms nothing
+   */
+  boolean takesConfirmation(long version, long millis, long nowMillis) {
+    long known = stored.getConfirmedMillis();
+    return millis > 0
+        && (millis > known
+            || version > stored.getConfirmedVersion()
+            || (millis < known && nowMillis < known));
+  }
+
+  /** Notes that a version of policy was the newest at a time, if {@link #takesConfirmation}. */
+  Ledger withConfirmation(long version, long millis, long nowMillis) {
+    return !takesConfirmation(version, millis, nowMillis)
         ? this
         : new Ledger(
             stored.toBuilder().setConfirmedMillis(millis).setConfirmedVersion(version).build());

@@ -122,7 +122,10 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
   boolean confirms(OpenedBundle bundle) {
     return bundle.version() == node.policy().snapshot().version()
         && !policy.isSuperseded(bundle.epoch())
-        && bundle.head().header().getConfirmedMillis() > ledger.stored().getConfirmedMillis();
+        && ledger.takesConfirmation(
+            bundle.version(),
+            bundle.head().header().getConfirmedMillis(),
+            node.runtime().wallMillis());
   }
 
   /**
@@ -142,7 +145,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
                 BundleLedger.Kept.newBuilder()
                     .setId(id)
                     .setWrittenMillis(bundle.writtenMillis())
-                    .setPolicyVersion(newVersion)
+                    .setPolicyVersion(versionToKeep(bundle))
                     .build())
             .withBrought(items.stream().map(Item::id).toList())
             .withLoads(
@@ -151,7 +154,9 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
                     .map(item -> load(item, imported, newVersion))
                     .toList());
     if (!policy.isSuperseded(bundle.epoch())) {
-      next = next.withConfirmation(bundle.version(), header.getConfirmedMillis());
+      next =
+          next.withConfirmation(
+              bundle.version(), header.getConfirmedMillis(), node.runtime().wallMillis());
     }
     try {
       directory.file(id, START).write(bundle.start());
@@ -164,6 +169,17 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
     log.info(
         "took bundle {}, with policy version {} and {} items", id, bundle.version(), items.size());
     advertise();
+  }
+
+  /**
+   * Returns the version that rounds restore from a bundle; 0 if none. A version that the node has
+   * already counts too, because a leaf saves no blank versions, and loses them in a power cut.
+   */
+  private long versionToKeep(OpenedBundle bundle) {
+    boolean reached =
+        bundle.version() <= node.policy().snapshot().version()
+            && !policy.isSuperseded(bundle.epoch());
+    return bundle.notNewer() == null || reached ? bundle.version() : 0;
   }
 
   private BundleLedger.Load load(Item item, boolean imported, long policyVersion) {

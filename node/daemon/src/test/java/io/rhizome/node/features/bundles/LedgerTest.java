@@ -28,19 +28,31 @@ final class LedgerTest {
     }
 
     assertThat(ledger.keptIds()).containsExactlyInAnyOrder("at-1000", "at-298", "at-299", "at-300");
-    assertThat(ledger.latestMillis()).isEqualTo(1_000);
+    assertThat(ledger.latestMillis(1_000)).isEqualTo(1_000);
     assertThat(ledger.aheadOf(5)).contains(writtenAt(1_000));
     assertThat(ledger.stored().getSeenCount()).isLessThan(300);
     assertThat(ledger.keptIds()).allMatch(ledger::hasSeen);
   }
 
   @Test
+  void aBundleFromAClockThatIsAheadBlocksNoLaterOne() {
+    Ledger ahead =
+        Ledger.EMPTY.with(writtenAt(100)).with(writtenAt(9_000)).withConfirmation(5, 9_000, 200);
+
+    assertThat(ahead.latestMillis(300)).isEqualTo(100);
+    assertThat(ahead.withConfirmation(5, 250, 300).stored().getConfirmedMillis()).isEqualTo(250);
+    assertThat(ahead.takesConfirmation(6, 8_000, 9_500)).isTrue();
+    assertThat(ahead.takesConfirmation(5, 9_000, 300)).isFalse();
+    assertThat(ahead.takesConfirmation(6, 0, 300)).isFalse();
+  }
+
+  @Test
   void aLateBundleNeitherAgesPolicyNorReplacesANewerLoad() {
     Ledger ledger =
         Ledger.EMPTY
-            .withConfirmation(9, 900)
+            .withConfirmation(9, 900, 1_000)
             .withLoads(List.of(load("a", 3)))
-            .withConfirmation(5, 500)
+            .withConfirmation(5, 500, 1_000)
             .withLoads(List.of(load("a", 2), load("b", 1)));
 
     assertThat(ledger.stored().getConfirmedMillis()).isEqualTo(900);
