@@ -407,7 +407,8 @@ final class PolicyWiring {
   }
 
   DeliveredPolicy delivered() {
-    return new DeliveredPolicy(cluster.meshId, quorum, epochs, cluster.enrolled, verifier);
+    return new DeliveredPolicy(
+        cluster.meshId, quorum, epochs, cluster.enrolled, verifier, excerpts);
   }
 
   PolicyFeature feature() {

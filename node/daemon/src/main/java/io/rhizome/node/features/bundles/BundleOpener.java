@@ -129,12 +129,8 @@ final class BundleOpener {
     try {
       Origin origin = PolicyCodec.origin(encoded.toByteArray());
       policy.signatures().orElseThrow(() -> unknown(signer)).require(origin);
-      boolean revoked =
-          origin.chain().stream()
-              .flatMap(link -> OriginSignatures.signers(link.proposal()).stream())
-              .anyMatch(id -> known.revoked(NodeId.parse(id)).isPresent());
       Optional<String> body = origin.change(key).map(Change::body);
-      if (revoked || body.isEmpty()) {
+      if (OriginSignatures.restsOnRevokedKey(origin, known) || body.isEmpty()) {
         throw unknown(signer);
       }
       return EntryBody.parse(key, body.get()).key();

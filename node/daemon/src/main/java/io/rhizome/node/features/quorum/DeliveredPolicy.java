@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.quorum;
 
+import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.FleetExcerpts;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.identity.origins.MeshVerifier;
 import io.rhizome.node.core.identity.origins.OriginSignatures;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.node.policy.Epochs;
+import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyException.Code;
 import io.rhizome.node.policy.PolicyImage;
@@ -35,18 +38,21 @@ public final class DeliveredPolicy {
   private final Epochs epochs;
   private final PolicyEnrolledMembers enrolled;
   private final MeshVerifier verifier;
+  private final FleetExcerpts excerpts;
 
   public DeliveredPolicy(
       String mesh,
       QuorumMember quorum,
       Epochs epochs,
       PolicyEnrolledMembers enrolled,
-      MeshVerifier verifier) {
+      MeshVerifier verifier,
+      FleetExcerpts excerpts) {
     this.mesh = mesh;
     this.quorum = quorum;
     this.epochs = epochs;
     this.enrolled = enrolled;
     this.verifier = verifier;
+    this.excerpts = excerpts;
   }
 
   public String mesh() {
@@ -100,14 +106,24 @@ public final class DeliveredPolicy {
     }
     long number = epoch == null ? 0 : epoch.number();
     verifier.inEpoch(number).checkReceived(quorum.store().image(), image);
-    if (epoch != null && isNew(epoch) && !epochs.isAuthentic(epoch) && !isSignedIn(image, epoch)) {
+    if (epoch != null
+        && isNew(epoch)
+        && !epochs.isAuthentic(epoch)
+        && !(epoch.mesh().equals(mesh) && isSignedIn(image, epoch, enrolled.current()))) {
       throw new PolicyException(Code.DENIED, "no operator of this mesh signed its recovery");
     }
   }
 
-  private boolean isSignedIn(PolicyImage image, EpochStatement epoch) {
+  /**
+   * Returns whether an operator of a verified policy signed an epoch. The policy may have left out
+   * a revocation, so those that this node knows count too.
+   */
+  static boolean isSignedIn(PolicyImage image, EpochStatement epoch, Enrollments known) {
+    Origin admission = image.origins().get(EnrollmentKind.OPERATOR.key(epoch.operator()));
     Enrollments members = Enrollments.of(image.snapshot());
-    return epoch.mesh().equals(mesh)
+    return admission != null
+        && known.revoked(epoch.operator()).isEmpty()
+        && !OriginSignatures.restsOnRevokedKey(admission, known)
         && members.isOperator(epoch.operator())
         && members.verify(
             epoch.operator(), epoch.signedBytes().toArray(), epoch.signature().toArray());
@@ -129,7 +145,7 @@ public final class DeliveredPolicy {
         }
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
       }
-      quorum.adopt(image).toCompletableFuture().get(1, TimeUnit.MINUTES);
+      quorum.adopt(image, excerpts).toCompletableFuture().get(1, TimeUnit.MINUTES);
     } catch (ExecutionException e) {
       throw e.getCause() instanceof PolicyException refused
           ? refused

@@ -4,7 +4,7 @@ package io.rhizome.node.features.quorum;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.cluster.NodeAdvertisement;
-import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
+import io.rhizome.node.core.identity.enrollment.FleetExcerpts;
 import io.rhizome.node.keys.NodeRights.Vote;
 import io.rhizome.node.policy.ElapsedTime;
 import io.rhizome.node.policy.EpochStatement;
@@ -154,13 +154,11 @@ public final class QuorumMember implements AutoCloseable {
    * Shows a whole, committed policy that no voter sent, if it passes verification. A voter's log
    * stays as it is, and the voter shows this state until the log has caught up. Blocks on disk.
    */
-  CompletionStage<Void> adopt(PolicyImage whole) throws PolicyException {
+  CompletionStage<Void> adopt(PolicyImage whole, FleetExcerpts excerpts) throws PolicyException {
     VotingPolicyStore voter = stores.voter();
     PolicyStatus status = store().status();
     if (voter == null || status.role() == Role.FOLLOWER) {
-      return stores
-          .follower()
-          .adopt(store().snapshot().isExcerpt() ? new PolicyExcerpt(self).of(whole) : whole);
+      return stores.follower().adopt(excerpts.cutLike(store().snapshot(), whole, self));
     }
     PolicyImage shown = voter.image();
     if (whole.snapshot().version() > shown.snapshot().version()) {

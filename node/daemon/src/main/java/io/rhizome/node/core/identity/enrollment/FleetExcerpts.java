@@ -6,6 +6,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.ResourceKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -52,15 +53,35 @@ public final class FleetExcerpts {
         : Optional.empty();
   }
 
+  /**
+   * Cuts a whole, protected policy to the form that a node holds. The node cannot see why a voter
+   * gave it the admission of a far node, such as one of release 0.4, so it keeps those that it has.
+   */
+  public PolicyImage cutLike(PolicySnapshot held, PolicyImage whole, NodeId node) {
+    if (held.lacksFarNodes()) {
+      // This index is not kept, because it holds all admissions.
+      ExcerptIndex index =
+          new ExcerptIndex(whole, rules, voters.get(), findOlder(membership.get()));
+      if (index.serves(node)) {
+        Set<ResourceKey> admissions = Set.copyOf(held.list(EnrollmentKind.NODE.text()).keySet());
+        return index.excerptFor(node).withMissing(whole.select(admissions::contains));
+      }
+    }
+    return held.isExcerpt() ? new PolicyExcerpt(node).of(whole) : whole;
+  }
+
+  private static Set<NodeId> findOlder(MembershipView view) {
+    return view.members().values().stream()
+        .filter(member -> !member.relaying().ranksDuties())
+        .map(Member::id)
+        .collect(Collectors.toSet());
+  }
+
   private synchronized ExcerptIndex index(
       PolicyImage policy, List<NodeId> voting, MembershipView view) {
     if (view.version() != viewVersion) {
       viewVersion = view.version();
-      older =
-          view.members().values().stream()
-              .filter(member -> !member.relaying().ranksDuties())
-              .map(Member::id)
-              .collect(Collectors.toSet());
+      older = findOlder(view);
     }
     long version = policy.snapshot().version();
     if (built == null
