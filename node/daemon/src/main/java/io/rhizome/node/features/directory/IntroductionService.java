@@ -11,7 +11,6 @@ import io.rhizome.node.core.identity.origins.FarAdmissions;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.EnrolledPeerInterceptor;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 
 /** Serves {@code rhizome.mesh.v1.IntroductionService}. Verifies signatures, so it may block. */
@@ -28,7 +27,7 @@ final class IntroductionService extends IntroductionServiceGrpc.IntroductionServ
   public void introduce(IntroduceRequest request, StreamObserver<IntroduceResponse> observer) {
     NodeId caller = CallingPeer.KEY.get();
     if (request.hasOwn() && !admissions.keptNodes().contains(caller)) {
-      admissions.learn(List.of(request.getOwn()));
+      admissions.learnCaller(caller, request.getOwn());
     }
     if (!enrolled.isNode(caller)) {
       observer.onError(EnrolledPeerInterceptor.refusal(caller).asException());

@@ -29,7 +29,8 @@ public record PolicyExcerpt(NodeId node) {
     return kind.equals(NodeCertificate.KIND) || kind.equals(EnrollmentKind.TOKEN.text());
   }
 
-  boolean lacks(ResourceKey key) {
+  /** Returns whether this node's excerpt leaves out a key. */
+  public boolean lacks(ResourceKey key) {
     return mayLack(key.kind()) && !key.equals(NodeCertificate.key(node));
   }
 

@@ -10,6 +10,7 @@ import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.enrollment.ExcerptIndex;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
@@ -46,9 +47,10 @@ import org.slf4j.LoggerFactory;
  * The admissions of far nodes that a leaf has learned, because its excerpt lacks them. They are
  * kept in memory, and count in {@link PolicyEnrolledMembers} until policy revokes or replaces them.
  *
- * <p>An admission must pass the checks of policy. It also needs a <em>witness</em>: a node that is
- * no leaf, and has it in its policy. The origin alone would not do, because whoever has seen a
- * token can sign a join that was never committed, even after the token is used up.
+ * <p>An admission must pass the checks of policy, and be at another leaf. It also needs a
+ * <em>witness</em>: a node that is no leaf, and has it in its policy. The origin alone would not
+ * do, because whoever has seen a token can sign a join that was never committed, even after the
+ * token is used up.
  *
  * <p>Thread-safe. The methods that sign or verify take milliseconds for each admission.
  */
@@ -77,6 +79,7 @@ public final class FarAdmissions {
   /** All far nodes, while an operator lists them. They are not passed on. */
   private final Map<NodeId, Learned> listed = new HashMap<>();
 
+  private List<Resource> published = List.of();
   private volatile @Nullable Learned own;
   private volatile Predicate<ResourceKey> revokedByOperator = key -> false;
 
@@ -88,6 +91,12 @@ public final class FarAdmissions {
   private record Learned(Resource resource, Origin origin, long seenAt, WitnessedAdmission shown) {
     NodeId id() {
       return NodeId.parse(resource.key().name());
+    }
+
+    Optional<NodeId> witness() {
+      return Optional.of(shown.getWitness())
+          .filter(id -> !id.isEmpty())
+          .map(id -> NodeId.of(id.toByteArray()));
     }
   }
 
@@ -125,7 +134,8 @@ public final class FarAdmissions {
   }
 
   /**
-   * Refuses the nodes that have their key from one that an operator has revoked, committed or not.
+   * Refuses the nodes that have their key from, or as their witness, one that an operator has
+   * revoked, committed or not.
    */
   public void refuseSuccessorsOf(Predicate<ResourceKey> revoked) {
     revokedByOperator = revoked;
@@ -169,12 +179,20 @@ public final class FarAdmissions {
 
   /** Keeps the valid ones of a peer's admissions. Returns whether any node was unknown. */
   public boolean learn(List<WitnessedAdmission> offered) {
-    List<Learned> valid =
+    return keep(
         verify(
             offered.stream()
                 .limit(MAX_KEPT)
                 .flatMap(each -> readWitnessed(each).stream())
-                .toList());
+                .toList()));
+  }
+
+  /** Keeps the admission that a caller shows, if it is valid and the caller's own. */
+  public void learnCaller(NodeId caller, WitnessedAdmission shown) {
+    keep(verify(readWitnessed(shown).filter(each -> each.id().equals(caller)).stream().toList()));
+  }
+
+  private boolean keep(List<Learned> valid) {
     if (valid.isEmpty()) {
       return false;
     }
@@ -248,6 +266,7 @@ public final class FarAdmissions {
   private boolean isOutdated(Learned admission) {
     Enrollments now = enrolled.current();
     return now.revoked(admission.id()).isPresent()
+        || admission.witness().map(EnrollmentKind.NODE::key).filter(revokedByOperator).isPresent()
         || admission.origin().chain().stream()
             .map(link -> link.proposal().proof())
             .anyMatch(
@@ -284,8 +303,7 @@ public final class FarAdmissions {
   }
 
   private boolean canBePassedOn(Learned admission) {
-    return !isOutdated(admission)
-        && isWitness(NodeId.of(admission.shown().getWitness().toByteArray()));
+    return !isOutdated(admission) && admission.witness().filter(this::isWitness).isPresent();
   }
 
   /** Returns an excerpt with the admissions that it lacks and that were learned. */
@@ -313,7 +331,11 @@ public final class FarAdmissions {
   }
 
   private void publish() {
-    enrolled.setLearned(all().stream().map(Learned::resource).toList());
+    List<Resource> next = all().stream().map(Learned::resource).toList();
+    if (!next.equals(published)) {
+      published = next;
+      enrolled.setLearned(next);
+    }
   }
 
   private static Learned newer(Learned held, Learned next) {
@@ -365,7 +387,15 @@ public final class FarAdmissions {
     if (offered.isEmpty() || !held.snapshot().isProtected()) {
       return List.of();
     }
-    List<Learned> current = offered.stream().filter(each -> !isOutdated(each)).toList();
+    Predicate<String> isFar = verifier.findFarSites(held, imageOf(0, offered));
+    List<Learned> current =
+        offered.stream()
+            .filter(
+                each ->
+                    each.id().equals(self.nodeId())
+                        || isFar.test(SitePatterns.siteIn(each.resource().body())))
+            .filter(each -> !isOutdated(each))
+            .toList();
     return passes(held, current)
         ? current
         : current.stream().filter(each -> passes(held, List.of(each))).toList();

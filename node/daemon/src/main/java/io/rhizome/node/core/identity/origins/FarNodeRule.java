@@ -20,10 +20,12 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which admissions an excerpt may lack. It reads the signed {@code Site} documents, so no
- * voter can take away an admission of the node's own site or of a site that is no leaf.
+ * Decides which admissions an excerpt may lack. No voter can take away one of the node's own site,
+ * or of a site that the signed {@code Site} documents cannot make a leaf. Whether there are enough
+ * sites for a fleet is the voter's word, because the node may have missed their joins.
  *
  * @param leaves gives the test for the sites that are leaves
  */
@@ -32,14 +34,21 @@ public record FarNodeRule(NodeId self, Function<PolicySnapshot, Predicate<String
   public static final FarNodeRule NONE =
       new FarNodeRule(NodeId.of(new byte[NodeId.BYTES]), policy -> site -> false);
 
-  /** Tests for the admissions that the held state may have left out, although they existed. */
+  /**
+   * Tests for the admissions that the held state may have left out, although they existed. Its
+   * documents cannot tell, because a site stops being a leaf before its admissions arrive. Every
+   * excerpt has those of its own site, and those that an operator has written.
+   */
   Predicate<ResourceKey> lackedBy(PolicyImage held, PolicyImage next) {
     if (!held.snapshot().lacksFarNodes()) {
       return key -> false;
     }
-    Supplier<Predicate<ResourceKey>> far =
-        Suppliers.memoize(() -> findFar(held, held, withPredecessors(next)));
-    return key -> isAdmission(key) && far.get().test(key);
+    String ownSite = ownSite(held);
+    Supplier<Map<ResourceKey, Resource>> all = Suppliers.memoize(() -> withPredecessors(next));
+    return key ->
+        isAdmission(key)
+            && !(next.snapshot().resources().containsKey(key) && ExcerptIndex.isAmended(next, key))
+            && isAbsentOrAt(all.get().get(key), site -> !site.equals(ownSite));
   }
 
   /**
@@ -50,9 +59,23 @@ public record FarNodeRule(NodeId self, Function<PolicySnapshot, Predicate<String
     if (!next.snapshot().lacksFarNodes()) {
       return key -> false;
     }
-    Supplier<Predicate<ResourceKey>> far =
-        Suppliers.memoize(() -> findFar(held, next, held.snapshot().resources()));
-    return key -> isAdmission(key) && !ExcerptIndex.isAmended(held, key) && far.get().test(key);
+    Map<ResourceKey, Resource> before = held.snapshot().resources();
+    Supplier<Predicate<String>> far = Suppliers.memoize(() -> findFarSites(held, next, before));
+    return key ->
+        isAdmission(key)
+            && !ExcerptIndex.isAmended(held, key)
+            && isAbsentOrAt(
+                before.getOrDefault(key, next.snapshot().resources().get(key)),
+                site -> far.get().test(site));
+  }
+
+  private static boolean isAbsentOrAt(@Nullable Resource admission, Predicate<String> sites) {
+    return admission == null || sites.test(SitePatterns.siteIn(admission.body()));
+  }
+
+  private String ownSite(PolicyImage held) {
+    Resource own = held.snapshot().resources().get(EnrollmentKind.NODE.key(self));
+    return own == null ? "" : SitePatterns.siteIn(own.body());
   }
 
   private static boolean isAdmission(ResourceKey key) {
@@ -75,23 +98,15 @@ public record FarNodeRule(NodeId self, Function<PolicySnapshot, Predicate<String
     return all;
   }
 
-  /** Judges the admissions among {@code others} by the documents of one state. */
-  private Predicate<ResourceKey> findFar(
+  /** Tests for other leaves, by the documents of one state and further admissions. */
+  Predicate<String> findFarSites(
       PolicyImage held, PolicyImage documents, Map<ResourceKey, Resource> others) {
     SortedMap<ResourceKey, Resource> all = new TreeMap<>(others);
     all.keySet().removeIf(key -> !isAdmission(key));
     documents.snapshot().resources().forEach((key, resource) -> all.putIfAbsent(key, resource));
     Predicate<String> isLeaf =
         leaves.apply(new PolicySnapshot(documents.snapshot().version(), all));
-    Resource own = held.snapshot().resources().get(EnrollmentKind.NODE.key(self));
-    String ownSite = own == null ? "" : SitePatterns.siteIn(own.body());
-    return key -> {
-      Resource admission = all.get(key);
-      if (admission == null) {
-        return true; // Neither state has it.
-      }
-      String site = SitePatterns.siteIn(admission.body());
-      return isLeaf.test(site) && !site.equals(ownSite);
-    };
+    String ownSite = ownSite(held);
+    return site -> isLeaf.test(site) && !site.equals(ownSite);
   }
 }

@@ -187,9 +187,15 @@ public final class MeshVerifier implements PolicyVerifier {
         side(held, farNodes.lackedBy(held, next)), side(next, farNodes.droppedBy(held, next)));
   }
 
-  private static Side side(PolicyImage image, Predicate<ResourceKey> far) {
+  private Side side(PolicyImage image, Predicate<ResourceKey> far) {
     boolean excerpt = image.snapshot().isExcerpt();
-    return new Side(image, key -> (excerpt && PolicyExcerpt.mayLack(key.kind())) || far.test(key));
+    PolicyExcerpt own = new PolicyExcerpt(farNodes.self());
+    return new Side(image, key -> (excerpt && own.lacks(key)) || far.test(key));
+  }
+
+  /** Tests for the other leaves of a policy, among them the sites of offered admissions. */
+  Predicate<String> findFarSites(PolicyImage held, PolicyImage offered) {
+    return farNodes.findFarSites(held, held, offered.snapshot().resources());
   }
 
   /** Returns the members of a policy with their origins, as {@link #checkAdmissions} takes them. */

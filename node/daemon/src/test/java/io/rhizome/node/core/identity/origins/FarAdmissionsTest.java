@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.WitnessedAdmission;
+import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
@@ -24,8 +25,10 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.policy.ResourceKey;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
@@ -119,6 +122,70 @@ final class FarAdmissionsTest {
     }
     assertThat(admissions.learn(List.of(WitnessedAdmission.getDefaultInstance()))).isFalse();
     assertThat(enrolled.isNode(fleet.ship(3).nodeId())).isFalse();
+  }
+
+  @Test
+  void learnsNoNodeOfItsOwnSiteOrOfTheCore() {
+    for (String site : List.of("ship-1", "hq")) {
+      assertThat(admissions.learn(witnessed(fleet.join("at-" + site, site)))).isFalse();
+    }
+    assertThat(admissions.learn(witnessed(fleet.join("new", "ship-9")))).isTrue();
+  }
+
+  @Test
+  void anAdmissionEndsWhenAnOperatorRevokesItsWitness() {
+    admissions.learn(witnessed(fleet.ship(2)));
+
+    admissions.refuseSuccessorsOf(keyOf(fleet.office)::equals);
+    admissions.dropOutdated();
+
+    assertThat(enrolled.isNode(fleet.ship(2).nodeId())).isFalse();
+  }
+
+  @Test
+  void aCallerIntroducesOnlyItselfAndARepeatChangesNothing() {
+    List<Enrollments> changes = new ArrayList<>();
+    enrolled.onChange(changes::add);
+    WitnessedAdmission shown = witnessed(fleet.ship(2)).get(0);
+
+    admissions.learnCaller(fleet.ship(3).nodeId(), shown);
+
+    assertThat(admissions.keptNodes()).isEmpty();
+
+    admissions.learnCaller(fleet.ship(2).nodeId(), shown);
+    admissions.learn(List.of(shown));
+
+    assertThat(admissions.keptNodes()).containsOnly(fleet.ship(2).nodeId());
+    assertThat(changes).hasSize(1);
+  }
+
+  @Test
+  void takesTheWholePolicyOfABundleAfterAFarNodeHasReplacedItsKey() throws PolicyException {
+    mesh.commit(mesh.succession(fleet.ship(2), mesh.identity("successor")));
+    follow();
+
+    verifier.inEpoch(0).checkReceived(held, mesh.put(new ResourceKey("ApiKey", "k"), "{}"));
+  }
+
+  @Test
+  void takesAnExcerptAfterItHasMissedTheJoinsThatMadeAFleet() throws PolicyException {
+    List<ResourceKey> missed = List.of(keyOf(fleet.ship(4)), keyOf(fleet.ship(5)));
+    held = mesh.store.image().select(key -> !missed.contains(key));
+
+    follow();
+
+    assertThat(held.snapshot().resources()).doesNotContainKey(keyOf(fleet.ship(2)));
+  }
+
+  @Test
+  void noExcerptMayLackTheNodesOwnCertificate() throws PolicyException {
+    ResourceKey own = NodeCertificate.key(self.nodeId());
+    mesh.put(NodeCertificate.key(fleet.office.nodeId()), "{}");
+    held = mesh.put(own, "{}");
+    follow();
+
+    assertThatThrownBy(() -> verifier.checkReceived(held, held.select(key -> !key.equals(own))))
+        .hasMessageContaining("it is missing");
   }
 
   @Test

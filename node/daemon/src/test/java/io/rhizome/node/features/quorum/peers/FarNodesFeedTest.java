@@ -173,6 +173,24 @@ final class FarNodesFeedTest {
   }
 
   @Test
+  void keepsOnlyItsExcerptOfABundleAndSavesWhatItShows() throws IOException {
+    server.shutdownNow();
+    fleet.join("far", "ship-9");
+    PolicyImage whole = mesh.put(KEY, "{}");
+    voters = List.of(fleet.ship(2).nodeId());
+
+    leaf.adopt(fleet.excerpts(() -> voters).cutLike(leaf.snapshot(), whole, ship))
+        .toCompletableFuture()
+        .join();
+
+    assertThat(saved()).isEqualTo(leaf.snapshot());
+    assertThat(saved().resources()).containsKeys(KEY, keyOf(fleet.ship(2)));
+    assertThat(saved().list("Node")).hasSize(5);
+    assertThat(fleet.excerpts(List::of).cutLike(saved(), whole, ship).snapshot().resources())
+        .containsKey(keyOf(fleet.ship(2)));
+  }
+
+  @Test
   void seesItsOwnBlankWriteAtOnce() {
     long version = leaf.propose(fleet.signJoin("far", "ship-9")).toCompletableFuture().join();
 
@@ -202,6 +220,8 @@ final class FarNodesFeedTest {
   @Test
   void getsAllAdmissionsWhileItIsNoLeaf() {
     String ships = mesh.resource(SignedFleet.SHIPS).body();
+    mesh.commit(mesh.succession(fleet.ship(2), mesh.identity("successor")));
+    await().until(() -> enrolled.current().revoked(fleet.ship(2).nodeId()).isPresent());
 
     mesh.delete(SignedFleet.SHIPS);
 
