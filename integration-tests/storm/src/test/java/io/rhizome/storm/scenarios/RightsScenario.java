@@ -81,11 +81,22 @@ final class RightsScenario implements Scenario {
     assertThat(digits.send(ship, 0).text())
         .contains("node node-4: its rights exclude model 'digits'");
 
-    // The ship advertises a model that it may not serve.
-    assertThat(mesh.pushBuiltIn(ship, "echo", "payroll").err()).contains("its rights");
+    String push = "model push --engine echo --name payroll --input x:FP32[-1] --output y:FP32[-1]";
+    Program refused = mesh.tryToOperate(ship, push.split(" ", -1));
+    ScriptedMesh.assertFailed(refused);
+    assertThat(refused.err()).contains("its rights exclude model 'payroll'", "node rights");
     mesh.pushBuiltIn(ship, "echo", "deck-cam");
     mesh.awaitHolders("deck-cam", 1);
     assertThat(infer(mesh, OFFICE, mesh.mesh().key("client"), "payroll").status()).isEqualTo(404);
+
+    // The ship advertises a model that it may no longer serve.
+    String name = mesh.node(ship).name();
+    mesh.operate(OFFICE, "node", "rights", name, "--models", "deck-*,payroll");
+    mesh.eventually(() -> mesh.pushBuiltIn(ship, "echo", "payroll"));
+    mesh.eventually(() -> assertThat(mesh.copies(OFFICE, "payroll", 1, "READY")).contains(ship));
+    mesh.operate(OFFICE, "node", "rights", name, "--models", "deck-*");
+    mesh.eventually(
+        () -> assertThat(mesh.copies(OFFICE, "payroll", 1, "READY")).doesNotContain(ship));
   }
 
   private static void requestsKeepToTheTenant(ScriptedMesh mesh, int ship, String bridge)

@@ -39,6 +39,7 @@ import io.rhizome.node.executor.Batching;
 import io.rhizome.node.executor.GgufOptions;
 import io.rhizome.node.executor.devices.Device;
 import io.rhizome.node.executor.devices.DeviceChoice;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.manifest.ManifestJson;
 import io.rhizome.store.BlobWriter;
 import io.rhizome.store.DamagedFileException;
@@ -103,6 +104,7 @@ public final class Models implements ReadyModels, AutoCloseable {
   private final Releases releases;
   private volatile List<Digest> notReloaded = List.of();
   private volatile Predicate<NodeId> isRevoked = signer -> true;
+  private volatile Supplier<NodeRights> rights = () -> NodeRights.ALL;
   private volatile Removals byHand = new Removals(this::unload, this::remove);
 
   /** The unload and the removal of a model's version, or of all its versions for 0. */
@@ -179,10 +181,11 @@ public final class Models implements ReadyModels, AutoCloseable {
    * Opens a writer for one file of a pushed model. This method and the writer block on disk.
    *
    * @throws ModelException {@code UNTRUSTED}, {@code CONFLICT} or {@code FULL} if {@link
-   *     #importModel} would reject the manifest; {@code INVALID} if the manifest does not list the
-   *     file
+   *     #importModel} would reject the manifest, and {@code FORBIDDEN} if this node has no right to
+   *     it; {@code INVALID} if the manifest does not list the file
    */
   public BlobWriter stage(SignedManifest manifest, Manifest.File file) throws ModelException {
+    requireRights(manifest.manifest().name());
     return imports.stage(manifest, file);
   }
 
@@ -220,6 +223,11 @@ public final class Models implements ReadyModels, AutoCloseable {
    */
   public CompletableFuture<ReadyModel> load(
       String name, long version, @Nullable DeviceChoice device, Consumer<LoadProgress> progress) {
+    try {
+      requireRights(name);
+    } catch (ModelException e) {
+      return CompletableFuture.failedFuture(e);
+    }
     return downloads.withFiles(
         "load of '" + name + "'",
         newest(name, version, true),
@@ -234,6 +242,16 @@ public final class Models implements ReadyModels, AutoCloseable {
           inventory.choose(manifest, device);
           return loaded;
         });
+  }
+
+  private void requireRights(String model) throws ModelException {
+    NodeRights own = rights.get();
+    if (!own.allowsModel(model)) {
+      throw new ModelException(
+          Code.FORBIDDEN,
+          "this node may not hold the model: %s (%s); use another node, or widen them with `rhizome node rights`"
+              .formatted(own.objection(null, model), own.text()));
+    }
   }
 
   private void requireNotOnOther(SignedManifest manifest, DeviceChoice device)
@@ -478,6 +496,11 @@ public final class Models implements ReadyModels, AutoCloseable {
   /** Sets the rules that later loads follow, by model name. */
   public void setLoadRules(Function<String, LoadRules> rules) {
     inventory.setRules(rules);
+  }
+
+  /** Sets the source of this node's rights, which limit what is pushed to it and loaded by hand. */
+  public void setRights(Supplier<NodeRights> own) {
+    rights = own;
   }
 
   /** Sets the test for revoked signers. Call it before {@link #start}. */
@@ -843,6 +866,7 @@ public final class Models implements ReadyModels, AutoCloseable {
 
   private ReadyModel accept(SignedManifest manifest, List<BlobWriter> staged)
       throws ModelException, IOException {
+    requireRights(manifest.manifest().name());
     boolean isNew = imports.commitAndLoad(manifest, staged);
     inventory.pinPushed(manifest);
     if (!isNew) {

@@ -35,6 +35,7 @@ public final class ModelsFeature implements Feature {
     timers = node.loops().timers();
     models.onNoGpuRoom(new GpuWatch(models, timers)::reviewLater);
     models.setRevocations(signer -> node.enrolled().current().revoked(signer).isPresent());
+    models.setRights(() -> node.enrolled().current().rights(node.id()));
     models.setTransferRules(
         new PolicyTransferRules(
             node.routing(), node.access()::isPolicyAwaited, sites.accounts()::linkTo));

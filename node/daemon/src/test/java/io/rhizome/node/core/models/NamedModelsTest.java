@@ -5,6 +5,7 @@ import static io.rhizome.node.core.models.Fakes.done;
 import static io.rhizome.node.core.models.Fakes.failure;
 import static io.rhizome.node.core.models.Fakes.signed;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rhizome.gossip.Residency;
 import io.rhizome.node.base.runtime.NodeRuntime;
@@ -13,9 +14,12 @@ import io.rhizome.node.core.members.Sightings;
 import io.rhizome.node.core.models.download.ModelPorts;
 import io.rhizome.node.core.models.support.ModelException.Code;
 import io.rhizome.node.core.models.support.ModelsConfig;
+import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.request.api.NamedModels;
 import io.rhizome.node.request.serving.names.ModelNames;
 import io.rhizome.scheduler.Holders;
+import io.rhizome.store.Digest;
+import io.rhizome.store.Manifest;
 import io.rhizome.store.SignedManifest;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
@@ -81,6 +85,23 @@ class NamedModelsTest {
     assertThat(failure(away).code()).isEqualTo(Code.UNAVAILABLE);
     assertThat(failure(away)).hasMessageContaining("are away");
     assertThat(failure(unknown).code()).isEqualTo(Code.NOT_FOUND);
+  }
+
+  @Test
+  void aNodeRefusesToTakeOrLoadAModelThatItsRightsExclude() {
+    models.setRights(() -> new NodeRights(NodeRights.Vote.NO, List.of(), List.of("prod")));
+    var pushed = signed("digits", 4);
+    var file = new Manifest.File("model.onnx", 0, Digest.sha256(new byte[0]));
+
+    assertThatThrownBy(() -> models.stage(pushed, file))
+        .hasMessageContainingAll("its rights exclude model 'digits'", "models=prod", "node rights");
+    assertThat(failure(models.importModel(pushed, List.of())).code()).isEqualTo(Code.FORBIDDEN);
+    assertThat(failure(named.load("prod", 0, null, progress -> {})).code())
+        .isEqualTo(Code.FORBIDDEN);
+
+    models.setRights(() -> new NodeRights(NodeRights.Vote.NO, List.of(), List.of("dig*")));
+    assertThat(named.load("prod", 0, null, progress -> {}).join().manifest().name())
+        .isEqualTo("digits");
   }
 
   @Test
