@@ -22,6 +22,7 @@ import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
+import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.PolicyStatusRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,10 +31,12 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -91,9 +94,31 @@ public final class RightsCommand implements Callable<Integer> {
       change(limit);
     }
     try (PolicyView view = policy.openExcerpt()) {
-      print(chosen(view).values());
+      Collection<Roster.Entry> chosen = chosen(view).values();
+      print(chosen);
+      if (limits.models != null) {
+        warnAboutModels(view, chosen);
+      }
     }
     return 0;
+  }
+
+  /** Asks the nodes themselves, because others ignore the models that their rights exclude. */
+  private void warnAboutModels(PolicyView view, Collection<Roster.Entry> chosen)
+      throws IOException {
+    NodeRights rights = limits.applyTo(NodeRights.ALL);
+    if (rights.models().isEmpty()) {
+      return;
+    }
+    Set<String> ids = chosen.stream().map(node -> node.id().toString()).collect(Collectors.toSet());
+    List<NodeInfo> mesh = view.nodes();
+    MeshSignatures stored =
+        MeshSignatures.ask(
+            policy.node,
+            policy.node.operator.load(),
+            mesh.stream().filter(node -> ids.contains(node.getNodeId())).toList());
+    ModelRightsWarnings.of(rights, mesh, stored)
+        .forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
   }
 
   private void change(Duration limit) throws IOException {
