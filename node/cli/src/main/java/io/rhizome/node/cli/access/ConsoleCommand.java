@@ -6,7 +6,6 @@ import io.grpc.StatusException;
 import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
-import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.Expiry;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.policy.CommittedLine;
@@ -61,7 +60,7 @@ public final class ConsoleCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, StatusException {
     if (revoked != null) {
-      revoke(revoked);
+      revoke(SignInId.parse(revoked));
       return 0;
     }
     Duration lifetime = Expiry.after(expires);
@@ -84,16 +83,9 @@ public final class ConsoleCommand implements Callable<Integer> {
     }
   }
 
-  private void revoke(String id) throws IOException {
-    ResourceKey key;
-    try {
-      key = EnrollmentKind.REVOKED.key(NodeId.parse(id));
-    } catch (IllegalArgumentException e) {
-      throw new ConfigException(
-          "--revoke: '%s' is not the id of a sign-in; pass all 52 characters that `rhizome console` printed"
-              .formatted(id),
-          e);
-    }
+  private void revoke(SignInId signIn) throws IOException {
+    String id = signIn.key().toString();
+    ResourceKey key = EnrollmentKind.REVOKED.key(id);
     try (PolicyView view =
         PolicyView.read(
             target.node,
@@ -106,11 +98,19 @@ public final class ConsoleCommand implements Callable<Integer> {
             "--revoke: '%s' is a member, not a sign-in; use `rhizome node revoke` or `rhizome operator rm`"
                 .formatted(id));
       }
+      if (!signIn.checked()) {
+        spec.commandLine()
+            .getErr()
+            .println(
+                "note: this id has no check at its end, so a typing error in it would go unnoticed");
+      }
       long version =
           view.find(key).isPresent()
               ? view.snapshot().version()
               : view.propose(
-                  List.of(Change.put(key, new RevokedBody("sign-in", "").text(), Change.ABSENT)));
+                  List.of(
+                      Change.put(
+                          key, new RevokedBody(RevokedBody.SIGN_IN, "").text(), Change.ABSENT)));
       CommittedLine.print(
           key, "sign-in " + id, "revoked", version, false, spec.commandLine().getOut());
     }
@@ -140,7 +140,7 @@ public final class ConsoleCommand implements Callable<Integer> {
     err.printf(
         "The link works once, within %d minutes. It signs a browser in for %s.%n",
         Duration.ofMillis(node.getKeptMillis()).toMinutes(), expires);
-    err.println("To end it early: rhizome console --revoke " + link.id());
+    err.println("To end it early: rhizome console --revoke " + SignInId.format(link.id()));
     if (network.isEmpty() && !here) {
       err.println("That node serves its console only to its own machine: open the link there.");
     } else if (url.equals(network) && url.startsWith("http:")) {

@@ -88,6 +88,10 @@ public record PolicyLines(List<PolicyRecord> records, Predicate<Change> shown, P
       ApiKey key = ApiKey.parse(change.key().name(), body);
       return "%s (%s, %s of tenant %s)".formatted(text, key.name(), key.role(), key.tenant());
     }
+    if (change.key().kind().equals(EnrollmentKind.REVOKED.text())
+        && names.name(change.key()).equals(RevokedBody.SIGN_IN)) {
+      text += " " + change.key().name();
+    }
     String reason = reason(change);
     return reason.isEmpty() ? text : text + " (" + reason + ")";
   }

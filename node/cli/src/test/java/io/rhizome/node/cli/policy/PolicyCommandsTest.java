@@ -157,6 +157,22 @@ class PolicyCommandsTest {
   }
 
   @Test
+  void aSignInIsRevokedOnlyIfItsCheckFitsOrItHasNone() throws Exception {
+    admit("box-7", "node.key", EnrollmentKind.NODE);
+    String zeros = "a".repeat(52);
+    String other = "b" + zeros.substring(1);
+
+    assertThat(proven("console", "--revoke", other + "-190a55ad").err())
+        .contains("typing error, so nothing");
+    assertThat(proven("console", "--revoke", zeros + "-190a55ad").err()).isEmpty();
+    assertThat(proven("audit").out()).contains("Revoked/sign-in", zeros).doesNotContain(other);
+
+    CliRun bare = proven("console", "--revoke", other);
+    assertThat(bare.out()).contains(other + " revoked");
+    assertThat(bare.err()).contains("no check");
+  }
+
+  @Test
   void anUnknownKindIsAnErrorThatNamesTheKinds() {
     for (List<String> command :
         List.of(

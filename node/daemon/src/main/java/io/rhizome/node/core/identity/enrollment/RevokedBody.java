@@ -21,6 +21,9 @@ public record RevokedBody(String name, String reason) {
   /** The reason that {@code rhizome node retire} gives. */
   public static final String RETIRED = "retired";
 
+  /** The name of every revoked sign-in to the console. */
+  public static final String SIGN_IN = "sign-in";
+
   private static final int MAX_REASON = 256;
 
   public RevokedBody {
