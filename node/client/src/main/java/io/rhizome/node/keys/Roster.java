@@ -178,7 +178,9 @@ public final class Roster {
         "# The mesh's initial members. All initial nodes need the same file. After their\n");
     text.append("# first start, policy holds the list. An id is the SHA-256 of the public key.\n");
     if (isProtected) {
-      text.append("# The next line makes every node verify policy.\n" + PROTECT + "\n");
+      text.append(
+          "# The next comment is a setting, and must stay: it makes every node verify policy.\n");
+      text.append(PROTECT + "\n");
     }
     text.append("nodes:\n");
     nodes.values().stream().sorted(Roster::byName).forEach(entry -> append(text, entry));
