@@ -19,6 +19,7 @@ import io.rhizome.node.core.cluster.PortCertificates;
 import io.rhizome.node.core.cluster.RevocationNotice;
 import io.rhizome.node.core.cluster.join.JoinService;
 import io.rhizome.node.core.identity.enrollment.JoinHandler;
+import io.rhizome.node.core.identity.enrollment.RevokedBody;
 import io.rhizome.node.core.mesh.Circuits;
 import io.rhizome.node.core.mesh.MeshServer;
 import io.rhizome.node.core.mesh.PeerService;
@@ -347,7 +348,12 @@ public final class Node implements AutoCloseable {
       features.forEach(feature -> problems.addAll(feature.problems()));
     }
     problems.replaceAll(problem -> problem.reportedBy(name(), cluster.traffic.site()));
-    return FrozenPolicy.explain(problems, policy.store().status(), cluster.members::all, name());
+    return FrozenPolicy.explain(
+        problems,
+        policy.store().status(),
+        cluster.members::all,
+        node -> cluster.enrolled.current().revoked(node).map(RevokedBody::name),
+        name());
   }
 
   /** True if clients should use this node. */

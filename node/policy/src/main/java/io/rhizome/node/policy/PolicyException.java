@@ -10,6 +10,12 @@ public class PolicyException extends Exception {
   /** Ends the message of a write that found no majority, and reached no leader. */
   public static final String NOTHING_CHANGED = "; nothing was changed";
 
+  /** The advice after a short outage. */
+  static final String TRY_AGAIN = "; try again in a moment";
+
+  /** Begins the advice after a lasting outage. */
+  static final String LASTING_OUTAGE = "; no majority has been in reach";
+
   private static final String UNSURE = "the change may or may not be committed; ";
 
   /**
@@ -24,6 +30,12 @@ public class PolicyException extends Exception {
   /** Returns the message without the words that {@link #undecided} adds. */
   String reason() {
     return String.valueOf(getMessage()).replace(UNSURE, "");
+  }
+
+  /** Returns a message without the advice to wait for the voters, or to bring them back. */
+  public static String withoutAdvice(String message) {
+    int lasting = message.indexOf(LASTING_OUTAGE);
+    return (lasting < 0 ? message : message.substring(0, lasting)).replace(TRY_AGAIN, "");
   }
 
   /** Unwraps the failure of a {@link PolicyStore} stage from a {@link CompletionException}. */

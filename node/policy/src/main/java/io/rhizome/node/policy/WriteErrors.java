@@ -48,10 +48,11 @@ final class WriteErrors {
     long outageNanos = Math.min(status.overdueNanos(), nanoTime.getAsLong() - startNanos);
     if (outageNanos >= LASTING_NANOS) {
       text +=
-          "; no majority has been in reach for %d s: bring the voters back, and see in `rhizome status` whether their disks take writes; only if they are lost for good, run: rhizome policy recover --from NODE"
-              .formatted(TimeUnit.NANOSECONDS.toSeconds(outageNanos));
+          PolicyException.LASTING_OUTAGE
+              + " for %d s: bring the voters back, and see in `rhizome status` whether their disks take writes; only if they are lost for good, run: rhizome policy recover --from NODE"
+                  .formatted(TimeUnit.NANOSECONDS.toSeconds(outageNanos));
     } else if (!text.contains("try again")) {
-      text += "; try again in a moment";
+      text += PolicyException.TRY_AGAIN;
     }
     return new PolicyException(failed.code(), text, failed);
   }

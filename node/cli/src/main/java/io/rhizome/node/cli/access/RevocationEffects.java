@@ -14,6 +14,7 @@ import io.rhizome.v1.NodeInfo;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Names what a revocation affects, one sentence for each thing. */
 final class RevocationEffects {
@@ -35,6 +36,24 @@ final class RevocationEffects {
         .flatMap(node -> new LastCopies(node, nodes).held().stream())
         .map(held -> LastCopies.describe(held) + " has no other holder that is up and not drained")
         .toList();
+  }
+
+  /** Warns if the other voters that are up are no majority. */
+  static Optional<String> ofVote(String id, List<String> voters, List<NodeInfo> nodes) {
+    List<NodeInfo> others =
+        nodes.stream()
+            .filter(node -> voters.contains(node.getNodeId()) && !node.getNodeId().equals(id))
+            .toList();
+    if (nodes.isEmpty()
+        || !voters.contains(id)
+        || others.stream().filter(NodeChoice::isUp).count() > voters.size() / 2) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "warning: this node votes, and the other voters are no majority, so policy would be frozen until "
+            + (others.size() > voters.size() / 2
+                ? "the absent ones return, or until `rhizome policy recover`"
+                : "`rhizome policy recover`; if the node runs and is not stolen, `rhizome node retire` moves its vote first"));
   }
 
   static List<String> ofOperator(

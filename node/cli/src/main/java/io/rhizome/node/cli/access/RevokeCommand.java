@@ -16,6 +16,7 @@ import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.v1.NodeInfo;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
@@ -82,7 +83,10 @@ public final class RevokeCommand implements Callable<Integer> {
                   : RevocationEffects.ofNode(id, dryRun ? nodes : stillAdmitted(nodes, id));
       // A leaked key must not wait for slow nodes, but a revoked key cannot ask them.
       boolean asksFirst = dryRun || id.equals(own.nodeId().toString());
-      List<String> effects = asksFirst ? survey.get() : List.of();
+      List<String> effects = new ArrayList<>(asksFirst ? survey.get() : List.of());
+      if (dryRun) {
+        RevocationEffects.ofVote(id, view.voters(), nodes).ifPresent(effects::add);
+      }
       List<String> queues =
           nodes.stream()
               .filter(node -> !operator && node.getNodeId().equals(id))

@@ -102,7 +102,7 @@ record PolicyStatuses(
         .filter(info -> info.getNodeId().equals(nodeId))
         .map(NodeChoice::name)
         .findFirst()
-        .orElse(NodeChoice.shortId(nodeId));
+        .orElse(here.getRevokedVotersOrDefault(nodeId, NodeChoice.shortId(nodeId)));
   }
 
   /** Returns the warnings about the places of the votes. */
@@ -193,14 +193,27 @@ record PolicyStatuses(
             .map(entry -> name(entry.getKey()))
             .orElse("NODE");
     return Optional.of(
-        ("no quorum: %d of %d voters unreachable: %s; bring %s back, or if that is lost for good:"
-                + " rhizome policy recover --from %s")
+        "no quorum: %d of %d voters unreachable: %s; %s: rhizome policy recover --from %s"
             .formatted(
                 missing.size(),
                 voters.size(),
-                missing.stream().map(this::name).collect(Collectors.joining(", ")),
-                missing.size() == 1 ? "it" : "one",
+                missing.stream()
+                    .map(id -> name(id) + (here.containsRevokedVoters(id) ? " (revoked)" : ""))
+                    .collect(Collectors.joining(", ")),
+                adviseReturn(missing),
                 from));
+  }
+
+  private String adviseReturn(List<String> missing) {
+    int voters = here.getVotersCount();
+    if (voters - here.getRevokedVotersCount() <= voters / 2) {
+      return "a revoked voter cannot return, so run";
+    }
+    List<String> admitted =
+        missing.stream().filter(id -> !here.containsRevokedVoters(id)).map(this::name).toList();
+    String which = missing.size() == 1 ? "it" : "one";
+    return "bring %s back, or if that is lost for good"
+        .formatted(admitted.size() < missing.size() ? String.join(" or ", admitted) : which);
   }
 
   private boolean mayVote(String id) {

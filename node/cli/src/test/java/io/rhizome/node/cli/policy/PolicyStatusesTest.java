@@ -93,4 +93,24 @@ class PolicyStatusesTest {
     assertThat(risk("a1 a2 b1 b2 c1", "a1 a2 b1 b2 c1")).isEmpty();
     assertThat(risk("a1 a2 a3", "a1 a2 a3")).isEmpty();
   }
+
+  @Test
+  void namesARevokedVoterAndDoesNotAdviseItsReturn() {
+    assertThat(troubleAtC("aaaaaaaa"))
+        .endsWith(
+            "desktop (revoked); a revoked voter cannot return, so run: rhizome policy recover --from cccccccc");
+    assertThat(troubleAtC("aaaaaaaa", "bbbbbbbb", "cccccccc"))
+        .contains("desktop (revoked), bbbbbbbb; bring bbbbbbbb back", "policy recover");
+  }
+
+  private static String troubleAtC(String... voters) {
+    PolicyStatusResponse here =
+        PolicyStatusResponse.newBuilder()
+            .addAllVoters(List.of(voters))
+            .putRevokedVoters("aaaaaaaa", "desktop")
+            .build();
+    TreeMap<String, PolicyStatusResponse> answers = new TreeMap<>();
+    answers.put("cccccccc", here);
+    return new PolicyStatuses(here, List.of(), answers).quorumProblem().orElseThrow();
+  }
 }

@@ -90,6 +90,9 @@ public enum ProblemKind {
       Severity.WARNING,
       "the node relays 80% of the connections that [it may](fleet.md#limits); critical from 95%"),
   POLICY_OLD(Severity.WARNING, "the confirmation of the node's policy is two minutes late"),
+  POLICY_FROZEN(
+      Severity.WARNING,
+      "a voter is [revoked](revocations.md#without-a-majority), and those in reach are no majority"),
   POLICY_REFUSED(
       Severity.CRITICAL,
       "in the last half hour, a voter sent the node policy that [nobody signed, or that is older](protection.md#if-a-node-refuses-policy) than its own"),

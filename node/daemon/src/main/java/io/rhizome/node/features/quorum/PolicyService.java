@@ -316,6 +316,10 @@ public final class PolicyService extends PolicyServiceGrpc.PolicyServiceImplBase
     status.voters().stream()
         .filter(metered)
         .forEach(voter -> answer.addMeteredVoters(voter.toString()));
+    revocations
+        .get()
+        .revokedAmong(status.voters(), store.snapshot())
+        .forEach((voter, name) -> answer.putRevokedVoters(voter.toString(), name));
     recovery
         .current()
         .get()

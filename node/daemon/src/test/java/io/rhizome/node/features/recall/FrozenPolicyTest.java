@@ -38,7 +38,9 @@ final class FrozenPolicyTest {
     Problem site = ProblemKind.SITE_ABSENT.of("shop", "shop", "out of reach", "retire");
     List<Problem> absences = List.of(AbsenceProblems.of(List.of(ATTIC)).get(0), site);
 
-    assertThat(FrozenPolicy.explain(absences, status(LONG, DESKTOP), () -> ALL, "laptop"))
+    assertThat(
+            FrozenPolicy.explain(
+                absences, status(LONG, DESKTOP), () -> ALL, node -> Optional.empty(), "laptop"))
         .hasSize(2)
         .allSatisfy(
             problem ->
@@ -75,15 +77,61 @@ final class FrozenPolicyTest {
         ProblemKind.SITE_ABSENT.of("home", "home", "no node of site home is in reach", "retire");
 
     Problem frozen =
-        FrozenPolicy.explain(List.of(site), status(LONG, DESKTOP), () -> ALL, "laptop").get(0);
+        FrozenPolicy.explain(
+                List.of(site), status(LONG, DESKTOP), () -> ALL, node -> Optional.empty(), "laptop")
+            .get(0);
 
     assertThat(frozen.key()).isEqualTo(site.key());
     assertThat(frozen.severity()).isEqualTo(site.severity());
     assertThat(frozen.text()).contains("policy is frozen", "policy recover --from laptop");
   }
 
+  @Test
+  void aRevokedOnlyVoterIsReportedAlthoughNoMemberIsAbsent() {
+    assertThat(withoutDesktop(List.of(LAPTOP), DESKTOP))
+        .singleElement()
+        .satisfies(
+            problem -> {
+              assertThat(problem.kind()).isEqualTo("policy-frozen");
+              assertThat(problem.summary())
+                  .startsWith("voter desktop is revoked; without the only voter");
+              assertThat(problem.remedy()).isEqualTo("run `rhizome policy recover --from laptop`");
+            });
+  }
+
+  @Test
+  void theAbsentVoterThatIsNeededBesideARevokedOneIsNotToBeRetired() {
+    assertThat(withoutDesktop(List.of(LAPTOP, ATTIC), DESKTOP, ATTIC, LAPTOP))
+        .extracting(Problem::text)
+        .hasSize(2)
+        .allSatisfy(
+            text ->
+                assertThat(text)
+                    .contains("without 2 of its 3 voters", "attic", "start ", "policy recover")
+                    .doesNotContain("retire"));
+  }
+
+  @Test
+  void aRevokedVoterIsNoProblemBesideAMajority() {
+    assertThat(withoutDesktop(List.of(LAPTOP, CELLAR), DESKTOP, CELLAR, LAPTOP)).isEmpty();
+  }
+
+  private static List<Problem> withoutDesktop(List<KnownMember> members, KnownMember... voters) {
+    return FrozenPolicy.explain(
+        AbsenceProblems.of(members),
+        status(LONG, voters),
+        () -> members,
+        node -> Optional.of("desktop").filter(name -> node.equals(DESKTOP.id())),
+        "laptop");
+  }
+
   private static List<Problem> explain(Duration age, KnownMember... voters) {
-    return FrozenPolicy.explain(AbsenceProblems.of(ALL), status(age, voters), () -> ALL, "laptop");
+    return FrozenPolicy.explain(
+        AbsenceProblems.of(ALL),
+        status(age, voters),
+        () -> ALL,
+        node -> Optional.empty(),
+        "laptop");
   }
 
   private static PolicyStatus status(Duration age, KnownMember... voters) {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.identity.revocations;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.core.identity.enrollment.RevokedBody;
 import io.rhizome.node.core.identity.origins.OriginSignatures;
 import io.rhizome.node.core.identity.origins.RevokedCredentials;
 import io.rhizome.node.policy.Change;
@@ -183,6 +185,20 @@ public final class RevocationSet {
   Optional<Origin> revocationOf(String id) {
     return Optional.ofNullable(
         credentials.getOrDefault(EnrollmentKind.REVOKED.key(id), successors.get(id)));
+  }
+
+  /** Returns the former names of the voters that a policy or this set revokes. */
+  public Map<NodeId, String> revokedAmong(List<NodeId> voters, PolicySnapshot policy) {
+    Map<NodeId, String> names = new TreeMap<>();
+    for (NodeId voter : voters) {
+      ResourceKey key = EnrollmentKind.REVOKED.key(voter);
+      policy
+          .get(key.kind(), key.name())
+          .map(Resource::body)
+          .or(() -> revocationOf(key.name()).map(origin -> bodyOf(key, origin)))
+          .ifPresent(body -> names.put(voter, RevokedBody.parse(key, body).name()));
+    }
+    return names;
   }
 
   /** Returns the credentials with which a proposal was signed. */

@@ -21,6 +21,8 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalGuard;
 import io.rhizome.node.policy.ResourceKey;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -61,9 +63,11 @@ public record RevokingStore(
         proposal.changes().stream().anyMatch(RevokingStore::isMeshKey) && isAllowed(proposal)
             ? commitMissing().thenCompose(done -> proposeMeshKey(proposal))
             : store.propose(proposal);
-    return mayHold(proposal)
-        ? proposed.exceptionallyCompose(failure -> onFailure(proposal, failure))
-        : proposed;
+    return proposed.exceptionallyCompose(
+        failure ->
+            mayHold(proposal)
+                ? onFailure(proposal, failure)
+                : CompletableFuture.failedFuture(explain(failure)));
   }
 
   /**
@@ -106,7 +110,10 @@ public record RevokingStore(
         ? CompletableFuture.failedFuture(
             new PolicyException(
                 Code.FAILED,
-                "policy still admits a revoked node, which could get a new mesh key; once a majority of the voters is in reach, run: rhizome policy reconcile"))
+                "policy still admits a revoked node, which could get a new mesh key"
+                    + adviseRecovery()
+                        .orElse(
+                            "; once a majority of the voters is in reach, run: rhizome policy reconcile")))
         : store.propose(proposal);
   }
 
@@ -147,7 +154,7 @@ public record RevokingStore(
                     origin
                         .map(revocations::hold)
                         .filter(outcome -> outcome != Revocations.Outcome.REFUSED)
-                        .<Throwable>map(outcome -> pending(outcome, cause))
+                        .<Throwable>map(outcome -> pending(proposal, outcome, cause))
                         .orElse(cause)));
   }
 
@@ -201,15 +208,47 @@ public record RevokingStore(
     }
   }
 
-  private static PolicyException pending(Revocations.Outcome outcome, Throwable cause) {
-    String why = String.valueOf(cause.getMessage());
+  private PolicyException pending(Proposal proposal, Revocations.Outcome outcome, Throwable cause) {
+    String why = PolicyException.withoutAdvice(String.valueOf(cause.getMessage()));
+    boolean revokesMember =
+        proposal.changes().stream()
+            .map(change -> change.key().kind())
+            .anyMatch(
+                kind ->
+                    kind.equals(EnrollmentKind.NODE.text())
+                        || kind.equals(EnrollmentKind.OPERATOR.text()));
     return new PolicyException(
         Code.UNKNOWN,
-        "the revocation holds at this node%s and spreads to all that it meets, but its commit is pending: %s"
+        "the revocation holds at this node%s and spreads to all that it meets, but its commit is pending: %s%s%s"
             .formatted(
                 outcome == Revocations.Outcome.SAVED ? "" : " (in memory, since its disk fails)",
-                why.replace(PolicyException.NOTHING_CHANGED, "")),
+                why.replace(PolicyException.NOTHING_CHANGED, ""),
+                adviseRecovery().orElse(""),
+                revokesMember ? "; once a majority is back, run `rhizome mesh rotate-key`" : ""),
         cause);
+  }
+
+  /** Returns the end of an error's message if too many voters are revoked for any majority. */
+  private Optional<String> adviseRecovery() {
+    List<NodeId> voters = status().voters();
+    Collection<String> revoked = revocations.current().revokedAmong(voters, snapshot()).values();
+    return revoked.isEmpty() || voters.size() - revoked.size() > voters.size() / 2
+        ? Optional.empty()
+        : Optional.of(
+            "; the voters have no majority without the revoked %s, so run the `policy recover` command that `rhizome policy status` names"
+                .formatted(String.join(", ", revoked)));
+  }
+
+  /** Replaces the advice to wait for voters that cannot return. */
+  private Throwable explain(Throwable failure) {
+    if (PolicyException.cause(failure) instanceof PolicyException failed
+        && (failed.code() == Code.NO_QUORUM || failed.code() == Code.UNKNOWN)) {
+      String why = PolicyException.withoutAdvice(String.valueOf(failed.getMessage()));
+      return adviseRecovery()
+          .<Throwable>map(advice -> new PolicyException(failed.code(), why + advice, failed))
+          .orElse(failure);
+    }
+    return failure;
   }
 
   @Override

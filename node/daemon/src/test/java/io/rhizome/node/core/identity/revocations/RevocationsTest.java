@@ -293,6 +293,34 @@ final class RevocationsTest {
   }
 
   @Test
+  void aHeldRevocationOfAMemberAsksForANewMeshKeyAndNotForAnotherTry() {
+    node.answer = PolicyException.undecided(false, "no quorum; try again in a moment");
+
+    assertThat(failureOf(deletion(mesh.operator))).endsWith("pending: no quorum");
+    assertThat(failureOf(revocation(mesh.operator, EnrollmentKind.NODE, mesh.second)))
+        .endsWith("no quorum; once a majority is back, run `rhizome mesh rotate-key`");
+    assertThat(failureOf(revocation(mesh.operator, EnrollmentKind.OPERATOR, alice)))
+        .contains(HOLDS, "rotate-key");
+  }
+
+  @Test
+  void writesAdviseARecoveryOnceTheOnlyVoterIsRevoked() {
+    node.voters = List.of(mesh.second.nodeId());
+    node.answer = PolicyException.undecided(false, "no quorum; try again in a moment");
+    Proposal tenant = mesh.byOperator(Change.put(TENANT, "{}", Change.ANY));
+    assertThat(failureOf(tenant)).endsWith("try again in a moment");
+
+    for (Proposal proposal :
+        List.of(
+            revocation(mesh.operator, EnrollmentKind.NODE, mesh.second),
+            tenant,
+            mesh.byOperator(
+                Change.put(EnrollmentKind.MESH_KEY.only(), MeshKeyBody.random(), Change.ANY)))) {
+      assertThat(failureOf(proposal)).contains("policy recover").doesNotContain("try again");
+    }
+  }
+
+  @Test
   void noMeshKeyIsMadeWhilePolicyAdmitsARevokedNode() {
     assertThat(failureOf(revocation(mesh.operator, EnrollmentKind.NODE, mesh.second)))
         .contains(HOLDS);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.identity.revocations;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.MeshRules;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
@@ -17,6 +18,8 @@ import io.rhizome.node.policy.Proposal;
 import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
@@ -32,6 +35,9 @@ public final class RevokingNode {
 
   /** The voters' answer to every proposal; null if they decide honestly. */
   @Nullable PolicyException answer = PolicyException.undecided(false, "no quorum");
+
+  /** The voters that this node knows; null for those of the mesh. */
+  @Nullable List<NodeId> voters;
 
   private final SignedMesh mesh;
   private final PolicyFeed feed;
@@ -93,7 +99,9 @@ public final class RevokingNode {
 
     @Override
     public PolicyStatus status() {
-      return mesh.store.status();
+      return voters == null
+          ? mesh.store.status()
+          : new PolicyStatus(PolicyStatus.Role.FOLLOWER, voters, Optional.empty(), 0, 0, 0);
     }
 
     @Override
