@@ -231,7 +231,8 @@ class EngineRegistryTest {
     ScriptedServer server =
         new ScriptedServer(
             (out, self) -> {
-              boolean listing = self.requests.remove().startsWith("GET /v1/models");
+              self.requests.remove(self.current());
+              boolean listing = self.current().startsWith("GET /v1/models");
               write(out, answer("200 OK", listing ? list : name));
             });
     open.add(server);
