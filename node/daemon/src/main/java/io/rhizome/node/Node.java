@@ -217,13 +217,14 @@ public final class Node implements AutoCloseable {
     quorum.setFarNodes(directory::addFarNodesTo);
     callerLookup = directory::findCaller;
     add(new ModelsFeature(node, sites));
-    add(new UpgradeFeature(node, process.program(), this::isReady, restart::complete));
+    UpgradeFeature upgrade =
+        add(new UpgradeFeature(node, process.program(), this::isReady, restart::complete));
     add(new ConflictsFeature(node));
     add(new EnginesFeature(node, requests.engines));
     PlacementFeature placement = add(new PlacementFeature(node, sites));
     add(new JobsFeature(node, cluster::peerHost, sites, placement.jobCopies()));
     add(new RolloutFeature(node, placement));
-    add(new BundlesFeature(node, cluster.identity, policy.delivered()));
+    add(new BundlesFeature(node, cluster.identity, policy.delivered(), upgrade::status));
     PipelinesFeature pipelines = add(new PipelinesFeature(node));
     quorum.refuseLosses(pipelines::lossesOf);
     add(new FrigateFeature(node));

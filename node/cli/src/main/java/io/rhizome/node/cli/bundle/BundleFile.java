@@ -80,7 +80,7 @@ final class BundleFile implements AutoCloseable {
                 written,
                 head.signer().shortName(),
                 head.fileBytes()));
-    out.println("  policy version " + header.getPolicyVersion());
+    out.println("  policy version " + header.getPolicyVersion() + ", and all revocations");
     header.getItemsList().forEach(item -> out.println("  " + item));
   }
 

@@ -28,6 +28,8 @@ import io.rhizome.store.SignedManifest;
 import io.rhizome.v1.BundleContents;
 import io.rhizome.v1.BundleHeader;
 import io.rhizome.v1.BundleSecrets;
+import io.rhizome.v1.UpgradeNodeInfo;
+import io.rhizome.v1.UpgradeStatus;
 import io.rhizome.v1.WriteBundleRequest;
 import io.rhizome.v1.WriteBundleResponse;
 import java.io.IOException;
@@ -47,6 +49,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +69,7 @@ final class BundleExport {
 
   private final BundlesContext node;
   private final DeliveredPolicy delivery;
+  private final Supplier<CompletableFuture<UpgradeStatus>> upgrade;
   private final WriteBundleRequest request;
   private final BooleanSupplier cancelled;
   private final List<String> warnings = new ArrayList<>();
@@ -77,10 +81,12 @@ final class BundleExport {
   BundleExport(
       BundlesContext node,
       DeliveredPolicy delivery,
+      Supplier<CompletableFuture<UpgradeStatus>> upgrade,
       WriteBundleRequest request,
       BooleanSupplier cancelled) {
     this.node = node;
     this.delivery = delivery;
+    this.upgrade = upgrade;
     this.request = request;
     this.cancelled = cancelled;
   }
@@ -254,10 +260,20 @@ final class BundleExport {
       }
       Item unused = add(await(node.models().releases().fetch(Digest.parse(id))), nodes);
     }
-    if (!documents.isUpgradeComplete()) {
+    if (!documents.isUpgradeComplete() && !hasNothingToSwitch(await(upgrade.get()))) {
       warnings.add(
-          "while it is cut off, the site will store the release and wait for its wave; `rhizome upgrade complete` lets all waves begin");
+          "while it is cut off, the site will store the release and not switch to it; to let it switch without a link, run `rhizome upgrade complete` and write the bundle again");
     }
+  }
+
+  /** True if each node of the site runs the release, or takes no part in the upgrade. */
+  private boolean hasNothingToSwitch(UpgradeStatus status) {
+    List<String> stages =
+        status.getNodesList().stream()
+            .filter(each -> each.getSite().equals(request.getSite()))
+            .map(UpgradeNodeInfo::getStage)
+            .toList();
+    return !stages.isEmpty() && List.of("DONE", "EXCLUDED").containsAll(stages);
   }
 
   private Item add(SignedManifest manifest, List<Roster.Entry> readers) {

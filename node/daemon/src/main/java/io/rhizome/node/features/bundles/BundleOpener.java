@@ -68,10 +68,14 @@ final class BundleOpener {
     if (operator.isPresent()) {
       requireSignature(head, operator.get());
     }
-    if (!header.getSite().equals(OwnSite.of(known.labels(self.nodeId())))) {
+    String site = OwnSite.of(known.labels(self.nodeId()));
+    if (!header.getSite().equals(site)) {
       throw new BundleException(
-          "the bundle is for site '%s', and this node is at another; write one with its site in --site"
-              .formatted(header.getSite()));
+          "the bundle is for site '%s', and this node %s; import it there, or write one with --site '%s'"
+              .formatted(
+                  header.getSite(),
+                  site.isEmpty() ? "has no site" : "is at site '" + site + "'",
+                  site));
     }
     BundleSecrets secrets = secretsOf(header);
     if (operator.isEmpty()) {

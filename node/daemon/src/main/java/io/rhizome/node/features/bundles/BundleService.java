@@ -18,13 +18,16 @@ import io.rhizome.node.request.ports.grpc.ModelResponses;
 import io.rhizome.v1.BundleServiceGrpc;
 import io.rhizome.v1.ImportBundleRequest;
 import io.rhizome.v1.ImportBundleResponse;
+import io.rhizome.v1.UpgradeStatus;
 import io.rhizome.v1.WriteBundleRequest;
 import io.rhizome.v1.WriteBundleResponse;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@code rhizome.v1.BundleService}. Its handlers block. */
@@ -40,12 +43,18 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
   private final DeliveredPolicy policy;
   private final BundleOpener opener;
   private final SiteBundles bundles;
+  private final Supplier<CompletableFuture<UpgradeStatus>> upgrade;
   private final Semaphore writing = new Semaphore(MAX_WRITES);
   private final Semaphore importing = new Semaphore(1);
   private volatile boolean draining;
 
   BundleService(
-      BundlesContext node, DeliveredPolicy policy, BundleOpener opener, SiteBundles bundles) {
+      BundlesContext node,
+      DeliveredPolicy policy,
+      BundleOpener opener,
+      SiteBundles bundles,
+      Supplier<CompletableFuture<UpgradeStatus>> upgrade) {
+    this.upgrade = upgrade;
     this.node = node;
     this.policy = policy;
     this.opener = opener;
@@ -69,7 +78,7 @@ final class BundleService extends BundleServiceGrpc.BundleServiceImplBase {
     Context context = Context.current();
     BooleanSupplier ended = () -> draining || context.isCancelled();
     try {
-      new BundleExport(node, policy, request, ended)
+      new BundleExport(node, policy, upgrade, request, ended)
           .send(
               message -> {
                 BlockingFlowControl.await(call, ended, node.runtime()::nanos);

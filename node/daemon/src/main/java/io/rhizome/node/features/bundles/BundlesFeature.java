@@ -7,8 +7,11 @@ import io.rhizome.node.features.Feature;
 import io.rhizome.node.features.quorum.DeliveredPolicy;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.request.ports.grpc.PublicService;
+import io.rhizome.v1.UpgradeStatus;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /** Writes bundles for operators, takes them in from anyone, and spreads them within the site. */
 public final class BundlesFeature implements Feature {
@@ -20,14 +23,19 @@ public final class BundlesFeature implements Feature {
    * Creates the feature. It must start after the models.
    *
    * @param identity opens the bundles that are written for this node
+   * @param upgrade tells which nodes have yet to switch to the release that policy names
    */
-  public BundlesFeature(BundlesContext node, Identity identity, DeliveredPolicy policy) {
+  public BundlesFeature(
+      BundlesContext node,
+      Identity identity,
+      DeliveredPolicy policy,
+      Supplier<CompletableFuture<UpgradeStatus>> upgrade) {
     // A bundle may hold a thread for an hour, which the shared pool cannot spare.
     threads = node.runtime().blockingPool(node.shutdown(), "rhizome-bundles");
     OwnSite site = new OwnSite(node.id(), node.enrolled(), node.members());
     BundleOpener opener = new BundleOpener(identity, node.enrolled()::current, policy);
     bundles = node.shutdown().add(new SiteBundles(node, site, opener, policy));
-    service = new BundleService(node, policy, opener, bundles);
+    service = new BundleService(node, policy, opener, bundles, upgrade);
     node.access().setAgeByBundle(bundles::policyAgeNanos);
   }
 

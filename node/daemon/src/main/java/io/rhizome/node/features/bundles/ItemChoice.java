@@ -9,6 +9,7 @@ import io.rhizome.node.request.routing.PolicyRouting;
 import io.rhizome.store.Signers;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Decides which items of a bundle this node wants, by the newer of its own policy and the bundle's.
@@ -84,12 +85,23 @@ final class ItemChoice {
   String outlook(Item item) {
     if (item.isRelease()) {
       return documents.isUpgradeComplete()
-          ? "stored"
-          : "stored; the site switches when its wave begins";
+          ? "stored, and the site will switch to it"
+          : "stored; the site switches when its wave begins and a voter is in reach";
     }
-    return documents
-        .whyUnused(item.model(), item.version())
-        .map(why -> "stored, but " + why)
-        .orElse("stored");
+    OptionalLong oldestServed =
+        site.copies(item.model(), true).stream()
+            .filter(held -> held.state().isServed())
+            .mapToLong(Residency::version)
+            .min();
+    if (oldestServed.isEmpty() && !documents.excludes(item.model(), item.version())) {
+      return "stored, and this node will load it";
+    }
+    Optional<String> unused = documents.whyUnused(item.model(), item.version());
+    if (unused.isPresent()) {
+      return "stored, but " + unused.get();
+    }
+    return oldestServed.orElse(0) > item.version() && !documents.names(item.model(), item.version())
+        ? "stored, but the site serves the newer version " + oldestServed.getAsLong()
+        : "stored, and the site will load it";
   }
 }

@@ -6,8 +6,10 @@ import io.rhizome.node.core.mesh.PeerService;
 import io.rhizome.node.features.Feature;
 import io.rhizome.node.request.ports.grpc.PublicService;
 import io.rhizome.node.request.ports.rest.RestRoutes;
+import io.rhizome.v1.UpgradeStatus;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,11 @@ public final class UpgradeFeature implements Feature {
       throws IOException {
     this.node = node;
     driver = node.shutdown().add(new UpgradeDriver(node, program, serves, restart));
+  }
+
+  /** The upgrade as this node knows it. */
+  public CompletableFuture<UpgradeStatus> status() {
+    return driver.status();
   }
 
   @Override
