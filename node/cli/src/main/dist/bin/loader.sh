@@ -23,6 +23,8 @@ max_starts=3
 max_periods=288
 # A node drains for 10 s, and forces its exit 5 s later.
 stop_seconds=20
+# The end of the output that is kept of each start on trial.
+kept_bytes=4096
 
 say() {
   echo "rhizome: $*" >&2
@@ -35,18 +37,20 @@ if [ ! -O "$releases" ]; then
   exit 1
 fi
 
-# read_record FILE: sets release, previous, seconds and probe. Fails if the file is missing or damaged.
+# read_record FILE: sets release, version, previous, seconds and probe. Fails if the file is missing or damaged.
 read_record() {
-  release='' previous='' seconds='' probe=''
+  release='' version='' previous='' seconds='' probe=''
   [ -f "$releases/$1" ] || return 1
   while IFS='=' read -r key value; do
     case $key in
       release) release=$value ;;
+      version) version=$value ;;
       previous) previous=$value ;;
       seconds) seconds=$value ;;
       probe) probe=$value ;;
     esac
   done <"$releases/$1"
+  case $version in *[!0-9A-Za-z.+-]*) version= ;; esac
   case $previous in *[!0-9a-f]*) previous= ;; esac
   case $release in '' | *[!0-9a-f]*) return 1 ;; esac
   case $seconds in '' | *[!0-9]*) return 1 ;; esac
@@ -71,7 +75,7 @@ is_whole() (
 # give_up CAUSE: ends the trial, unless the node has just confirmed it.
 give_up() {
   move "$trial" "failed.$1" || [ -e "$releases/$trial" ] || return 1
-  say "release $release failed its trial ($1); going back to the release before"
+  say "release ${version:-$release} failed its trial ($1); going back to the release before"
   gave_up=true
 }
 
@@ -150,15 +154,55 @@ watch_trial() {
   done
 }
 
+# Opens the descriptors 4 and 5, which lead to standard output and standard error. When both are closed, the end of what
+# passed them is written to the file that output names. Fails if the disk has no room even for empty files.
+start_copier() {
+  rm -f "$releases/$output" "$releases/$output".* "$releases"/pipe.*
+  { command -v tee && command -v tail && mkfifo -m 600 "$releases/pipe.1" "$releases/pipe.2"; } >/dev/null 2>&1 &&
+    (umask 077 && true >"$releases/$output") 2>/dev/null &&
+    # While 8 and 9 are open, opening one end of a pipe does not wait for the other.
+    command exec 8<>"$releases/pipe.1" 4>"$releases/pipe.1" 6<"$releases/pipe.1" \
+      9<>"$releases/pipe.2" 5>"$releases/pipe.2" 7<"$releases/pipe.2" 3>>"$releases/$output"
+  opened=$?
+  rm -f "$releases"/pipe.*
+  [ $opened -eq 0 ] || return 1
+  (
+    # A signal to the whole group must leave the node its output while it drains.
+    trap '' HUP INT TERM PIPE
+    exec 4>&- 5>&- 8>&1 9>&2 2>/dev/null
+    {
+      tee /dev/fd/4 <&6 4>&1 >&8 &
+      tee /dev/fd/4 <&7 4>&1 >&9
+      wait
+    } | tail -c $kept_bytes >&3
+  ) &
+  copier=$!
+  exec 3>&- 6<&- 7<&- 8>&- 9>&-
+}
+
+# Gives the copier two seconds to finish. It lives on if a process that the node has started still has the output.
+await_copier() {
+  waited=0
+  while [ -n "$copier" ] && kill -0 "$copier" 2>/dev/null && [ $waited -lt 20 ]; do
+    sleep 0.1 2>/dev/null
+    waited=$((waited + 1))
+  done
+}
+
 # Runs the release on trial as a child, also after it has confirmed, and sets status to its exit status.
 run_trial() {
   rm -f "$releases/serving"
   set -- "$releases/$release/bin/rhizome" "$@"
   # If this script is killed, its node must not live on unwatched.
   ! setpriv --pdeathsig KILL true 2>/dev/null || set -- setpriv --pdeathsig KILL "$@"
-  RHIZOME_RELEASE=$release RHIZOME_LOADER=$$ "$@" &
+  output=output.${trial#trial.} copier=
+  start_copier || exec 4>&1 5>&2
+  RHIZOME_RELEASE=$release RHIZOME_LOADER=$$ "$@" >&4 2>&5 4>&- 5>&- &
   node=$!
+  exec 4>&- 5>&-
   watch_trial
+  # A release that has confirmed leaves no output on the disk.
+  $gave_up || [ -e "$releases/$trial" ] || rm -f "$releases"/output.*
   # A signal ends `wait` early.
   while :; do
     ! $stopping || stop_node
@@ -166,6 +210,8 @@ run_trial() {
     status=$?
     is_running || break
   done
+  await_copier
+  move "$output" "$output.$status"
 }
 
 # Counts a start of the current release, and fails if the one before must run instead. A node that serves resets the
@@ -216,7 +262,7 @@ if read_record current; then
     RHIZOME_RELEASE=$release
   else
     RHIZOME_RELEASE=${previous:-installed}
-    say "release $release did not serve in three starts; starting release $RHIZOME_RELEASE"
+    say "release ${version:-$release} did not serve in three starts; starting release $RHIZOME_RELEASE"
   fi
 fi
 home=$releases/$RHIZOME_RELEASE

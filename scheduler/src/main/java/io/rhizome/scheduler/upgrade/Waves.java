@@ -36,6 +36,16 @@ public final class Waves {
     return wave;
   }
 
+  /**
+   * The number of a wave for users, from 1. A wave without sites has that of the one before.
+   *
+   * @param hasRest false if the last wave has no sites
+   */
+  public int number(int wave, boolean hasRest) {
+    int listed = (int) sites.stream().limit(wave + 1L).filter(own -> !own.isEmpty()).count();
+    return Math.max(1, wave == last() && hasRest ? listed + 1 : listed);
+  }
+
   /** Begins the waves that are due. Only a node that sees the whole mesh may call it. */
   public UpgradeProgress advance(UpgradeProgress progress, List<UpgradeHost> hosts, long nowNanos) {
     int wave = progress.wave();

@@ -25,6 +25,8 @@ import picocli.CommandLine;
 record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
   static final String NO_UPGRADE = "policy has no Upgrade; `rhizome upgrade PACKAGE` writes one";
 
+  private static final String GIVE_UP = "to give up: rhizome policy rm Upgrade/mesh";
+
   private static final Duration POLL = Duration.ofSeconds(2);
 
   /** The entry node switches too, and a release that hangs takes five minutes to go back. */
@@ -151,10 +153,11 @@ record UpgradeWatch(NodeOption node, CommandLine command, boolean json) {
     }
     switch (status.getPhase()) {
       case "RUNNING" -> out.println("to stop it: rhizome upgrade stop");
-      case "STOPPED" -> out.println("to go on: rhizome upgrade resume");
-      case "FAILED" ->
-          out.println(
-              "read why with `rhizome node logs --previous --on NODE`; to try again: rhizome upgrade resume");
+      case "STOPPED" -> out.println("to go on: rhizome upgrade resume; " + GIVE_UP);
+      case "FAILED" -> {
+        out.println("to read why: rhizome node logs --on NODE");
+        out.println("to try again: rhizome upgrade resume; " + GIVE_UP);
+      }
       default -> {}
     }
   }

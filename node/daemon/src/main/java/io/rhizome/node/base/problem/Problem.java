@@ -33,6 +33,9 @@ public record Problem(
    */
   public static final String THIS_NODE = "{node}";
 
+  /** The subject of a problem of the whole mesh. */
+  public static final String MESH = "mesh";
+
   /** The identity of a problem. */
   public record Key(String kind, String subject, String site) {}
 
@@ -48,6 +51,7 @@ public record Problem(
   public boolean isSeenByAll() {
     return kind.startsWith("site-")
         || kind.startsWith("rollout-")
+        || (is(ProblemKind.UPGRADE_FAILED) && subject.equals(MESH) && site.isEmpty())
         || Stream.of(
                 ProblemKind.NODE_ABSENT,
                 ProblemKind.MODEL_DOWN,

@@ -20,6 +20,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -36,6 +37,7 @@ import org.slf4j.LoggerFactory;
  * trial.N        the release to try, of which the loader has counted N starts
  * current        the release that has confirmed; without it, the installed one runs
  * failed.CAUSE   the release that the loader has given up
+ * output.N.EXIT  the end of the output of start N on trial; EXIT is its exit status, once known
  * serving        made by a release on trial while it serves, and deleted by the loader
  * loaded         made by a release on trial once it has loaded the models of the one before
  * starts.N       the starts of the current release since it last served: 0 to 3, then
@@ -59,6 +61,12 @@ public final class ReleaseDirectory {
   private static final String SERVING = "serving";
   private static final String LOADED = "loaded";
   private static final String STARTS = "starts.";
+  private static final String OUTPUT = "output.";
+  private static final int MAX_OUTPUT_BYTES = 4096;
+
+  /** Three starts fit into the 100 lines that {@code rhizome node logs} prints. */
+  private static final int MAX_OUTPUT_LINES = 20;
+
   private static final String SUMS = "SHA256SUMS";
 
   private final Path path;
@@ -70,6 +78,14 @@ public final class ReleaseDirectory {
       return cause == Cause.ISOLATED && !record.repeated();
     }
   }
+
+  /**
+   * What the loader has kept of one start on trial.
+   *
+   * @param status the exit status; empty if the loader ended first
+   * @param lines the last lines of standard output and standard error
+   */
+  record Output(String start, String status, List<String> lines) {}
 
   public ReleaseDirectory(Path path) {
     this.path = path;
@@ -284,8 +300,33 @@ public final class ReleaseDirectory {
     return Files.exists(path.resolve(STARTS + "failed")) ? first(CURRENT) : Optional.empty();
   }
 
+  /** The outputs of the last trial, in the order of its starts. */
+  List<Output> outputs() throws IOException {
+    List<Output> outputs = new ArrayList<>();
+    for (Path file : list(OUTPUT)) {
+      String[] name = String.valueOf(file.getFileName()).split("\\.", 3);
+      try (InputStream in = Files.newInputStream(file)) {
+        List<String> lines =
+            new String(in.readNBytes(MAX_OUTPUT_BYTES), StandardCharsets.UTF_8).lines().toList();
+        outputs.add(
+            new Output(
+                name[1],
+                name.length > 2 ? name[2] : "",
+                lines.subList(Math.max(0, lines.size() - MAX_OUTPUT_LINES), lines.size())));
+      }
+    }
+    return outputs;
+  }
+
+  void deleteOutputs() throws IOException {
+    for (Path file : list(OUTPUT)) {
+      Files.deleteIfExists(file);
+    }
+  }
+
   /** Deletes the records of trials, failed or unfinished. */
   void forgetTrials() throws IOException {
+    deleteOutputs();
     Files.deleteIfExists(path.resolve(LOADED));
     for (Path file : Stream.concat(list(TRIAL).stream(), list(FAILED).stream()).toList()) {
       Files.deleteIfExists(file);

@@ -15,6 +15,7 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.scheduler.upgrade.Turns;
 import io.rhizome.store.Digest;
+import io.rhizome.text.Printable;
 import io.rhizome.v1.UpgradeStatus;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -73,7 +74,10 @@ final class UpgradeDriver implements AutoCloseable {
   private volatile boolean due;
   private volatile boolean active;
   private volatile boolean following;
-  private volatile boolean awaitsWave;
+
+  /** True while this node waits for its wave, or names the nodes that have gone back. */
+  private volatile boolean watchesMembers;
+
   private volatile List<Problem> problems = List.of();
 
   /** Reads the node's files, which blocks. */
@@ -150,7 +154,8 @@ final class UpgradeDriver implements AutoCloseable {
     node.membership()
         .onChange(
             view -> {
-              if (awaitsWave) {
+              String running = runningAttempt;
+              if (watchesMembers || (!running.isEmpty() && mesh.heardProgress(running).halted())) {
                 wake();
               }
             });
@@ -192,9 +197,10 @@ final class UpgradeDriver implements AutoCloseable {
         () -> {
           long version = node.policy().snapshot().version();
           readPolicy();
-          return UpgradeReports.status(attempt, mesh, node.runtime().nanos())
+          boolean atLeaf = node.members().far().mayExist();
+          return UpgradeReports.status(attempt, mesh, atLeaf, node.runtime().nanos())
               .setPolicyVersion(version)
-              .setAtLeaf(node.members().far().mayExist())
+              .setAtLeaf(atLeaf)
               .build();
         });
   }
@@ -248,7 +254,10 @@ final class UpgradeDriver implements AutoCloseable {
     }
     publish();
     active = !startNoted || trial != null || (current != null && current.needsRounds());
-    awaitsWave = current != null && current.isRunning() && current.label().stage() == Stage.WAITING;
+    watchesMembers =
+        current != null
+            && (current.label().progress().halted()
+                || (current.isRunning() && current.label().stage() == Stage.WAITING));
   }
 
   /** Tells the loader once that this start serves. Returns true if the node must start again. */
@@ -347,6 +356,7 @@ final class UpgradeDriver implements AutoCloseable {
       current.settle(Stage.DONE, Cause.NONE);
     } else if (failure.isPresent()) {
       current.settle(Stage.FAILED, failure.get().cause());
+      logFailure(failure.get());
       record(
           "upgrade-failed",
           "went back from release %s: %s".formatted(document.version(), failure.get().cause().text),
@@ -365,6 +375,28 @@ final class UpgradeDriver implements AutoCloseable {
       current.settle(stored.stage(), stored.cause());
     } else {
       current.begin(new Switch(parts, program, document, release));
+    }
+  }
+
+  /** Puts the loader's evidence into the log, which an operator can read from afar. */
+  private void logFailure(ReleaseDirectory.Failure failure) {
+    String version = failure.record().version();
+    log.warn(
+        "went back from release {}: {}; if it began a log of its own, `rhizome node logs --previous` has that",
+        version,
+        failure.cause().text);
+    try {
+      for (ReleaseDirectory.Output output : directory.outputs()) {
+        log.warn(
+            "start {} of release {} ended with exit status {}; {}",
+            output.start(),
+            version,
+            output.status().isEmpty() ? "unknown" : output.status(),
+            output.lines().isEmpty() ? "no output was kept" : "its last output follows");
+        output.lines().forEach(line -> log.warn("| {}", Printable.escape(line)));
+      }
+    } catch (IOException e) {
+      log.warn("cannot read the output of release {}: {}", version, e.toString());
     }
   }
 
@@ -400,6 +432,7 @@ final class UpgradeDriver implements AutoCloseable {
       attempt.document().ownRelease().map(ReleaseDirectory::nameOf).ifPresent(kept::add);
     }
     try {
+      directory.deleteOutputs();
       directory.deleteExcept(kept);
     } catch (IOException e) {
       log.warn("old releases stay until the next upgrade: {}", e.getMessage());

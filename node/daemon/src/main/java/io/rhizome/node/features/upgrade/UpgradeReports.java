@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Describes an attempt, for {@code rhizome upgrade status} and as problems. */
@@ -25,9 +24,12 @@ final class UpgradeReports {
   private static final String RETRY =
       "run `rhizome upgrade PACKAGE` with a mended release, or `rhizome upgrade resume` to try this one again";
 
+  private static final String GIVE_UP = "to give up, run `rhizome policy rm Upgrade/mesh`";
+
   private UpgradeReports() {}
 
-  static UpgradeStatus.Builder status(@Nullable Attempt attempt, MeshSurvey mesh, long nowNanos) {
+  static UpgradeStatus.Builder status(
+      @Nullable Attempt attempt, MeshSurvey mesh, boolean atLeaf, long nowNanos) {
     if (attempt == null) {
       return UpgradeStatus.newBuilder().setPhase("NONE");
     }
@@ -38,12 +40,14 @@ final class UpgradeReports {
         Comparator.comparingInt((MeshSurvey.Described node) -> waves.of(node.host().site()))
             .thenComparing(node -> node.host().name()));
     List<UpgradeHost> hosts = nodes.stream().map(MeshSurvey.Described::host).toList();
+    boolean hasRest =
+        atLeaf || hosts.stream().anyMatch(host -> waves.of(host.site()) == waves.last());
     UpgradeStatus.Builder status =
         UpgradeStatus.newBuilder()
             .setPhase(phase(attempt, hosts))
             .setVersion(document.version())
-            .setWave(attempt.wave() + 1)
-            .setWaves(waves.last() + 1)
+            .setWave(waves.number(attempt.wave(), hasRest))
+            .setWaves(waves.number(waves.last(), hasRest))
             .setSpec(document.spec())
             .setDocumentVersion(document.revision())
             .setStep(document.step())
@@ -61,7 +65,7 @@ final class UpgradeReports {
           UpgradeNodeInfo.newBuilder()
               .setName(host.name())
               .setSite(host.site())
-              .setWave(waves.of(host.site()) + 1)
+              .setWave(waves.number(waves.of(host.site()), hasRest))
               .setPresent(host.present())
               .setStage(host.stage().name())
               .setDetail(waits ? obstacle(host, hosts, firstTrial, document) : node.detail()));
@@ -109,19 +113,16 @@ final class UpgradeReports {
         "run `rhizome upgrade PACKAGE`, with a mended release or to try this one again");
   }
 
-  /** A node reports its own faults. The leader reports those of nodes that are away. */
+  /**
+   * Every node reports a failure, and its own obstacle. The leader reports a wave that is overdue.
+   */
   static List<Problem> problems(Attempt attempt, MeshSurvey mesh, boolean leads, long nowNanos) {
     UpgradeDocument document = attempt.document();
     UpgradeLabel own = attempt.label();
     String title = "the upgrade to release " + document.version();
     List<Problem> problems = new ArrayList<>();
-    if (own.stage() == Stage.FAILED) {
-      Problem problem =
-          ProblemKind.UPGRADE_FAILED.ofThisNode(
-              "%s has stopped, and the node runs the release before: %s"
-                  .formatted(title, own.cause().text),
-              "read `rhizome node logs --previous --on %s`; then %s"
-                  .formatted(Problem.THIS_NODE, RETRY));
+    if (own.progress().halted()) {
+      Problem problem = failure(title, mesh.describe(document.attempt()));
       problems.add(document.isStopped() ? problem.withSeverity(Severity.INFO) : problem);
     }
     attempt
@@ -134,33 +135,49 @@ final class UpgradeReports {
                         ? "free its disk or raise its link's cap; if no node has the release, run `rhizome upgrade PACKAGE` again"
                         : "bring back or retire the node that it waits for, or run `rhizome upgrade resume`"))
         .ifPresent(problems::add);
-    if (leads && !document.isStopped()) {
-      problemOfMesh(attempt, mesh, title, nowNanos).ifPresent(problems::add);
+    if (leads && attempt.isRunning()) {
+      overdueWave(attempt, mesh, title, nowNanos).ifPresent(problems::add);
     }
     return problems;
   }
 
-  private static Optional<Problem> problemOfMesh(
-      Attempt attempt, MeshSurvey mesh, String title, long nowNanos) {
-    Supplier<List<UpgradeHost>> hosts = () -> mesh.hosts(attempt.document().attempt());
-    if (attempt.label().progress().halted()) {
-      return hosts.get().stream().anyMatch(host -> host.present() && host.stage() == Stage.FAILED)
-          ? Optional.empty()
-          : Optional.of(
-              ProblemKind.UPGRADE_FAILED.of(
-                  "mesh",
-                  "",
-                  title + " has stopped, because a node that is away now went back",
-                  "read `rhizome upgrade status`; then " + RETRY));
+  /** The one problem of an attempt that has failed. A leaf may not know the node that went back. */
+  static Problem failure(String title, List<MeshSurvey.Described> nodes) {
+    List<MeshSurvey.Described> failed =
+        nodes.stream().filter(node -> node.host().stage() == Stage.FAILED).toList();
+    if (failed.isEmpty()) {
+      return ProblemKind.UPGRADE_FAILED.of(
+          Problem.MESH,
+          "",
+          title + " has stopped, because a node that this one does not see went back",
+          "read `rhizome upgrade status` at a voter; then %s; %s".formatted(RETRY, GIVE_UP));
     }
+    String name = failed.get(0).host().name();
+    // A node that has given up a confirmed release goes on reporting that without an Upgrade.
+    boolean lasts = failed.stream().anyMatch(node -> node.detail().equals(Cause.RESTARTS.text));
+    return ProblemKind.UPGRADE_FAILED.of(
+        Problem.MESH,
+        "",
+        "%s has stopped, because %s%s went back to the release before: %s"
+            .formatted(
+                title,
+                name,
+                failed.size() > 1 ? " and %d more".formatted(failed.size() - 1) : "",
+                failed.get(0).detail()),
+        "read `rhizome node logs --on %s`; then %s%s"
+            .formatted(name, RETRY, lasts ? "" : "; " + GIVE_UP));
+  }
+
+  private static Optional<Problem> overdueWave(
+      Attempt attempt, MeshSurvey mesh, String title, long nowNanos) {
     Waves waves = attempt.waves();
     return attempt.wave() < waves.last() && waves.isOverdue(attempt.wave(), nowNanos)
         ? waves
-            .obstacle(attempt.wave(), hosts.get(), nowNanos)
+            .obstacle(attempt.wave(), mesh.hosts(attempt.document().attempt()), nowNanos)
             .map(
                 obstacle ->
                     ProblemKind.UPGRADE_BLOCKED.of(
-                        "mesh",
+                        Problem.MESH,
                         "",
                         title + " waits: " + obstacle,
                         "wait for that node's link, or run `rhizome upgrade resume` to go on without it"))

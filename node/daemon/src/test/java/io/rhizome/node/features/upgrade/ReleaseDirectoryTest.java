@@ -149,6 +149,7 @@ final class ReleaseDirectoryTest {
 
     assertThat(awaitEnd(process)).containsExactly("0.6.0", "0.6.0");
     assertThat(process.exitValue()).isEqualTo(7);
+    assertThat(directory.outputs()).isEmpty();
     assertThat(directory.failure()).isEmpty();
   }
 
@@ -158,6 +159,39 @@ final class ReleaseDirectoryTest {
 
     assertThat(awaitEnd(start())).containsExactly("0.7.0", "0.7.0", "0.7.0", "0.6.0");
     assertThat(cause()).isEqualTo(Cause.EXITS);
+  }
+
+  @Test
+  void keepsTheExitStatusAndTheEndOfTheOutputOfEachStart() throws Exception {
+    beginTrial("0.6.0", "", LONG_SECONDS, "seq 5000 >&2; echo cannot start >&2; exit 3");
+
+    awaitEnd(start());
+
+    assertThat(directory.outputs())
+        .hasSize(3)
+        .allSatisfy(
+            output -> {
+              assertThat(output.status()).isEqualTo("3");
+              assertThat(output.lines()).endsWith("5000", "cannot start");
+            });
+    assertThat(directory.path().resolve("output.1.3")).hasSize(4096);
+    assertThat(lines("output"))
+        .hasSize(3 * 5001 + 1)
+        .endsWith(
+            "rhizome: release 0.6.0 failed its trial (exits); going back to the release before");
+
+    directory.forgetTrials();
+    assertThat(directory.outputs()).isEmpty();
+  }
+
+  @Test
+  void aTrialRunsEvenIfItsOutputCannotBeKept() throws Exception {
+    beginTrial("0.6.0", "", LONG_SECONDS, "echo out; echo err >&2; exit " + Program.MODELS_LOST);
+    Files.createDirectory(directory.path().resolve("pipe.2"));
+
+    assertThat(awaitEnd(start())).containsExactly("0.6.0", "installed up a b");
+    assertThat(lines("output")).contains("out", "err");
+    assertThat(directory.outputs()).isEmpty();
   }
 
   @Test
