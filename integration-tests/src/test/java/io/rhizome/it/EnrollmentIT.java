@@ -13,6 +13,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.rhizome.mesh.v1.AcquaintanceServiceGrpc;
+import io.rhizome.mesh.v1.BundlePeerServiceGrpc;
 import io.rhizome.mesh.v1.ForwardServiceGrpc;
 import io.rhizome.mesh.v1.JoinServiceGrpc;
 import io.rhizome.mesh.v1.JoinToken;
@@ -21,6 +22,8 @@ import io.rhizome.mesh.v1.PolicyFeedServiceGrpc;
 import io.rhizome.mesh.v1.RaftServiceGrpc;
 import io.rhizome.mesh.v1.RevocationServiceGrpc;
 import io.rhizome.mesh.v1.SightingServiceGrpc;
+import io.rhizome.mesh.v1.TermPeerServiceGrpc;
+import io.rhizome.mesh.v1.UpgradePeerServiceGrpc;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -56,6 +59,9 @@ final class EnrollmentIT {
           RaftServiceGrpc.getServiceDescriptor(),
           AcquaintanceServiceGrpc.getServiceDescriptor(),
           RevocationServiceGrpc.getServiceDescriptor(),
+          BundlePeerServiceGrpc.getServiceDescriptor(),
+          TermPeerServiceGrpc.getServiceDescriptor(),
+          UpgradePeerServiceGrpc.getServiceDescriptor(),
           JoinServiceGrpc.getServiceDescriptor());
   private static final List<String> DOOR =
       List.of(
@@ -209,7 +215,7 @@ final class EnrollmentIT {
           }
         }
       }
-      assertThat(refused).isEqualTo(18);
+      assertThat(refused).isEqualTo(24);
     } finally {
       channel.shutdownNow();
     }

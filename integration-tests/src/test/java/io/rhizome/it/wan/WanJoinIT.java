@@ -59,7 +59,7 @@ final class WanJoinIT {
       assertThat(founder.operate("model", "load", "digits", "--on", "node-2").out())
           .contains("ready: digits version 1 on tls://" + joined.host().address());
       assertThat(founder.operate("policy", "status").out())
-          .contains("if site a is lost")
+          .containsPattern("node-2 +\\w+ +follower")
           .doesNotContain("no answer");
 
       String ca = mesh.directory().resolve("ca.pem").toString();
