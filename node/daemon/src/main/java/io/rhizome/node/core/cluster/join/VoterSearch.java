@@ -292,7 +292,9 @@ public final class VoterSearch {
       return;
     }
     Set<NodeId> trusted = trusted(status, known);
-    boolean believed = trusted.contains(peer) && known.revoked(peer).isEmpty();
+    boolean believed =
+        (trusted.contains(peer) && known.revoked(peer).isEmpty())
+            || (known.isNode(peer) && hasLostTrail(status, known));
     if (believed && !answer.getAdmissions().isEmpty()) {
       // The admissions may end the votes of all known voters. After a restart, only warrants lead
       // on.
@@ -313,6 +315,15 @@ public final class VoterSearch {
         }
       }
     }
+  }
+
+  /**
+   * Returns whether a voter's revocation has come before its last warrant, which this node then
+   * refuses. Any member may name the voters instead, because their policy is verified.
+   */
+  private static boolean hasLostTrail(PolicyStatus status, Enrollments known) {
+    return known.isProtected()
+        && status.voters().stream().anyMatch(voter -> known.revoked(voter).isPresent());
   }
 
   private Set<NodeId> trusted(PolicyStatus status, Enrollments known) {
