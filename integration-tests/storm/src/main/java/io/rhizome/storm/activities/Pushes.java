@@ -15,6 +15,7 @@ import io.rhizome.storm.world.World;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,6 +35,12 @@ public final class Pushes implements Activity {
   private static final Pattern PUSHED = Pattern.compile("pushed \\S+ version (\\d+)");
   private static final Pattern REMOVAL = Pattern.compile("`rhizome (model rm twin [^`]+)`");
   private static final String TWIN = "twin";
+
+  /** The time in which the end of a node's problem reaches the others in reports. */
+  private static final Duration REPORT_DELAY = Duration.ofSeconds(75);
+
+  /** The time at which each printed remedy has succeeded. */
+  private final Map<String, Duration> removals = new HashMap<>();
 
   private final Stage stage;
   private final World world;
@@ -185,11 +192,17 @@ public final class Pushes implements Activity {
       String problems = stage.mesh().admin(node, "problems").map(Object::toString).orElse("");
       Matcher removal = REMOVAL.matcher(problems);
       if (removal.find()) {
+        Duration done = removals.get(removal.group(1));
+        if (done != null && world.now().minus(done).compareTo(REPORT_DELAY) < 0) {
+          return List.of("the problem of two models with one version number is still listed");
+        }
         world.reached("two pushes get one version number");
         acknowledged.removeIf(push -> push.model.name().equals(TWIN));
         push(TWIN, node);
         Program remedy = stage.mesh().operate(node, removal.group(1).split(" ", -1));
-        if (!remedy.succeeded()) {
+        if (remedy.succeeded()) {
+          removals.put(removal.group(1), world.now());
+        } else {
           world.violation("a printed remedy works", remedy.toString());
         }
         return List.of("two models had one version number");
