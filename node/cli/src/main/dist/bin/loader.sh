@@ -156,6 +156,7 @@ watch_trial() {
 
 # Opens the descriptors 4 and 5, which lead to standard output and standard error. When both are closed, the end of what
 # passed them is written to the file that output names. Fails if the disk has no room even for empty files.
+# shellcheck disable=SC2094 # Both ends of each pipe are opened on purpose.
 start_copier() {
   rm -f "$releases/$output" "$releases/$output".* "$releases"/pipe.*
   { command -v tee && command -v tail && mkfifo -m 600 "$releases/pipe.1" "$releases/pipe.2"; } >/dev/null 2>&1 &&
