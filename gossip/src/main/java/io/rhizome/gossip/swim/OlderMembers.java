@@ -98,7 +98,7 @@ public final class OlderMembers {
     if (alive == null) {
       answer.add(aliveRequest(sender));
     } else if (table.isStale(alive) && provesOlder(alive)) {
-      // It was forgotten, or went back to its earlier release with an earlier disk.
+      // The sender was forgotten, or went back to its earlier release with an earlier disk.
       Message correction = table.correctionFor(alive);
       if (correction != null) {
         answer.add(correction);

@@ -505,8 +505,8 @@ public final class GossipLoop implements AutoCloseable {
   /** Handles the answer to a greeting, which a stranger may have caused and passed on. */
   private void onAnswer(PacketSource sender, Bytes answer) {
     if (swim.older().contains(sender.id()) && mayReply(sender)) {
-      // It was upgraded, and took a packet under the mesh key for a greeting. Its new record ends
-      // that.
+      // The sender was upgraded, and took a packet under the mesh key for a greeting. Ask for its
+      // new record.
       reply(sender, PacketSeal.Key.PAIR, List.of(OlderMembers.aliveRequest(sender.id())));
     }
     reply(sender, PacketSeal.Key.PAIR, greetings.onAnswer(sender.id(), answer));

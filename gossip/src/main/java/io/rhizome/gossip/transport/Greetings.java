@@ -139,7 +139,7 @@ final class Greetings {
   }
 
   private List<Message> release(NodeId sender, List<Message> packet) {
-    // This is how an older node answers.
+    // An older node answers a greeting with a single Want.
     return packet.size() == 1
             && packet.get(0) instanceof Message.Want want
             && want.records().size() == 1

@@ -32,7 +32,7 @@ public record NodeRights(Vote vote, List<String> tenants, List<String> models) {
   /** Whether a node may vote on policy. */
   public enum Vote {
     YES,
-    /** It gets no new vote. Others accept the vote that it has, so that it can hand that over. */
+    /** The node gets no new vote. Others accept its present one until it is handed over. */
     ENDING,
     NO;
 

@@ -140,7 +140,7 @@ final class BundleRow implements MeshRow<MeshRow.Workload> {
       for (WanNode node : ship.nodes()) {
         ThreeSites.require("policy over the link", () -> statusFor(node, later) == 200);
       }
-      // This waits for a download that must not come.
+      // The row waits for a download that must not come.
       var unused = ThreeSites.secondsUntil(WATCH, () -> servedBytes(mesh) > servedBefore);
       Readings requests = load.stop();
       return new Readings()

@@ -207,7 +207,7 @@ public final class UpCommand implements Callable<Integer> {
   /** Runs the node whose settings were read from that file, until a signal ends the process. */
   static int run(Path file, ConfigReport report, Map<String, String> flags, PrintWriter out)
       throws Exception {
-    // This comes before the check of the settings, which may have keys of a later release.
+    // The loader runs first, because the settings may have keys of a later release.
     Loader loader = Loader.of(report.read().data(), file, flags);
     if (loader.isDue()) {
       return loader.run();
