@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A call that moves to the next path if its path fails, or to a better one if its connection
  * stalls. A call is committed to its path once it was sent; a {@linkplain MeshChannels#REPEATABLE
- * repeatable} one only once the peer answers. Until then, it keeps its messages.
+ * repeatable} one only once its caller gets a message. Until then, it keeps what the caller sent.
+ * The only message of a repeatable call waits for the trailers, which the path may still lose.
  *
  * <p>A GOAWAY ends a connection, and not its path. So a call that one refuses unsent first tries
  * the same path again, once.
@@ -189,6 +190,10 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
     private volatile boolean sent;
     private volatile boolean closedByPeer;
 
+    // The start of an answer that the caller has not got yet. gRPC runs a call's callbacks in turn.
+    private @Nullable Metadata heldHeaders;
+    private @Nullable R heldMessage;
+
     Attempt(Channel path, Listener<R> listener, Metadata headers) {
       this.path = path;
       this.listener = listener;
@@ -229,16 +234,43 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
     @Override
     public void onHeaders(Metadata answer) {
       if (noteAnswer()) {
-        commit();
-        listener.onHeaders(answer);
+        heldHeaders = answer;
+        if (committed) {
+          passOnHeld();
+        }
       }
     }
 
     @Override
     public void onMessage(R message) {
-      if (progress.get() != Progress.LEFT) {
+      if (progress.get() == Progress.LEFT) {
+        drop(message);
+      } else if (!committed && heldMessage == null && method.getType().serverSendsOneMessage()) {
+        heldMessage = message;
+      } else {
+        passOnHeld();
         listener.onMessage(message);
-      } else if (message instanceof InputStream buffers) {
+      }
+    }
+
+    private void passOnHeld() {
+      if (!committed) {
+        commit();
+      }
+      Metadata answer = heldHeaders;
+      R message = heldMessage;
+      heldHeaders = null;
+      heldMessage = null;
+      if (answer != null) {
+        listener.onHeaders(answer);
+      }
+      if (message != null) {
+        listener.onMessage(message);
+      }
+    }
+
+    private void drop(@Nullable R message) {
+      if (message instanceof InputStream buffers) {
         try {
           buffers.close();
         } catch (IOException e) {
@@ -270,9 +302,10 @@ final class FailoverCall<Q, R> extends ClientCall<Q, R> {
         next = pathAfter(status);
       }
       if (next == null) {
-        commit();
+        passOnHeld();
         listener.onClose(last == Progress.LEFT ? STALLED : status, trailers);
       } else {
+        drop(heldMessage);
         Channel chosen = next;
         serial.execute(() -> new Attempt(chosen, listener, headers).start());
       }

@@ -32,7 +32,7 @@ public final class MeshChannels implements AutoCloseable {
   public static final CallOptions.Key<Boolean> FORWARDS_REQUEST =
       CallOptions.Key.createWithDefault("rhizome-forwards-request", false);
 
-  /** Marks a call that may be sent again over another path until its answer begins. */
+  /** Marks a call that may be sent again over another path until its caller gets a message. */
   public static final CallOptions.Key<Boolean> REPEATABLE =
       CallOptions.Key.createWithDefault("rhizome-repeatable", false);
 

@@ -2,12 +2,17 @@
 package io.rhizome.node.core.mesh;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
@@ -17,6 +22,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
@@ -24,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Calls a scripted peer through gRPC's real transport, whose words for a GOAWAY matter. */
+/** Scripts the paths of a call. A GOAWAY crosses gRPC's real transport, whose words matter. */
 final class FailoverCallTest {
   private static final String SETTINGS = "000000040000000000";
 
@@ -62,9 +68,81 @@ final class FailoverCallTest {
     assertThat(pathFailures).singleElement().asString().contains("GOAWAY");
   }
 
+  @Test
+  void aRepeatableCallMovesIfItsPathBreaksBetweenTheAnswerAndTheTrailers() {
+    HealthCheckResponse cutOff = HealthCheckResponse.newBuilder().setStatusValue(2).build();
+    HealthCheckResponse whole = HealthCheckResponse.newBuilder().setStatusValue(1).build();
+
+    Future<HealthCheckResponse> answer =
+        ClientCalls.futureUnaryCall(
+            new FailoverCall<>(
+                HealthGrpc.getCheckMethod(),
+                CallOptions.DEFAULT.withOption(MeshChannels.REPEATABLE, true),
+                new InTurn(answering(cutOff, Status.UNAVAILABLE), answering(whole, Status.OK))),
+            HealthCheckRequest.getDefaultInstance());
+
+    assertThat(answer).succeedsWithin(Patience.LIMIT).isEqualTo(whole);
+    assertThat(pathFailures).containsExactly(Status.UNAVAILABLE);
+  }
+
+  @Test
+  void aRepeatableStreamMovesOnlyBeforeItsFirstMessage() {
+    HealthCheckResponse first = HealthCheckResponse.newBuilder().setStatusValue(1).build();
+
+    Iterator<HealthCheckResponse> answers =
+        ClientCalls.blockingServerStreamingCall(
+            new FailoverCall<>(
+                HealthGrpc.getWatchMethod(),
+                CallOptions.DEFAULT.withOption(MeshChannels.REPEATABLE, true),
+                new InTurn(
+                    answering(null, Status.UNAVAILABLE),
+                    answering(first, Status.UNAVAILABLE),
+                    answering(first, Status.OK))),
+            HealthCheckRequest.getDefaultInstance());
+
+    assertThat(answers.next()).isEqualTo(first);
+    assertThatThrownBy(answers::next).hasMessage("UNAVAILABLE");
+  }
+
+  /** Returns a path whose calls get headers, then the message if there is one, and then the end. */
+  private static Channel answering(@Nullable HealthCheckResponse message, Status end) {
+    return new Channel() {
+      @Override
+      public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
+        return new ClientCall<>() {
+          @Override
+          public void start(Listener<R> listener, Metadata headers) {
+            listener.onHeaders(new Metadata());
+            if (message != null) {
+              listener.onMessage(method.parseResponse(message.toByteString().newInput()));
+            }
+            listener.onClose(end, new Metadata());
+          }
+
+          @Override
+          public void request(int messages) {}
+
+          @Override
+          public void cancel(@Nullable String reason, @Nullable Throwable cause) {}
+
+          @Override
+          public void halfClose() {}
+
+          @Override
+          public void sendMessage(Q request) {}
+        };
+      }
+
+      @Override
+      public String authority() {
+        return "peer";
+      }
+    };
+  }
+
   private Future<?> call() {
     return ClientCalls.futureUnaryCall(
-        new FailoverCall<>(HealthGrpc.getCheckMethod(), CallOptions.DEFAULT, new OnlyPath()),
+        new FailoverCall<>(HealthGrpc.getCheckMethod(), CallOptions.DEFAULT, new InTurn(channel)),
         HealthCheckRequest.getDefaultInstance());
   }
 
@@ -78,10 +156,17 @@ final class FailoverCallTest {
     }
   }
 
-  private final class OnlyPath implements FailoverCall.Paths {
+  /** Offers the next path after each failure. */
+  private final class InTurn implements FailoverCall.Paths {
+    private final List<Channel> paths;
+
+    InTurn(Channel... paths) {
+      this.paths = List.of(paths);
+    }
+
     @Override
     public @Nullable Channel next(Runnable onBetterPath) {
-      return pathFailures.isEmpty() ? channel : null;
+      return pathFailures.size() < paths.size() ? paths.get(pathFailures.size()) : null;
     }
 
     @Override
