@@ -91,44 +91,32 @@ public record Place(
 
   /** Returns a copy with the given rights. */
   public Place withRights(ServingRights other) {
-    return new Place(
-        region, site, tier, zone, securityLevel, pricePerGb, energyWeight, link, encrypted, other);
+    return copyWith(pricePerGb, energyWeight, link, encrypted, other);
   }
 
   /** Returns a copy with or without an encrypted device. */
   public Place withEncrypted(boolean is) {
-    return is == encrypted
-        ? this
-        : new Place(
-            region, site, tier, zone, securityLevel, pricePerGb, energyWeight, link, is, rights);
+    return is == encrypted ? this : copyWith(pricePerGb, energyWeight, link, is, rights);
   }
 
   /** Returns a copy with the given link state. */
   public Place withLink(LinkState state) {
-    return state == link
-        ? this
-        : new Place(
-            region,
-            site,
-            tier,
-            zone,
-            securityLevel,
-            pricePerGb,
-            energyWeight,
-            state,
-            encrypted,
-            rights);
+    return state == link ? this : copyWith(pricePerGb, energyWeight, state, encrypted, rights);
   }
 
   /** Returns a copy with the given link price. */
   public Place withPrice(double perGb) {
-    return new Place(
-        region, site, tier, zone, securityLevel, perGb, energyWeight, link, encrypted, rights);
+    return copyWith(perGb, energyWeight, link, encrypted, rights);
   }
 
   /** Returns a copy with the given energy weight. */
   public Place withEnergyWeight(double weight) {
+    return copyWith(pricePerGb, weight, link, encrypted, rights);
+  }
+
+  private Place copyWith(
+      double perGb, double weight, LinkState state, boolean isEncrypted, ServingRights allowed) {
     return new Place(
-        region, site, tier, zone, securityLevel, pricePerGb, weight, link, encrypted, rights);
+        region, site, tier, zone, securityLevel, perGb, weight, state, isEncrypted, allowed);
   }
 }

@@ -125,36 +125,26 @@ public record RouteRules(
 
   /** Returns a copy that does or does not require encrypted devices. */
   public RouteRules requiringEncryption(boolean required) {
-    return new RouteRules(
-        zones,
-        tiers,
-        minSecurityLevel,
-        latencyBounds,
-        cheapest,
-        leastEnergy,
-        loadOnDemand,
-        closed,
-        required,
-        subject);
+    return copyWith(loadOnDemand, closed, required, subject);
   }
 
   /** Returns a copy that allows or forbids loading on demand. */
   public RouteRules loadingOnDemand(boolean may) {
-    return new RouteRules(
-        zones,
-        tiers,
-        minSecurityLevel,
-        latencyBounds,
-        cheapest,
-        leastEnergy,
-        may,
-        closed,
-        encrypted,
-        subject);
+    return copyWith(may, closed, encrypted, subject);
   }
 
   /** Returns a copy that excludes all nodes for the given reason, unless the reason is empty. */
   public RouteRules closedFor(String why) {
+    return copyWith(loadOnDemand, why, encrypted, subject);
+  }
+
+  /** Returns a copy that asks for the rights to another subject, or for none. */
+  public RouteRules about(@Nullable Subject other) {
+    return Objects.equals(subject, other) ? this : copyWith(loadOnDemand, closed, encrypted, other);
+  }
+
+  private RouteRules copyWith(
+      boolean mayLoad, String why, boolean required, @Nullable Subject about) {
     return new RouteRules(
         zones,
         tiers,
@@ -162,27 +152,10 @@ public record RouteRules(
         latencyBounds,
         cheapest,
         leastEnergy,
-        loadOnDemand,
+        mayLoad,
         why,
-        encrypted,
-        subject);
-  }
-
-  /** Returns a copy that asks for the rights to another subject, or for none. */
-  public RouteRules about(@Nullable Subject other) {
-    return Objects.equals(subject, other)
-        ? this
-        : new RouteRules(
-            zones,
-            tiers,
-            minSecurityLevel,
-            latencyBounds,
-            cheapest,
-            leastEnergy,
-            loadOnDemand,
-            closed,
-            encrypted,
-            other);
+        required,
+        about);
   }
 
   /** Returns a copy that asks for the right to the model, and to no tenant. */
