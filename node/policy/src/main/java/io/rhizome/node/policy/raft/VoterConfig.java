@@ -85,60 +85,29 @@ public record VoterConfig(
 
   /** Returns a copy with a cipher. {@link SealedLog#seal} must have sealed an existing log. */
   public VoterConfig sealedBy(@Nullable LogCipher other) {
-    return new VoterConfig(
-        directory,
-        self,
-        seeds,
-        election,
-        heartbeat,
-        call,
-        propose,
-        mayVote,
-        dead,
-        other,
-        copy,
-        nodes,
-        reserve,
-        verification);
+    return copyWith(other, copy, nodes, reserve, verification);
   }
 
   /** Returns these settings with what a voter needs to get over a damaged log or a full disk. */
   public VoterConfig backedBy(
       BiConsumer<List<NodeId>, PolicyImage> copies, IntSupplier admitted, LogRoom.Reserve held) {
-    return new VoterConfig(
-        directory,
-        self,
-        seeds,
-        election,
-        heartbeat,
-        call,
-        propose,
-        mayVote,
-        dead,
-        cipher,
-        copies,
-        admitted,
-        held,
-        verification);
+    return copyWith(cipher, copies, admitted, held, verification);
   }
 
   /** Returns these settings for a voter that verifies policy. */
   public VoterConfig verifiedBy(PolicyVerifier verifier, Supplier<PolicyImage> trusted) {
+    return copyWith(cipher, copy, nodes, reserve, new Verification(verifier, trusted));
+  }
+
+  private VoterConfig copyWith(
+      @Nullable LogCipher logCipher,
+      BiConsumer<List<NodeId>, PolicyImage> copies,
+      IntSupplier admitted,
+      LogRoom.Reserve held,
+      Verification checks) {
     return new VoterConfig(
-        directory,
-        self,
-        seeds,
-        election,
-        heartbeat,
-        call,
-        propose,
-        mayVote,
-        dead,
-        cipher,
-        copy,
-        nodes,
-        reserve,
-        new Verification(verifier, trusted));
+        directory, self, seeds, election, heartbeat, call, propose, mayVote, dead, logCipher,
+        copies, admitted, held, checks);
   }
 
   LogRoom room() {
