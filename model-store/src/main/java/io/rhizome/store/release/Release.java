@@ -53,7 +53,9 @@ public record Release(
   private static final List<TensorSpec> NO_TENSORS =
       List.of(new TensorSpec("none", Datatype.BYTES, List.of(1L)));
 
-  /** One file of a release. */
+  /**
+   * An entry describes one file of a release: its size, its digest and whether it is executable.
+   */
   public record Entry(long bytes, Digest digest, boolean executable) {
     /** The file in the store. Equal contents have one name. */
     public Manifest.File stored() {
