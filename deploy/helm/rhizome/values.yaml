@@ -29,7 +29,8 @@ join:
 
 keys:
   # A Secret of your own in place of the generated one: `nodes.secret`, and for a founding release also
-  # `operator.key` and `ca.key`. Needed if the chart is rendered without access to the cluster.
+  # `operator.key`, `ca.key` and `ca.names`, which replaces tls.caNames. Needed if the chart is rendered without access
+  # to the cluster.
   existingSecret: ""
 
 # Policy documents, applied after each install and upgrade of a founding release.
@@ -57,6 +58,10 @@ tls:
   enabled: true
   # Further names for the certificates of a founding release.
   hosts: []
+  # Further domains and address ranges that the mesh's CA may sign for, such as example.org or 203.0.113.0/24. It may
+  # always sign for the Services, private addresses, and `hosts` and `expose.hosts`. All these are fixed when the
+  # mesh is founded, so name the domains of later hosts here.
+  caNames: []
 
 storage:
   # Changing the size takes further steps; see docs/reference/chart.md.

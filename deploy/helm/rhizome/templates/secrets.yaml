@@ -23,6 +23,10 @@ data:
   {{- if not $joins }}
   operator.key: {{ get $kept "operator.key" | default (include "rhizome.newKey" . | b64enc) }}
   ca.key: {{ get $kept "ca.key" | default (include "rhizome.newKey" . | b64enc) }}
+  {{- /* This entry makes the founding pod constrain the CA. The CA of an earlier chart stays as it is. */}}
+  {{- if or (not (hasKey $kept "ca.key")) (hasKey $kept "ca.names") }}
+  ca.names: {{ print (join "," .Values.tls.caNames) "\n" | b64enc }}
+  {{- end }}
   {{- end }}
 {{- end }}
 {{- with .Values.join.token }}

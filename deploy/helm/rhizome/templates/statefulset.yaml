@@ -88,6 +88,9 @@ spec:
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            {{- if and (not $joins) (eq (int .Values.replicas) 1) }}
+            - {name: POD_ALONE, value: "true"}
+            {{- end }}
             {{- include "rhizome.items" .Values.env | indent 12 }}
           resources: {{ include "rhizome.commandResources" . }}
           volumeMounts:

@@ -7,6 +7,7 @@ import io.rhizome.store.platform.FileModes;
 import io.rhizome.text.ConfigException;
 import java.io.IOException;
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -21,6 +22,7 @@ import java.util.Date;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
@@ -46,8 +48,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A CA that {@link #create} makes has a {@link NameScope}. Java and Android ignore the
  * constraints of a certificate that they trust directly. So the certificate for clients is that of
  * a root, whose key signs the CA key with the constraints and is then discarded. The key file holds
- * both certificates. A CA of an earlier release, or from a bare key, is its own root and may sign
- * for any name.
+ * both certificates. A bare key is its own root and may sign for any name, as in earlier releases,
+ * unless it gets an {@link AuthorityChain}.
  */
 public final class MeshAuthority {
   /** The file name of the CA's private key. */
@@ -55,6 +57,9 @@ public final class MeshAuthority {
 
   /** The file name of the CA certificate for clients. */
   public static final String CERTIFICATE_FILE = "ca.pem";
+
+  /** The file name of the text of {@link #newChain}, in a node's {@code identity} directory. */
+  public static final String CHAIN_FILE = "ca-chain.pem";
 
   private static final Date FIRST_DAY = Date.from(Renewals.FIRST_DAY);
   private static final Date LAST_DAY = Date.from(Renewals.LAST_DAY);
@@ -89,9 +94,18 @@ public final class MeshAuthority {
   /** Makes a CA that signs only within a scope, in place of any in that directory. */
   public static MeshAuthority create(Path directory, NameScope scope) throws IOException {
     Identity key = Identity.generate();
+    AuthorityChain chain = signChain(key, scope);
+    // The key comes last, so that a crash leaves no key beside another CA's certificate.
+    Files.createDirectories(directory);
+    writeCertificate(directory, chain.root());
+    DurableFiles.replacePrivate(directory.resolve(KEY_FILE), keyFileText(key, chain));
+    return load(directory.resolve(KEY_FILE));
+  }
+
+  private static AuthorityChain signChain(Identity key, NameScope scope) {
     Identity rootKey = Identity.generate();
     X500Name name = new MeshAuthority(key, null).name;
-    X500Name rootName = new X500Name(name + " root");
+    X500Name rootName = rootNameOf(name);
     Signer signer = new Signer(rootName, rootKey);
     Part constraints = new Part(Extension.nameConstraints, true, scope.toExtension());
     X509Certificate root =
@@ -115,15 +129,33 @@ public final class MeshAuthority {
             SIGNS_CERTIFICATES,
             FOR_SERVERS,
             constraints);
-    // The key comes last, so that a crash leaves no key beside another CA's certificate.
-    Files.createDirectories(directory);
-    writeCertificate(directory, root);
-    DurableFiles.replacePrivate(
-        directory.resolve(KEY_FILE),
-        Pem.block("PRIVATE KEY", key.privateKey().getEncoded())
-            + Pem.certificate(issuing)
-            + Pem.certificate(root));
-    return load(directory.resolve(KEY_FILE));
+    return new AuthorityChain(issuing, root);
+  }
+
+  private static X500Name rootNameOf(X500Name issuer) {
+    return new X500Name(issuer + " root");
+  }
+
+  private static String keyFileText(Identity key, AuthorityChain chain) {
+    return Pem.block("PRIVATE KEY", key.privateKey().getEncoded()) + chain.pem();
+  }
+
+  /**
+   * Makes a new root that limits this CA's key to a scope. Returns the text for {@link #withChain}.
+   */
+  public String newChain(NameScope limit) {
+    return signChain(key, limit).signedBy(key);
+  }
+
+  /**
+   * Returns this CA under the root of {@link #newChain}; empty if this key did not make the text.
+   */
+  public Optional<MeshAuthority> withChain(String text) {
+    return AuthorityChain.read(text, key)
+        .map(
+            chain ->
+                new MeshAuthority(
+                    Identity.parse(CHAIN_FILE, keyFileText(key, chain)), chain.root()));
   }
 
   /**
@@ -131,14 +163,52 @@ public final class MeshAuthority {
    * certificate if that is missing.
    */
   public static MeshAuthority loadOrCreate(Path directory) throws IOException {
+    return loadOrCreate(directory, () -> "");
+  }
+
+  /**
+   * Like {@link #loadOrCreate(Path)}, but a bare key takes its chain, if there is one.
+   *
+   * @param chain gives the text for {@link #withChain}
+   * @throws ConfigException if the certificate shows that the key has a chain, and none is given
+   */
+  public static MeshAuthority loadOrCreate(Path directory, Supplier<String> chain)
+      throws IOException {
     Path key = directory.resolve(KEY_FILE);
     boolean current = Files.exists(key) && Files.exists(directory.resolve(CERTIFICATE_FILE));
     var unused = Identity.loadOrCreate(key);
     MeshAuthority authority = load(key);
+    if (authority.root == null) {
+      authority = authority.withChain(chain.get()).orElse(authority);
+    }
     if (!current) {
       writeCertificate(directory, authority.certificate());
+    } else if (authority.root == null && authority.isBelowRootIn(directory)) {
+      throw new ConfigException(
+          "%s lacks the certificate that links it to %s, and the node did not send that; give --node a pod of the Helm release that founded the mesh"
+              .formatted(key, CERTIFICATE_FILE));
     }
     return authority;
+  }
+
+  private boolean isBelowRootIn(Path directory) throws IOException {
+    X500Principal rootName = new X500Principal(rootNameOf(name).toString());
+    return certificateIn(directory)
+        .filter(trusted -> trusted.getSubjectX500Principal().equals(rootName))
+        .isPresent();
+  }
+
+  /** Reads the certificate for clients in a directory; empty if it is missing or damaged. */
+  public static Optional<X509Certificate> certificateIn(Path directory) throws IOException {
+    Path file = directory.resolve(CERTIFICATE_FILE);
+    try {
+      return Files.exists(file)
+          ? Pem.certificates(Files.readString(file, StandardCharsets.ISO_8859_1)).stream()
+              .findFirst()
+          : Optional.empty();
+    } catch (CertificateException damaged) {
+      return Optional.empty();
+    }
   }
 
   private static void writeCertificate(Path directory, X509Certificate root) throws IOException {
@@ -180,7 +250,8 @@ public final class MeshAuthority {
     return new X500Principal(name.toString());
   }
 
-  private X509Certificate certificate() {
+  /** Returns the certificate that clients trust. */
+  public X509Certificate certificate() {
     return root != null
         ? root
         : new Signer(name, key)

@@ -154,7 +154,7 @@ public final class CertifyCommand implements Callable<Integer> {
                       allowUnconstrained,
                       spec.commandLine().getErr())
                   .create(view.snapshot(), askForStatus(up))
-              : MeshAuthority.loadOrCreate(directory);
+              : MeshAuthority.loadOrCreate(directory, view::authorityChain);
       if (due) {
         DueCertificates.requirePresentAuthority(view.snapshot(), authority);
       }
@@ -212,7 +212,7 @@ public final class CertifyCommand implements Callable<Integer> {
               policy.node,
               up.stream().filter(node -> !ids.contains(node.getNodeId())).toList())
           .forEach(room::take);
-      Renewers renewers = DueCertificates.renewersIn(view);
+      Renewers renewers = view.renewers();
       AdvertisedHosts advertised = new AdvertisedHosts(up);
       Set<String> reserved = AdvertisedHosts.reservedFor(renewers.admitted());
       List<Change> changes = new ArrayList<>();
@@ -321,12 +321,19 @@ public final class CertifyCommand implements Callable<Integer> {
         spec.commandLine()
             .getErr()
             .println(answer.name() + " was not checked: " + answer.failure());
+      } else if (DueCertificates.isCertifiedAtStart(view.snapshot(), status)) {
+        if (status.getCertificateDue()) {
+          spec.commandLine()
+              .getErr()
+              .println(
+                  answer.name()
+                      + " needs a new certificate, which a pod gets at each start; delete the pod");
+        }
       } else {
         statuses.add(status);
       }
     }
-    return DueCertificates.find(
-        view.snapshot(), statuses, DueCertificates.renewersIn(view), Instant.now());
+    return DueCertificates.find(view.snapshot(), statuses, view.renewers(), Instant.now());
   }
 
   private List<NodeAnswer<StatusResponse>> askForStatus(List<NodeInfo> nodes) {

@@ -2,11 +2,9 @@
 package io.rhizome.node.cli.access;
 
 import io.rhizome.gossip.NodeId;
-import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.PortCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.MeshAuthority;
@@ -40,11 +38,13 @@ final class DueCertificates {
     }
   }
 
-  /** Returns the choice of renewers among the mesh's present nodes. */
-  static Renewers renewersIn(PolicyView view) {
-    return new Renewers(
-        Enrollments.of(view.snapshot()).nodes(),
-        view.voters().stream().map(NodeId::parse).toList());
+  /**
+   * Returns whether a node is a pod that gets its certificate at each start. One from policy would
+   * replace that for good, and lack the names of the Service.
+   */
+  static boolean isCertifiedAtStart(PolicySnapshot policy, StatusResponse status) {
+    return !status.getAuthorityChain().isEmpty()
+        && policy.get(NodeCertificate.KIND, status.getNodeId()).isEmpty();
   }
 
   /** Returns whether policy has no certificate of a node, or one that lacks renewers. */

@@ -9,7 +9,6 @@ import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NameScope;
-import io.rhizome.node.keys.Pem;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.text.ConfigException;
@@ -19,7 +18,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.cert.CertificateException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -36,7 +34,8 @@ record NewAuthority(Path directory, List<String> named, boolean mayWiden, PrintW
   /** Makes the CA, with constraints unless a node that is up could not show its certificates. */
   MeshAuthority create(PolicySnapshot policy, List<NodeAnswer<StatusResponse>> up)
       throws IOException {
-    Optional<NameScope> former = scopeInFile().or(() -> scopeIn(policy));
+    Optional<NameScope> former =
+        MeshAuthority.certificateIn(directory).flatMap(NameScope::in).or(() -> scopeIn(policy));
     for (NodeAnswer<StatusResponse> answer : up) {
       StatusResponse status = answer.value();
       if (status != null && !status.getTakesConstrainedAuthority()) {
@@ -107,17 +106,6 @@ record NewAuthority(Path directory, List<String> named, boolean mayWiden, PrintW
         .map(issued -> NodeCertificate.parse(NodeId.parse(issued.key().name()), issued.body()))
         .flatMap(issued -> HostTerms.of(issued.decode()))
         .flatMap(terms -> NameScope.in(terms.authority()));
-  }
-
-  private Optional<NameScope> scopeInFile() throws IOException {
-    Path file = directory.resolve(MeshAuthority.CERTIFICATE_FILE);
-    try {
-      return Files.exists(file)
-          ? Pem.certificates(Files.readString(file)).stream().findFirst().flatMap(NameScope::in)
-          : Optional.empty();
-    } catch (CertificateException damaged) {
-      return Optional.empty();
-    }
   }
 
   private static List<String> hostsInUse(PolicySnapshot policy, List<NodeInfo> up) {

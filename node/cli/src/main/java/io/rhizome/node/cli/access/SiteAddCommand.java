@@ -227,7 +227,7 @@ final class SiteAddCommand implements Callable<Integer> {
     }
     CertifyCommand certify = new CertifyCommand();
     try (PolicyView view = policy.open()) {
-      Renewers renewers = DueCertificates.renewersIn(view);
+      Renewers renewers = view.renewers();
       certify.keepHosts = true;
       certify.names =
           members.stream()

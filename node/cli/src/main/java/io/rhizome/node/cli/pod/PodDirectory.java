@@ -7,17 +7,21 @@ import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.resources.DefaultPlacement;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.Pem;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.store.DurableFiles;
+import io.rhizome.store.state.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.PublicKey;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -74,26 +78,47 @@ record PodDirectory(Path path) {
     MeshKey.create(path.resolve(MESH_KEY));
     Files.writeString(path.resolve(DefaultPlacement.FILE), DefaultPlacement.YAML);
     new Roster(
-            List.of(Roster.Entry.of(name, Identity.load(keyFile()), labels)),
+            List.of(Roster.Entry.of(name, readKey(), labels)),
             List.of(Roster.Entry.of("operator", operator, new TreeMap<>())),
             true)
         .write(path.resolve(Roster.FILE));
   }
 
-  /** Writes a new certificate for the client ports, and the CA's certificate for users to copy. */
-  void certify(ReleaseOperator operator, Collection<String> hosts, Consumer<String> warn)
+  Identity readKey() throws IOException {
+    return Identity.load(keyFile());
+  }
+
+  /** Reads the text for {@link MeshAuthority#withChain}. */
+  Optional<String> readChain() throws IOException {
+    return NodeCertificate.chainFileIn(StateDirectory.open(path)).read();
+  }
+
+  void writeChain(String chain) throws IOException {
+    NodeCertificate.chainFileIn(StateDirectory.open(path)).write(chain);
+  }
+
+  /**
+   * Writes a new certificate for the client ports, and the CA's certificate for users to copy.
+   *
+   * @param renewers none for a certificate that is not renewed
+   */
+  void certify(
+      MeshAuthority authority,
+      Collection<String> hosts,
+      List<PublicKey> renewers,
+      Consumer<String> warn)
       throws IOException {
-    Identity node = Identity.load(keyFile());
-    List<String> permitted = hosts.stream().filter(operator.authority()::permits).toList();
+    Identity node = readKey();
+    List<String> permitted = hosts.stream().filter(authority::permits).toList();
     hosts.stream()
         .filter(host -> !permitted.contains(host))
-        .forEach(
-            host -> warn.accept("warning: " + operator.authority().refusal(node.nodeId(), host)));
+        .forEach(host -> warn.accept("warning: " + authority.refusal(node.nodeId(), host)));
+    String pem = authority.certify(node.publicKey(), permitted, renewers, Instant.now());
     new NodeCertificate(
-            node.nodeId(), operator.authority().certify(node.publicKey(), permitted, Instant.now()))
+            node.nodeId(), renewers.isEmpty() ? pem : NodeCertificate.requireFitting(pem))
         .write(path);
     DurableFiles.replacePrivate(
-        path.resolve(MeshAuthority.CERTIFICATE_FILE), operator.authorityCertificate());
+        path.resolve(MeshAuthority.CERTIFICATE_FILE), Pem.certificate(authority.certificate()));
   }
 
   /**

@@ -10,13 +10,19 @@ import io.rhizome.node.cli.setup.NestedCommand;
 import io.rhizome.node.core.cluster.join.JoinClient;
 import io.rhizome.node.core.identity.enrollment.JoinText;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.Renewers;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.PublicKey;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -50,8 +56,15 @@ final class PodPrepareCommand implements Callable<Integer> {
   /** The number of keys that one pod can have, as each {@code retire} revokes one. */
   private static final int MAX_GENERATIONS = 32;
 
-  /** The number of first pods that a joining pod asks, besides the token's seeds. */
-  private static final int SIBLING_SEEDS = 3;
+  /** The number of first pods that serve as seeds, and as renewers if no mesh answers. */
+  private static final int FIRST_PODS = 3;
+
+  /** What this start has done with the volume of a founding release. */
+  private enum Volume {
+    KEPT,
+    FOUNDED,
+    JOINED
+  }
 
   @Spec CommandSpec spec = CommandSpec.create();
 
@@ -97,6 +110,13 @@ final class PodPrepareCommand implements Callable<Integer> {
   @Option(names = "--seed", paramLabel = "HOST:PORT", description = "A further seed.")
   List<String> seeds = List.of();
 
+  // The chart sets the variable, because the image of an earlier release would refuse the option.
+  @Option(
+      names = "--alone",
+      defaultValue = "${env:POD_ALONE:-false}",
+      description = "The release has no other pod that could renew the certificate (POD_ALONE).")
+  boolean alone;
+
   @ArgGroup(multiplicity = "1")
   ReleaseKind release = new ReleaseKind();
 
@@ -132,6 +152,16 @@ final class PodPrepareCommand implements Callable<Integer> {
     List<String> certificateHosts = List.of();
   }
 
+  private final int servicePort;
+
+  PodPrepareCommand() {
+    this(PodDirectory.API_PORT);
+  }
+
+  PodPrepareCommand(int servicePort) {
+    this.servicePort = servicePort;
+  }
+
   @Override
   public Integer call() throws Exception {
     PodName pod = PodName.parse(podName);
@@ -165,21 +195,71 @@ final class PodPrepareCommand implements Callable<Integer> {
       PodName pod, PodDirectory directory, FoundingOptions founding) throws Exception {
     try (ReleaseOperator operator =
         ReleaseOperator.open(
-            keys, new Endpoint(founding.service, PodDirectory.API_PORT), spec.commandLine())) {
-      if (!directory.isEnrolled()) {
-        enroll(pod, directory, operator, founding.foundedFile);
+            keys, new Endpoint(founding.service, servicePort), spec.commandLine())) {
+      ReleaseAuthority releaseAuthority =
+          new ReleaseAuthority(operator.authority(), keys, directory);
+      Volume volume =
+          directory.isEnrolled()
+              ? Volume.KEPT
+              : enroll(pod, directory, operator, founding.foundedFile);
+      if (volume == Volume.FOUNDED) {
+        List<String> named = new ArrayList<>(List.of(peers, founding.service));
+        named.addAll(founding.certificateHosts);
+        named.addAll(exposedHosts);
+        releaseAuthority.found(named);
       }
+      MeshAuthority authority =
+          releaseAuthority.resolve(volume == Volume.JOINED, operator::fetchChain);
       // Loopback is the address of `kubectl port-forward`.
       Set<String> hosts =
           new LinkedHashSet<>(
               List.of(
                   pod + "." + peers, founding.service, advertised(pod), "localhost", "127.0.0.1"));
       hosts.addAll(founding.certificateHosts);
-      directory.certify(operator, hosts, this::say);
+      List<PublicKey> renewers = List.of();
+      if (authority.scope().isPresent()) {
+        say("the mesh's CA signs only for " + authority.scope().get());
+        Optional<Renewers> present =
+            volume == Volume.FOUNDED ? Optional.empty() : operator.findRenewers();
+        renewers =
+            (present.isPresent() ? present.get() : expectedRenewers(pod))
+                .of(
+                    Roster.Entry.of(
+                        pod.node(site), directory.readKey(), new TreeMap<>(Map.of("site", site))));
+      }
+      directory.certify(authority, hosts, renewers, this::say);
     }
   }
 
-  private void enroll(
+  /**
+   * Returns the release's first pods as renewers, for a pod that starts before all others. Their
+   * keys are known although they may not have joined yet.
+   */
+  private Renewers expectedRenewers(PodName pod) throws IOException {
+    List<Roster.Entry> siblings = new ArrayList<>();
+    if (!alone) {
+      firstSiblings(pod, podKeys())
+          .forEach(
+              (sibling, key) ->
+                  siblings.add(Roster.Entry.of(sibling.node(site), key, new TreeMap<>())));
+    }
+    return new Renewers(siblings, List.of());
+  }
+
+  /** Returns the first keys of the release's first pods, without this pod. */
+  private Map<PodName, Identity> firstSiblings(PodName pod, PodKeys podKeys) {
+    Map<PodName, Identity> siblings = new LinkedHashMap<>();
+    for (int ordinal = 0; ordinal < FIRST_PODS; ordinal++) {
+      PodName sibling = new PodName(pod.set(), ordinal);
+      if (!sibling.equals(pod)) {
+        siblings.put(
+            sibling, Identity.parse(sibling.toString(), podKeys.derive(sibling.node(site), 0)));
+      }
+    }
+    return siblings;
+  }
+
+  private Volume enroll(
       PodName pod, PodDirectory directory, ReleaseOperator operator, Path foundedFile)
       throws Exception {
     SortedMap<String, String> labels = new TreeMap<>();
@@ -198,7 +278,7 @@ final class PodPrepareCommand implements Callable<Integer> {
         directory.writeKey(podKeys().derive(pod.node(site), 0));
         directory.writeFounding(pod.node(site), labels, operator.identity());
         say("founding a mesh");
-        return;
+        return Volume.FOUNDED;
       }
       say(
           "the volume is empty, and a node runs at "
@@ -207,6 +287,7 @@ final class PodPrepareCommand implements Callable<Integer> {
     }
     operator.awaitMesh();
     join(pod, directory, JoinText.parse(operator.createToken(labels)));
+    return Volume.JOINED;
   }
 
   /** Joins with the pod's first key that the mesh does not refuse. */
@@ -239,17 +320,15 @@ final class PodPrepareCommand implements Callable<Integer> {
    */
   private JoinToken withSiblings(JoinToken token, PodName pod, PodKeys podKeys) {
     List<JoinSeed> siblings = new ArrayList<>();
-    for (int ordinal = 0; ordinal < SIBLING_SEEDS; ordinal++) {
-      PodName sibling = new PodName(pod.set(), ordinal);
-      if (!sibling.equals(pod)) {
-        Identity key = Identity.parse(sibling.toString(), podKeys.derive(sibling.node(site), 0));
-        siblings.add(
-            JoinSeed.newBuilder()
-                .setAddress(new Endpoint(sibling + "." + peers, PodDirectory.MESH_PORT).toString())
-                .setNode(ByteString.copyFrom(key.nodeId().bytes()))
-                .build());
-      }
-    }
+    firstSiblings(pod, podKeys)
+        .forEach(
+            (sibling, key) ->
+                siblings.add(
+                    JoinSeed.newBuilder()
+                        .setAddress(
+                            new Endpoint(sibling + "." + peers, PodDirectory.MESH_PORT).toString())
+                        .setNode(ByteString.copyFrom(key.nodeId().bytes()))
+                        .build()));
     List<JoinSeed> all = new ArrayList<>(token.getSeedsList());
     all.addAll(release.founding == null ? all.size() : 0, siblings);
     return token.toBuilder().clearSeeds().addAllSeeds(all).build();

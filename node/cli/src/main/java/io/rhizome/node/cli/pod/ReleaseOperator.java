@@ -12,6 +12,7 @@ import io.rhizome.node.cli.setup.NestedCommand;
 import io.rhizome.node.cli.setup.NewMeshFiles;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
+import io.rhizome.node.keys.Renewers;
 import io.rhizome.store.DurableFiles;
 import io.rhizome.text.ConfigException;
 import io.rhizome.text.TextFiles;
@@ -75,20 +76,37 @@ final class ReleaseOperator implements AutoCloseable {
     return Identity.load(copies.resolve(NewMeshFiles.OPERATOR_KEY));
   }
 
+  /** Returns the CA as the Secret has it. Even a bare key verifies the Service. */
   MeshAuthority authority() {
     return authority;
   }
 
-  /** Returns the certificate of the mesh's CA, as PEM. */
-  String authorityCertificate() throws IOException {
-    return Files.readString(copies.resolve(MeshAuthority.CERTIFICATE_FILE));
+  /** Waits for the mesh, and returns {@link PolicyView#authorityChain}. */
+  String fetchChain() throws IOException, InterruptedException {
+    awaitMesh();
+    try (PolicyView view = openPolicy()) {
+      return view.authorityChain();
+    }
+  }
+
+  /** Returns the choice of renewers among the mesh's nodes; empty if no mesh answers now. */
+  Optional<Renewers> findRenewers() {
+    try (PolicyView view = openPolicy()) {
+      return view.snapshot().version() > 0 ? Optional.of(view.renewers()) : Optional.empty();
+    } catch (IOException | StatusRuntimeException e) {
+      return Optional.empty();
+    }
+  }
+
+  private PolicyView openPolicy() throws IOException {
+    PolicyReader reader = new PolicyReader();
+    new CommandLine(reader).setErr(err).parseArgs(arguments().toArray(String[]::new));
+    return reader.policy.openExcerpt();
   }
 
   /** Returns why no founded mesh answers at the Service; empty if one does. */
   Optional<String> whyNoMesh() {
-    PolicyReader reader = new PolicyReader();
-    new CommandLine(reader).setErr(err).parseArgs(arguments().toArray(String[]::new));
-    try (PolicyView view = reader.policy.openExcerpt()) {
+    try (PolicyView view = openPolicy()) {
       return view.snapshot().version() > 0
           ? Optional.empty()
           : Optional.of("its policy is being founded");

@@ -5,7 +5,7 @@
  * Start reading at {@link io.rhizome.node.cli.pod.PodPrepareCommand}.
  *
  * <p>A pod's start: {@code PodPrepareCommand} -> {@code PodKeys} and {@code ReleaseOperator} ->
- * {@code JoinCommand} -> {@code PodDirectory}.
+ * {@code JoinCommand} -> {@code ReleaseAuthority} -> {@code PodDirectory}.
  */
 @NullMarked
 package io.rhizome.node.cli.pod;

@@ -8,11 +8,14 @@ import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.CallRetries;
 import io.rhizome.client.calls.NodeAddress;
 import io.rhizome.client.calls.NodeClient;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.NodeOption;
 import io.rhizome.node.core.fleet.FleetNode;
 import io.rhizome.node.core.identity.Proposals;
+import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.resources.BacklogLosses;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Origin;
 import io.rhizome.node.policy.PolicyCodec;
@@ -130,6 +133,12 @@ public final class PolicyView implements AutoCloseable {
     return status.getVotersList();
   }
 
+  /** Returns the choice of renewers among the mesh's present nodes. */
+  public Renewers renewers() {
+    return new Renewers(
+        Enrollments.of(snapshot()).nodes(), voters().stream().map(NodeId::parse).toList());
+  }
+
   PolicyImage image() {
     return image;
   }
@@ -217,6 +226,11 @@ public final class PolicyView implements AutoCloseable {
     } catch (StatusRuntimeException e) {
       return "";
     }
+  }
+
+  /** Returns the certificates of the mesh's CA that the node keeps, unverified; empty for none. */
+  public String authorityChain() {
+    return client.admin().status(StatusRequest.getDefaultInstance()).getAuthorityChain();
   }
 
   /** See {@link NodeClient#address(NodeInfo)}. */

@@ -60,6 +60,18 @@ class DueCertificatesTest {
   }
 
   @Test
+  void aPodIsLeftToItsNextStartUnlessAnOperatorHasCertifiedIt() {
+    StatusResponse machine =
+        StatusResponse.newBuilder().setNodeId(node.nodeId().toString()).build();
+    StatusResponse pod = machine.toBuilder().setAuthorityChain("chain").build();
+    assertThat(DueCertificates.isCertifiedAtStart(new PolicySnapshot(1, policy), machine))
+        .isFalse();
+    assertThat(DueCertificates.isCertifiedAtStart(new PolicySnapshot(1, policy), pod)).isTrue();
+    put(NodeCertificate.key(node.nodeId()), "{}");
+    assertThat(DueCertificates.isCertifiedAtStart(new PolicySnapshot(1, policy), pod)).isFalse();
+  }
+
+  @Test
   void aCertificateIsDueInItsLastSixtyDaysAndKeepsItsHosts() throws IOException {
     String pem = MeshAuthority.loadOrCreate(dir).certify(node.publicKey(), HOSTS, ISSUED);
     put(NodeCertificate.key(node.nodeId()), new NodeCertificate(node.nodeId(), pem).body());

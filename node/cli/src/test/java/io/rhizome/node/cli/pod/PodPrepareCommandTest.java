@@ -9,6 +9,7 @@ import io.rhizome.node.base.config.NodeConfig;
 import io.rhizome.node.cli.setup.NestedCommand;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.keys.HostNames;
+import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NameScope;
@@ -17,6 +18,9 @@ import io.rhizome.node.keys.Roster;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -58,9 +62,16 @@ final class PodPrepareCommandTest {
   private NodeConfig prepare(String pod, String... more) throws Exception {
     List<String> arguments = new ArrayList<>(List.of(more));
     arguments.addAll(List.of(node.toString(), "--pod=" + pod, "--address=127.0.0.3"));
-    arguments.addAll(List.of("--peers=localhost", "--service=localhost", "--site=main"));
+    arguments.addAll(List.of("--peers=localhost", "--service=127.0.0.1", "--site=main"));
     arguments.addAll(List.of("--keys=" + dir, "--founded-file=" + dir.resolve("founded")));
-    NestedCommand.run(new PodPrepareCommand(), arguments, new PrintWriter(Writer.nullWriter()));
+    // A bound socket that does not listen refuses connections, like a Service without pods.
+    try (Socket reserved = new Socket()) {
+      reserved.bind(new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), 0));
+      NestedCommand.run(
+          new PodPrepareCommand(reserved.getLocalPort()),
+          arguments,
+          new PrintWriter(Writer.nullWriter()));
+    }
     return NodeConfig.load(node.resolve(NodeConfig.FILE), Map.of(), new TreeMap<>());
   }
 
@@ -86,6 +97,21 @@ final class PodPrepareCommandTest {
         .contains("in.example")
         .doesNotContain("out.example");
     assertThat(node.resolve("ca.pem")).hasSameTextualContentAs(dir.resolve("ca.pem"));
+  }
+
+  @Test
+  void theFirstPodsRenewTheHostsOfAPodThatStartsBeforeThem() throws Exception {
+    var unused = MeshAuthority.create(dir, NameScope.of(List.of()));
+    found();
+    prepare("mesh-0");
+    assertThat(renewers()).containsExactly(derive("main-mesh-1", 0), derive("main-mesh-2", 0));
+    prepare("mesh-0", "--alone");
+    assertThat(renewers()).containsExactly(derive("main-mesh-0", 0));
+  }
+
+  private List<NodeId> renewers() throws Exception {
+    String pem = Files.readString(node.resolve("identity").resolve(NodeCertificate.FILE));
+    return HostTerms.of(Pem.certificates(pem).get(0)).orElseThrow().renewers();
   }
 
   @Test

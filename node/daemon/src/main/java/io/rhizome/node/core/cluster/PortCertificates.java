@@ -64,6 +64,10 @@ public final class PortCertificates {
   private final boolean paired;
   private final long startedNanos;
   private final StateFile<String> termFile;
+
+  /** The certificates of the mesh's CA that this node passes on; empty unless it is a pod. */
+  private final String authorityChain;
+
   private final DiskSeal seal;
   private final NodeAdvertisement advertisement;
   private final StateDirectory state;
@@ -102,6 +106,7 @@ public final class PortCertificates {
     this.file = NodeCertificate.fileIn(state, node.nodeId());
     this.termFile =
         state.in("identity").file("host-term.pem", StateFormat.fetched(StateFormat.Codec.TEXT));
+    this.authorityChain = NodeCertificate.chainFileIn(state).read().orElse("");
     file.read().ifPresent(this::takeWithStoredTerm);
   }
 
@@ -138,7 +143,7 @@ public final class PortCertificates {
    * node needs a new one.
    */
   public StatusResponse describe(StatusResponse status) {
-    StatusResponse.Builder described = status.toBuilder();
+    StatusResponse.Builder described = status.toBuilder().setAuthorityChain(authorityChain);
     ownSource.issuedSerial().ifPresent(described::setCertificateSerial);
     if (own != null) {
       described

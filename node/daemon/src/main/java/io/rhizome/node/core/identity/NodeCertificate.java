@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Pem;
 import io.rhizome.node.keys.SelfSigned;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -139,6 +140,13 @@ public record NodeCertificate(NodeId node, String pem) {
             StateFormat.reported(
                 StateFormat.Codec.TEXT.as(NodeCertificate::pem, read),
                 "run `rhizome node certify " + Problem.THIS_NODE + "`"));
+  }
+
+  /** The file in which a pod keeps the text for {@link MeshAuthority#withChain}. */
+  public static StateFile<String> chainFileIn(StateDirectory state) {
+    return state
+        .in("identity")
+        .file(MeshAuthority.CHAIN_FILE, StateFormat.fetched(StateFormat.Codec.TEXT));
   }
 
   private static X509Certificate decode(String origin, String text) {
