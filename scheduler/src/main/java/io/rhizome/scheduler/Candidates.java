@@ -41,6 +41,9 @@ import org.jspecify.annotations.Nullable;
  * of their queue. If every healthy holder is skipped, the request is rejected. It does not spill
  * over to a suspected node or to a version newer than the current one.
  *
+ * <p><b>Slow start.</b> A new holder whose {@linkplain SlowStart window} is full is skipped, but
+ * only if another candidate has the same version loaded and has no full window.
+ *
  * <p><b>Fallback.</b> Nodes behind a link that is not open, and after them suspected and ejected
  * nodes, are candidates only if no other node can serve any acceptable version. Unreachable nodes
  * come last. Trying them is better than certain failure, because the failure detector may be wrong.
@@ -188,6 +191,7 @@ public final class Candidates {
         version = served;
         nodes = warm;
         eligibility.applyObjectives(warm);
+        eligibility.applySlowStart(wanted.getOrDefault(served, List.of()));
         return true;
       }
     }

@@ -39,6 +39,11 @@ public interface ClusterView {
     return 0;
   }
 
+  /** Returns the limits for the peers that have just started. */
+  default SlowStart slowStart() {
+    return SlowStart.NONE;
+  }
+
   /**
    * Returns the relays of which a connection to a node needs one, because the node can only dial
    * out or its link is broken; empty if it needs none. Such a connection counts as one hop, and as

@@ -40,6 +40,9 @@ final class Eligibility {
   private double highestWeight = Double.POSITIVE_INFINITY;
   private long retryNanos;
 
+  /** A candidate that takes the request in place of new holders; null if slow start is off. */
+  private @Nullable NodeId substitute;
+
   Eligibility(Request request, ClusterView view, RouteRules rules) {
     this.request = request;
     this.view = view;
@@ -64,6 +67,25 @@ final class Eligibility {
     if (rules.leastEnergy()) {
       highestWeight = lowest(holders, Place::energyWeight);
     }
+  }
+
+  /**
+   * Excludes the new holders whose windows are full, unless none of these holders would be left.
+   */
+  void applySlowStart(List<NodeId> warm) {
+    if (!view.slowStart().isActive(view.nowNanos())) {
+      return;
+    }
+    for (int i = 0; substitute == null && i < warm.size(); i++) {
+      NodeView node = view.node(warm.get(i)).orElse(null);
+      if (node != null && objection(node) == null && !hasFullWindow(node)) {
+        substitute = node.id();
+      }
+    }
+  }
+
+  private boolean hasFullWindow(NodeView node) {
+    return node.outstanding() >= view.slowStart().window(view.nowNanos(), node.id());
   }
 
   /** The shortest retry delay of the overloaded holders checked so far; 0 if there was none. */
@@ -134,7 +156,10 @@ final class Eligibility {
       noteFull(retry);
       return "full";
     }
-    return null;
+    // Other threads may fill the substitute's window during this decision.
+    return substitute != null && !substitute.equals(node.id()) && hasFullWindow(node)
+        ? "slow start"
+        : null;
   }
 
   private @Nullable String objectionToRun(NodeView node) {

@@ -24,6 +24,7 @@ public final class Views {
   private final SortedMap<NodeId, Long> full = new TreeMap<>();
   private final SortedMap<NodeId, List<NodeId>> relays = new TreeMap<>();
   private long nowNanos;
+  private SlowStart slowStart = SlowStart.NONE;
 
   public Views() {
     put(bare(0));
@@ -174,6 +175,11 @@ public final class Views {
     return this;
   }
 
+  public Views slowStart(SlowStart state) {
+    slowStart = state;
+    return this;
+  }
+
   public Views at(long now) {
     nowNanos = now;
     return this;
@@ -187,6 +193,7 @@ public final class Views {
         new TreeMap<>(nodes),
         new Holders(holders, evicted, cold),
         rules,
+        slowStart,
         new TreeMap<>(full),
         new TreeMap<>(relays));
   }
@@ -197,6 +204,7 @@ public final class Views {
       SortedMap<NodeId, NodeView> nodes,
       Holders held,
       RouteRules rules,
+      SlowStart slowStart,
       SortedMap<NodeId, Long> full,
       SortedMap<NodeId, List<NodeId>> behind)
       implements ClusterView {

@@ -9,6 +9,7 @@ import io.rhizome.scheduler.NodeView;
 import io.rhizome.scheduler.Prefill;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
+import io.rhizome.scheduler.SlowStart;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,6 +52,11 @@ record PromptView(
   @Override
   public long retryNanos(NodeId holder, Request request) {
     return view.retryNanos(holder, request);
+  }
+
+  @Override
+  public SlowStart slowStart() {
+    return view.slowStart();
   }
 
   @Override

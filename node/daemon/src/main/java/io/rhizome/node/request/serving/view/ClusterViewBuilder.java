@@ -14,6 +14,7 @@ import io.rhizome.scheduler.Peers;
 import io.rhizome.scheduler.Place;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
+import io.rhizome.scheduler.SlowStart;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +68,7 @@ public final class ClusterViewBuilder {
     this.paths = paths;
     MembershipView members = membership.get();
     peers.retain(members.members().keySet());
-    this.latest = new Index(members, resident.get(), nowNanos);
+    this.latest = new Index(members, resident.get(), SlowStart.since(nowNanos), nowNanos);
   }
 
   /** Sets the rules of failover. Call it again whenever their answers change. */
@@ -100,8 +101,13 @@ public final class ClusterViewBuilder {
       index.checkedNanos = nowNanos;
       return index;
     }
-    Index next = new Index(members, own, nowNanos);
-    if (!differOnlyInPaths(members, index.members)) {
+    boolean onlyPaths = differOnlyInPaths(members, index.members);
+    SlowStart slowStart =
+        onlyPaths
+            ? index.slowStart
+            : index.slowStart.after(index.members, index.checkedNanos, members);
+    Index next = new Index(members, own, slowStart, nowNanos);
+    if (!onlyPaths) {
       peers.retain(members.members().keySet());
     } else if (sameHere && next.failoverVersion == index.failoverVersion) {
       next.holders.putAll(index.holders);
@@ -121,6 +127,7 @@ public final class ClusterViewBuilder {
       if (member != other
           && !(member.id().equals(other.id())
               && member.status() == other.status()
+              && member.incarnation() == other.incarnation()
               && member.state().equals(other.state()))) {
         return false;
       }
@@ -148,11 +155,13 @@ public final class ClusterViewBuilder {
     final int failoverVersion = failoverChanges.get();
     final MembershipView members;
     final List<Residency> own;
+    final SlowStart slowStart;
     final Map<String, Holders> holders = new ConcurrentHashMap<>();
     volatile long checkedNanos;
 
-    Index(MembershipView members, List<Residency> own, long nowNanos) {
+    Index(MembershipView members, List<Residency> own, SlowStart slowStart, long nowNanos) {
       this.members = members;
+      this.slowStart = slowStart;
       this.own = List.copyOf(own);
       this.checkedNanos = nowNanos;
     }
@@ -270,6 +279,11 @@ public final class ClusterViewBuilder {
     @Override
     public long retryNanos(NodeId holder, Request request) {
       return peerStats.retryNanos(nowNanos, holder, request);
+    }
+
+    @Override
+    public SlowStart slowStart() {
+      return index.slowStart;
     }
 
     private Place place(Member member) {
