@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.cli;
 
-import io.rhizome.node.cli.access.CertifyCommand;
 import io.rhizome.node.cli.access.ConsoleCommand;
 import io.rhizome.node.cli.access.KeyCommand;
 import io.rhizome.node.cli.access.OperatorCommand;
@@ -14,6 +13,7 @@ import io.rhizome.node.cli.access.SiteCommand;
 import io.rhizome.node.cli.access.TokenCommand;
 import io.rhizome.node.cli.alert.AlertCommand;
 import io.rhizome.node.cli.bundle.BundleCommand;
+import io.rhizome.node.cli.certificates.CertifyCommand;
 import io.rhizome.node.cli.connect.ConnectCommand;
 import io.rhizome.node.cli.doctor.DoctorCommand;
 import io.rhizome.node.cli.doctor.LogsCommand;

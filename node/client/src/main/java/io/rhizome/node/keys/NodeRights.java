@@ -8,8 +8,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an admitted node may do. A name that ends in {@code *} stands for all names with that start.
- * Immutable.
+ * The rights of an admitted node. A name that ends in {@code *} stands for all names with that
+ * start. Immutable.
  *
  * @param tenants the tenants that it may speak for and serve, with {@link #NO_TENANT} for callers
  *     without one; empty for all

@@ -71,6 +71,12 @@ public final class OlderNodes {
             || words.contains(": should be written as {"));
   }
 
+  /** Returns whether a voter refused a resource because it does not know its kind. */
+  public static boolean lacksKind(Status status) {
+    return status.getCode() == Status.Code.INVALID_ARGUMENT
+        && String.valueOf(status.getDescription()).contains("' is known here");
+  }
+
   /** Returns whether a voter refused a node's departure because only operators could remove one. */
   public static boolean lacksDepartures(Status status) {
     return status.getCode() == Status.Code.PERMISSION_DENIED

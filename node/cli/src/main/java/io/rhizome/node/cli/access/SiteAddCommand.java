@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.rhizome.client.calls.NodeClient;
-import io.rhizome.gossip.NodeId;
+import io.rhizome.node.cli.certificates.CertifyCommand;
 import io.rhizome.node.cli.options.Expiry;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.policy.PolicyOption;
@@ -19,7 +19,6 @@ import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.NodeRights.Vote;
-import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
@@ -206,7 +205,7 @@ final class SiteAddCommand implements Callable<Integer> {
    * Certifies the site's nodes that are up and have no certificate, or one that no other node of
    * the site renews. Returns the number that have one.
    */
-  private int certifyNewNodes(Set<String> certified, PrintWriter err) throws IOException {
+  private int certifyNewNodes(Set<String> certified) throws IOException {
     List<NodeInfo> members;
     try (NodeClient client = policy.node.connect()) {
       members =
@@ -225,21 +224,7 @@ final class SiteAddCommand implements Callable<Integer> {
     if (members.stream().allMatch(node -> certified.contains(node.getNodeId()))) {
       return certified.size();
     }
-    CertifyCommand certify = new CertifyCommand();
-    try (PolicyView view = policy.open()) {
-      Renewers renewers = view.renewers();
-      certify.keepHosts = true;
-      certify.names =
-          members.stream()
-              .map(NodeInfo::getNodeId)
-              .filter(id -> DueCertificates.isLacking(view.snapshot(), renewers, NodeId.parse(id)))
-              .toList();
-    }
-    if (!certify.names.isEmpty()) {
-      certify.spec = spec;
-      certify.policy = policy;
-      certify.certify(err);
-    }
+    CertifyCommand.certifyLacking(spec, policy, members.stream().map(NodeInfo::getNodeId).toList());
     members.forEach(node -> certified.add(node.getNodeId()));
     return certified.size();
   }
@@ -247,7 +232,7 @@ final class SiteAddCommand implements Callable<Integer> {
   /** The wait may last days, so it outlives a node that restarts or is busy. */
   private int tryToCertify(Set<String> certified, PrintWriter err) throws IOException {
     try {
-      int count = certifyNewNodes(certified, err);
+      int count = certifyNewNodes(certified);
       nodeIsSilent = false;
       return count;
     } catch (StatusRuntimeException e) {

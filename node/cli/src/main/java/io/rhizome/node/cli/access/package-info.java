@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The commands for API keys, join tokens, certificates and the keys of members. They write
- * resources through {@code policy}. Start reading at {@link
- * io.rhizome.node.cli.access.KeyCreateCommand}.
+ * The commands for API keys, join tokens, sites and the keys of members. They write resources
+ * through {@code policy}. Start reading at {@link io.rhizome.node.cli.access.KeyCreateCommand}.
  *
  * <p>A retirement: {@code RetireCommand} -> {@code Retirement} -> {@code NodeDrain}, {@code
  * StoreService} and {@code VoterPlanner}; {@code QueueRetirement} -> the node's {@code

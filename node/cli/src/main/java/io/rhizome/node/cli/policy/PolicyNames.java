@@ -4,6 +4,7 @@ package io.rhizome.node.cli.policy;
 import io.rhizome.node.cli.options.NodeChoice;
 import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.core.access.ApiKey;
+import io.rhizome.node.core.identity.CertifiedHosts;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
@@ -205,7 +206,7 @@ public final class PolicyNames {
     List<String> declared = Stream.of(Kind.values()).map(Kind::text).toList();
     List<String> internal =
         Stream.concat(
-                Stream.of(ApiKey.KIND, NodeCertificate.KIND),
+                Stream.of(ApiKey.KIND, NodeCertificate.KIND, CertifiedHosts.KIND),
                 Stream.of(EnrollmentKind.values()).map(EnrollmentKind::text))
             .toList();
     List<String> all = Stream.concat(declared.stream(), internal.stream()).toList();

@@ -66,6 +66,9 @@ public final class PolicyView implements AutoCloseable {
   /** The version in which this view has last written each resource. */
   private final Map<ResourceKey, Long> written = new TreeMap<>();
 
+  /** The newest version that differs from the snapshot only by this view's own commits. */
+  private long knownVersion;
+
   private PolicyView(
       NodeClient client,
       Identity operator,
@@ -79,6 +82,7 @@ public final class PolicyView implements AutoCloseable {
     this.image = image;
     this.deleted = deleted;
     this.founding = founding;
+    knownVersion = image.snapshot().version();
   }
 
   /**
@@ -254,7 +258,8 @@ public final class PolicyView implements AutoCloseable {
           "%d resources would change; at most %d are committed at once: apply them in parts"
               .formatted(changes.size(), PolicyLimits.MAX_CHANGES));
     }
-    long basis = snapshot().version();
+    // Voters refuse a basis that has left their history, as after 1,024 commits of one command.
+    long basis = knownVersion;
     for (Change change : changes) {
       basis = Math.max(basis, written.getOrDefault(change.key(), basis));
     }
@@ -266,6 +271,7 @@ public final class PolicyView implements AutoCloseable {
         changes.stream()
             .filter(change -> !change.key().equals(Origin.ENDORSEMENT))
             .forEach(change -> written.put(change.key(), version));
+        knownVersion = version == knownVersion + 1 ? version : knownVersion;
         return version;
       } catch (StatusRuntimeException e) {
         long newest = attempt < ATTEMPTS && isOvertaken(e, changes) ? newestVersion() : basis;

@@ -28,9 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificate for a node's own key: a renewal of the one that the mesh's CA issued, that one
- * itself if it has none, or else a self-signed one for the node's current hosts. If the CA gave the
- * hosts terms of their own, that one serves only the stable name. Thread-safe.
+ * The source of the certificates that ports show for the node's own key. It prefers a renewal of
+ * the CA's certificate, then that certificate itself, and last a self-signed one for the node's
+ * current hosts. If the CA gave the hosts terms of their own, the renewal serves only the stable
+ * name. Thread-safe.
  */
 public final class OwnCertificate implements PortCertificate.Source {
   private static final Logger log = LoggerFactory.getLogger(OwnCertificate.class);
@@ -45,7 +46,7 @@ public final class OwnCertificate implements PortCertificate.Source {
   private volatile @Nullable NameScope scope;
   private volatile @Nullable Instant lastDay;
 
-  /** Whether the clock was in doubt when the ports last asked for their certificates. */
+  /** The clock was in doubt when the ports last asked for their certificates. */
   private volatile boolean clockDoubted;
 
   /** The certificates from the CA that the ports show. */

@@ -15,6 +15,9 @@ final class InternalKinds {
   private static final Schema CERTIFICATE =
       Schemas.compile(Schemas.text("/schemas/internal/Certificate.json"));
 
+  private static final Schema CERTIFIED_HOSTS =
+      Schemas.compile(Schemas.text("/schemas/internal/CertifiedHosts.json"));
+
   private InternalKinds() {}
 
   /** Checks a document of that kind; an unknown kind is a fault. */
@@ -22,6 +25,7 @@ final class InternalKinds {
     return switch (kind) {
       case "ApiKey" -> apiKey(document);
       case "Certificate" -> Schemas.check(CERTIFICATE, document);
+      case "CertifiedHosts" -> Schemas.check(CERTIFIED_HOSTS, document);
       default -> Optional.of(new Fault("/kind", "no kind '" + kind + "' is known here"));
     };
   }

@@ -3,6 +3,7 @@ package io.rhizome.node.core.identity.enrollment;
 
 import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.CertifiedHosts;
 import io.rhizome.node.core.identity.Delegation;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.keys.PublicKeys;
@@ -165,7 +166,8 @@ public final class MeshRules implements ProposalGuard {
 
   /**
    * Refuses what a sign-in may not do. A delegate that could add an operator would outlast it. One
-   * that could write the Upgrade could bring back any release that was ever signed.
+   * that could write the Upgrade could bring back any release that was ever signed, and one that
+   * could record hosts could have the CA sign them.
    */
   public static void requireDelegable(Proposal proposal) throws PolicyException {
     for (Change change : proposal.changes()) {
@@ -173,6 +175,7 @@ public final class MeshRules implements ProposalGuard {
       if (kind.equals(EnrollmentKind.OPERATOR.text())
           || kind.equals(EnrollmentKind.PROTECTION.text())
           || kind.equals(Kind.UPGRADE.text())
+          || kind.equals(CertifiedHosts.KIND)
           || change.key().equals(Origin.ENDORSEMENT)
           || (kind.equals(EnrollmentKind.REVOKED.text()) && !revokesNodeOrSigner(proposal, change))
           || (kind.equals(EnrollmentKind.NODE.text()) && change.body() != null)) {

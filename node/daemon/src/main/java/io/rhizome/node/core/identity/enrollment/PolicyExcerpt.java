@@ -2,6 +2,7 @@
 package io.rhizome.node.core.identity.enrollment;
 
 import io.rhizome.gossip.NodeId;
+import io.rhizome.node.core.identity.CertifiedHosts;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Origin;
@@ -17,16 +18,19 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Selects the policy that a node at a leaf gets: all but the join tokens and the certificates of
- * other nodes. Every version keeps its record, which may be empty. The body of {@link
- * PolicySnapshot#EXCERPT} names the CA of the newest certificate that was left out.
+ * Selects the policy that a node at a leaf gets: all but the join tokens, the {@link
+ * CertifiedHosts} and the certificates of other nodes. Every version keeps its record, which may be
+ * empty. The body of {@link PolicySnapshot#EXCERPT} names the CA of the newest certificate that was
+ * left out.
  *
  * <p>All admissions stay, unless the mesh is protected; see {@link ExcerptIndex}.
  */
 public record PolicyExcerpt(NodeId node) {
   /** Returns whether an excerpt may lack resources of a kind. */
   public static boolean mayLack(String kind) {
-    return kind.equals(NodeCertificate.KIND) || kind.equals(EnrollmentKind.TOKEN.text());
+    return kind.equals(NodeCertificate.KIND)
+        || kind.equals(CertifiedHosts.KIND)
+        || kind.equals(EnrollmentKind.TOKEN.text());
   }
 
   /** Returns whether this node's excerpt leaves out a key. */

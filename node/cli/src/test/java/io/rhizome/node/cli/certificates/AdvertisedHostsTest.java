@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.access;
+package io.rhizome.node.cli.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

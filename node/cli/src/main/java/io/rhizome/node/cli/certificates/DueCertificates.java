@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.access;
+package io.rhizome.node.cli.certificates;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.PortCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.HostTerms;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Renewers;
@@ -19,8 +18,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import javax.security.auth.x500.X500Principal;
 
@@ -57,14 +56,14 @@ final class DueCertificates {
   }
 
   /**
-   * Returns the due nodes, each with the hosts that its present certificate names.
+   * Returns the due nodes.
    *
    * @param statuses those of the nodes that are up. The certificates that {@code init} wrote are
    *     not in policy, and only a node knows whether its address has changed
    */
-  static SortedMap<NodeId, Set<String>> find(
+  static SortedSet<NodeId> find(
       PolicySnapshot policy, List<StatusResponse> statuses, Renewers renewers, Instant now) {
-    SortedMap<NodeId, Set<String>> due = new TreeMap<>();
+    SortedSet<NodeId> due = new TreeSet<>();
     for (StatusResponse status : statuses) {
       NodeId id = NodeId.parse(status.getNodeId());
       boolean asks =
@@ -74,7 +73,7 @@ final class DueCertificates {
       if (asks
           || renewers.areLacking(
               id, status.getCertificateRenewersList().stream().map(NodeId::parse).toList())) {
-        due.put(id, Set.of());
+        due.add(id);
       }
     }
     Optional<X500Principal> authority = NodeCertificate.authorityIn(policy);
@@ -84,13 +83,11 @@ final class DueCertificates {
       X509Certificate certificate = NodeCertificate.parse(id, issued.body()).decode();
       // A CA is replaced after a theft, and an absent node may be the stolen one.
       boolean ofOldAuthority = !authority.equals(Optional.of(certificate.getIssuerX500Principal()));
-      if (ofOldAuthority
-          ? up.contains(id.toString())
-          : due.containsKey(id) || PortCertificate.isDue(certificate, now)) {
-        due.put(id, HostNames.hostsIn(certificate, id));
+      if (ofOldAuthority ? up.contains(id.toString()) : PortCertificate.isDue(certificate, now)) {
+        due.add(id);
       }
     }
-    due.keySet().removeIf(id -> !policy.resources().containsKey(EnrollmentKind.NODE.key(id)));
+    due.removeIf(id -> !policy.resources().containsKey(EnrollmentKind.NODE.key(id)));
     return due;
   }
 }

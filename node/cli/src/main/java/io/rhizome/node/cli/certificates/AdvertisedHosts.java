@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.access;
+package io.rhizome.node.cli.certificates;
 
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.node.core.discovery.OwnAddress;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.access;
+package io.rhizome.node.cli.certificates;
 
 import com.google.common.net.InternetDomainName;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.cli.options.NodeAnswer;
+import io.rhizome.node.core.identity.CertifiedHosts;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.HostTerms;
@@ -115,6 +116,9 @@ record NewAuthority(Path directory, List<String> named, boolean mayWiden, PrintW
     for (Resource issued : policy.list(NodeCertificate.KIND).values()) {
       NodeId id = NodeId.parse(issued.key().name());
       hosts.addAll(HostNames.hostsIn(NodeCertificate.parse(id, issued.body()).decode(), id));
+    }
+    for (Resource record : policy.list(CertifiedHosts.KIND).values()) {
+      CertifiedHosts.parse(record.body()).nodes().values().forEach(hosts::addAll);
     }
     return hosts;
   }

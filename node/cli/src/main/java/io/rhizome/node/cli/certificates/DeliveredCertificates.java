@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.access;
+package io.rhizome.node.cli.certificates;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.ProblemKind;
@@ -16,13 +16,14 @@ import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.StatusRequest;
 import io.rhizome.v1.StatusResponse;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -36,11 +37,12 @@ final class DeliveredCertificates {
 
   /**
    * Asks the nodes of the oldest certificates above the limit, and deletes those that have arrived.
-   * Returns the deletions.
+   * Their hosts are recorded first. Returns the deletions.
    */
-  static List<Change> prune(PolicyView view, NodeOption entry, List<NodeInfo> up) {
+  static List<Change> prune(
+      PolicyView view, NodeOption entry, List<NodeInfo> up, HostRecords records) {
     Map<NodeInfo, Resource> surplus = surplus(view.snapshot(), up, kept(view.snapshot()));
-    List<Change> deletions = new ArrayList<>();
+    Map<NodeInfo, Resource> installed = new LinkedHashMap<>();
     for (NodeAnswer<StatusResponse> answer :
         NodeAnswer.askEach(
             entry,
@@ -48,14 +50,37 @@ final class DeliveredCertificates {
             (client, node) -> client.admin().status(StatusRequest.getDefaultInstance()))) {
       Resource issued = Objects.requireNonNull(surplus.get(answer.node()));
       StatusResponse status = answer.value();
-      if (status != null && isInstalled(issued, status)) {
-        deletions.add(Change.delete(issued.key(), issued.version()));
+      // A pod that is certified at each start needs its certificate from policy again then.
+      if (status != null && status.getAuthorityChain().isEmpty() && isInstalled(issued, status)) {
+        installed.put(answer.node(), issued);
       }
     }
+    List<Change> deletions = release(installed, new AdvertisedHosts(up), records);
     for (int i = 0; i < deletions.size(); i += PolicyLimits.MAX_CHANGES) {
       view.propose(deletions.subList(i, Math.min(deletions.size(), i + PolicyLimits.MAX_CHANGES)));
     }
     return deletions;
+  }
+
+  /**
+   * Records the hosts that the nodes of certificates do not advertise. Returns the deletions of the
+   * certificates that {@code --due} can now issue again as they are.
+   */
+  static List<Change> release(
+      Map<NodeInfo, Resource> installed, AdvertisedHosts advertised, HostRecords records) {
+    Map<NodeId, Set<String>> further = new TreeMap<>();
+    installed.forEach(
+        (node, issued) -> {
+          NodeId id = NodeId.parse(node.getNodeId());
+          Set<String> hosts = HostNames.hostsIn(decode(issued), id);
+          hosts.removeAll(advertised.of(node));
+          further.put(id, hosts);
+        });
+    Set<NodeId> recorded = records.write(further);
+    return installed.values().stream()
+        .filter(issued -> recorded.contains(NodeId.parse(issued.key().name())))
+        .map(issued -> Change.delete(issued.key(), issued.version()))
+        .toList();
   }
 
   private static int kept(PolicySnapshot policy) {
@@ -68,14 +93,13 @@ final class DeliveredCertificates {
   }
 
   /**
-   * The oldest certificates above a limit, among those that {@code --due} could issue again as they
-   * are. The newest is among those kept, because it names the mesh's present CA.
+   * Returns the oldest certificates above a limit, among those of nodes that are up. The newest is
+   * among those kept, because it names the mesh's present CA.
    */
   static Map<NodeInfo, Resource> surplus(PolicySnapshot policy, List<NodeInfo> up, int kept) {
     Collection<Resource> all = policy.list(NodeCertificate.KIND).values();
     Map<String, NodeInfo> nodes =
         up.stream().collect(Collectors.toMap(NodeInfo::getNodeId, node -> node));
-    AdvertisedHosts advertised = new AdvertisedHosts(up);
     Map<NodeInfo, Resource> surplus = new LinkedHashMap<>();
     for (Resource issued :
         all.stream()
@@ -83,11 +107,7 @@ final class DeliveredCertificates {
             .limit(Math.max(0, all.size() - Math.min(kept, 1)))
             .toList()) {
       NodeInfo node = nodes.get(issued.key().name());
-      if (surplus.size() < all.size() - kept
-          && node != null
-          && advertised
-              .of(node)
-              .containsAll(HostNames.hostsIn(decode(issued), NodeId.parse(node.getNodeId())))) {
+      if (surplus.size() < all.size() - kept && node != null) {
         surplus.put(node, issued);
       }
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.access;
+package io.rhizome.node.cli.certificates;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.rhizome.gossip.NodeId;
@@ -13,14 +13,10 @@ import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
-import io.rhizome.node.keys.HostNames;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.node.keys.Renewers;
 import io.rhizome.node.keys.Roster;
-import io.rhizome.node.policy.Change;
-import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.Resource;
-import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
 import io.rhizome.v1.NodeInfo;
 import io.rhizome.v1.StatusRequest;
@@ -30,15 +26,10 @@ import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -49,7 +40,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rhizome node certify NODE}: issues a certificate for a node's public ports. */
+/** The command {@code rhizome node certify} issues certificates for the public ports of nodes. */
 @Command(
     name = "certify",
     description = {
@@ -57,9 +48,6 @@ import picocli.CommandLine.Spec;
       "Nodes install and renew them automatically. Clients verify them with ca.pem."
     })
 public final class CertifyCommand implements Callable<Integer> {
-  /** The characters of certificates in one proposal. The rest is for their names and the proof. */
-  private static final int MAX_CHARACTERS_AT_ONCE = PolicyLimits.MAX_PROPOSAL_BYTES * 3 / 4;
-
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
 
@@ -111,8 +99,30 @@ public final class CertifyCommand implements Callable<Integer> {
           "Issue certificates that end after 825 days, for all hosts, and that no node renews.")
   boolean noRenewal;
 
-  /** Whether a node keeps the hosts of its certificate in policy. */
-  boolean keepHosts;
+  /** New certificates keep the hosts of the earlier ones if this is true, as with {@code --due}. */
+  private boolean keepHosts;
+
+  /**
+   * Certifies those of some nodes that have no certificate in policy, or one that no other node of
+   * their site renews. They keep their hosts. Lists them on standard error.
+   */
+  public static void certifyLacking(CommandSpec spec, PolicyOption policy, List<String> nodeIds)
+      throws IOException {
+    CertifyCommand certify = new CertifyCommand();
+    certify.spec = spec;
+    certify.policy = policy;
+    certify.keepHosts = true;
+    try (PolicyView view = policy.open()) {
+      Renewers renewers = view.renewers();
+      certify.names =
+          nodeIds.stream()
+              .filter(id -> DueCertificates.isLacking(view.snapshot(), renewers, NodeId.parse(id)))
+              .toList();
+    }
+    if (!certify.names.isEmpty()) {
+      certify.certify(spec.commandLine().getErr());
+    }
+  }
 
   @Override
   public Integer call() throws IOException {
@@ -120,7 +130,7 @@ public final class CertifyCommand implements Callable<Integer> {
   }
 
   /** Issues the certificates, and lists them on {@code out}. */
-  int certify(PrintWriter out) throws IOException {
+  private int certify(PrintWriter out) throws IOException {
     if (due && (newAuthority || !hosts.isEmpty() || !names.isEmpty())) {
       throw new ConfigException(
           "--due finds the nodes and hosts itself; omit NODE, --host and --new-authority");
@@ -136,10 +146,10 @@ public final class CertifyCommand implements Callable<Integer> {
     requireAuthority(directory.resolve(MeshAuthority.KEY_FILE));
     try (PolicyView view = policy.open()) {
       List<NodeInfo> up = view.requireNodes().stream().filter(NodeChoice::isUp).toList();
-      Map<NodeId, Set<String>> renewed = due ? findDue(view, up) : Map.of();
+      HostRecords records = new HostRecords(view.snapshot(), view::propose);
       List<Resource> chosen =
           due
-              ? renewed.keySet().stream()
+              ? findDue(view, up, records).stream()
                   .flatMap(id -> view.find(EnrollmentKind.NODE.key(id)).stream())
                   .toList()
               : chosen(view, up);
@@ -158,160 +168,46 @@ public final class CertifyCommand implements Callable<Integer> {
       if (due) {
         DueCertificates.requirePresentAuthority(view.snapshot(), authority);
       }
-      Run run = new Run(authority, up, renewed, chosen);
-      run.certifyWhatFits(view);
-      // Nodes install their certificates meanwhile, so the next batch can prune those.
-      for (int before = 0; !run.waiting.isEmpty() && run.certified.size() > before; ) {
-        before = run.certified.size();
-        try (PolicyView later = policy.open()) {
-          run.certifyWhatFits(later);
-        }
+      List<CertificateBatches.Request> requests = new ArrayList<>();
+      for (Resource admission : chosen) {
+        Roster.Entry node = EntryBody.parse(admission.key(), admission.body());
+        requests.add(
+            new CertificateBatches.Request(
+                node, due || keepHosts ? records.hostsToKeep(node.id()) : Set.of()));
       }
-      if (run.waiting.isEmpty() || !run.certified.isEmpty()) {
-        print(out, run.certified, directory.resolve(MeshAuthority.CERTIFICATE_FILE));
+      CertificateSigner signer =
+          new CertificateSigner(
+              authority,
+              up,
+              new CertificateSigner.Options(hosts, !noRenewal, !due),
+              spec.commandLine().getErr());
+      CertificateBatches batches =
+          new CertificateBatches(policy, signer, up, requests, names.size() == 1);
+      batches.run(view);
+      if (batches.countWaiting() == 0 || !batches.certified().isEmpty()) {
+        print(out, batches.certified(), directory.resolve(MeshAuthority.CERTIFICATE_FILE));
       }
-      if (!run.waiting.isEmpty()) {
+      if (batches.countWaiting() > 0) {
         throw new ConfigException(
             "policy has no room for more certificates, and %d of %d nodes remain; run `rhizome node certify --due` in a minute. If that certifies none, delete from policy what you no longer need: `rhizome policy ls` lists it"
-                .formatted(run.waiting.size(), chosen.size()));
+                .formatted(batches.countWaiting(), chosen.size()));
       }
       return 0;
     }
   }
 
-  /** The progress of one command through its nodes. */
-  private final class Run {
-    private final MeshAuthority authority;
-    private final List<NodeInfo> up;
-    private final Map<NodeId, Set<String>> renewed;
-    private final Deque<Resource> waiting;
-
-    /** One node alone may use policy's reserve. */
-    private final boolean single;
-
-    private final SortedMap<String, Set<String>> certified = new TreeMap<>();
-
-    Run(
-        MeshAuthority authority,
-        List<NodeInfo> up,
-        Map<NodeId, Set<String>> renewed,
-        List<Resource> chosen) {
-      this.authority = authority;
-      this.up = up;
-      this.renewed = renewed;
-      this.waiting = new ArrayDeque<>(chosen);
-      this.single = names.size() == 1;
-    }
-
-    /** Prunes delivered certificates, and certifies waiting nodes while policy has room. */
-    void certifyWhatFits(PolicyView view) {
-      Set<String> ids = waiting.stream().map(node -> node.key().name()).collect(Collectors.toSet());
-      PolicyRoom room = new PolicyRoom(view.snapshot());
-      DeliveredCertificates.prune(
-              view,
-              policy.node,
-              up.stream().filter(node -> !ids.contains(node.getNodeId())).toList())
-          .forEach(room::take);
-      Renewers renewers = view.renewers();
-      AdvertisedHosts advertised = new AdvertisedHosts(up);
-      Set<String> reserved = AdvertisedHosts.reservedFor(renewers.admitted());
-      List<Change> changes = new ArrayList<>();
-      while (!waiting.isEmpty()) {
-        Resource node = waiting.getFirst();
-        Roster.Entry entry = EntryBody.parse(node.key(), node.body());
-        Set<String> known =
-            hosts(
-                entry,
-                up,
-                advertised,
-                renewed.getOrDefault(entry.id(), furtherHosts(view, entry.id())));
-        // A node can advertise any host, and must not get another node's stable name that way.
-        known.removeIf(host -> AdvertisedHosts.isReserved(host, reserved));
-        removeForbidden(authority, entry, known);
-        NodeCertificate made =
-            new NodeCertificate(entry.id(), issue(authority, entry, known, renewers));
-        ResourceKey key = NodeCertificate.key(entry.id());
-        Change change = Change.put(key, made.body(), view.version(key));
-        if (!room.take(change) && !single) {
-          break;
-        }
-        changes.add(change);
-        certified.put(entry.name(), known);
-        waiting.removeFirst();
-      }
-      propose(view, changes);
-    }
-  }
-
-  private static void propose(PolicyView view, List<Change> changes) {
-    List<Change> batch = new ArrayList<>();
-    int characters = 0;
-    for (Change change : changes) {
-      int length = String.valueOf(change.body()).length();
-      if (!batch.isEmpty() && characters + length > MAX_CHARACTERS_AT_ONCE) {
-        view.propose(List.copyOf(batch));
-        batch.clear();
-        characters = 0;
-      }
-      batch.add(change);
-      characters += length;
-    }
-    if (!batch.isEmpty()) {
-      view.propose(batch);
-    }
-  }
-
-  private Set<String> furtherHosts(PolicyView view, NodeId node) {
-    Set<String> further = new LinkedHashSet<>(hosts);
-    view.find(NodeCertificate.key(node))
-        .filter(issued -> keepHosts)
-        .map(issued -> NodeCertificate.parse(node, issued.body()).decode())
-        .ifPresent(certificate -> further.addAll(HostNames.hostsIn(certificate, node)));
-    return further;
-  }
-
-  /** Leaves out the hosts that the CA cannot sign for. One that the operator named is an error. */
-  private void removeForbidden(MeshAuthority authority, Roster.Entry node, Set<String> known) {
-    for (String host : List.copyOf(known)) {
-      if (!authority.permits(host)) {
-        String refusal = authority.refusal(node.id(), host);
-        if (hosts.contains(host)) {
-          throw new ConfigException(
-              "--host: %s. To use '%s' itself, delete ca.key, run `rhizome node certify --new-authority --names %<s`, and give clients the new ca.pem"
-                  .formatted(refusal, host));
-        }
-        spec.commandLine().getErr().println("warning: " + node.name() + ": " + refusal);
-        known.remove(host);
-      }
-    }
-  }
-
-  private String issue(
-      MeshAuthority authority, Roster.Entry node, Set<String> names, Renewers renewers) {
-    if (!noRenewal) {
-      String pem = authority.certify(node.key(), names, renewers.of(node), Instant.now());
-      if (authority.scope().isPresent()
-          || pem.length() <= NodeCertificate.MAX_CHARACTERS_OF_OLDER_VOTERS) {
-        return NodeCertificate.requireFitting(pem);
-      }
-      spec.commandLine()
-          .getErr()
-          .println(
-              "warning: %s has too many hosts for renewals, so its certificate ends after 825 days"
-                  .formatted(node.name()));
-    }
-    return NodeCertificate.requireFitting(authority.certify(node.key(), names, Instant.now()));
-  }
-
-  private Map<NodeId, Set<String>> findDue(PolicyView view, List<NodeInfo> up) {
+  private Set<NodeId> findDue(PolicyView view, List<NodeInfo> up, HostRecords records) {
     for (NodeInfo node : view.requireNodes()) {
-      ResourceKey key = NodeCertificate.key(NodeId.parse(node.getNodeId()));
-      if (!NodeChoice.isUp(node) && view.find(key).isEmpty()) {
+      NodeId id = NodeId.parse(node.getNodeId());
+      if (!NodeChoice.isUp(node) && view.find(NodeCertificate.key(id)).isEmpty()) {
+        Stream<String> kept = records.hostsToKeep(id).stream();
         spec.commandLine()
             .getErr()
             .println(
-                "%s was not checked: it is away, and only it has its certificate; to renew that now: rhizome node certify %<s --host HOST"
-                    .formatted(NodeChoice.name(node)));
+                "%s was not checked: it is away, and only it has its certificate; to renew that now: rhizome node certify %<s --host %s"
+                    .formatted(
+                        NodeChoice.name(node),
+                        Stream.concat(Stream.of("HOST"), kept).collect(Collectors.joining(","))));
       }
     }
     List<StatusResponse> statuses = new ArrayList<>();
@@ -387,24 +283,5 @@ public final class CertifyCommand implements Callable<Integer> {
     }
     PolicyNames known = new PolicyNames(view);
     return wanted.stream().map(name -> known.enrolled(EnrollmentKind.NODE, name)).toList();
-  }
-
-  private Set<String> hosts(
-      Roster.Entry node, List<NodeInfo> up, AdvertisedHosts advertised, Set<String> further) {
-    Set<String> all = new LinkedHashSet<>();
-    boolean isUp = false;
-    for (NodeInfo info : up) {
-      if (info.getNodeId().equals(node.id().toString())) {
-        isUp = true;
-        all.addAll(advertised.of(info));
-      }
-    }
-    all.addAll(further);
-    if (all.isEmpty() && !isUp && !due) {
-      throw new ConfigException(
-          "node '%s' is not up, so its address is not known: name it with --host"
-              .formatted(node.name()));
-    }
-    return all;
   }
 }

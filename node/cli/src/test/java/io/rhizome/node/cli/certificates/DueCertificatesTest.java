@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rhizome.node.cli.access;
+package io.rhizome.node.cli.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Maps;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
@@ -47,16 +48,16 @@ class DueCertificatesTest {
   }
 
   private Map<NodeId, Set<String>> dueAfter(int days, String... warnings) {
+    PolicySnapshot snapshot = new PolicySnapshot(1, policy);
     StatusResponse status =
         StatusResponse.newBuilder()
             .setNodeId(node.nodeId().toString())
             .addAllWarnings(List.of(warnings))
             .build();
-    return DueCertificates.find(
-        new PolicySnapshot(1, policy),
-        List.of(status),
-        NO_RENEWERS,
-        ISSUED.plus(Duration.ofDays(days)));
+    return Maps.toMap(
+        DueCertificates.find(
+            snapshot, List.of(status), NO_RENEWERS, ISSUED.plus(Duration.ofDays(days))),
+        new HostRecords(snapshot, changes -> 0)::hostsToKeep);
   }
 
   @Test
@@ -117,7 +118,7 @@ class DueCertificatesTest {
         status.setCertificateDue(false).addWarnings("run `rhizome node certify --due`").build();
 
     assertThat(DueCertificates.find(snapshot, List.of(due), NO_RENEWERS, ISSUED))
-        .containsOnlyKeys(node.nodeId());
+        .containsOnly(node.nodeId());
     assertThat(DueCertificates.find(snapshot, List.of(valid), NO_RENEWERS, ISSUED)).isEmpty();
   }
 
