@@ -68,7 +68,7 @@ public final class Origins {
   }
 
   /** Estimates the size of all proposals that the origins keep. */
-  static long estimatedBytes(SortedMap<ResourceKey, Origin> origins) {
+  public static long estimatedBytes(SortedMap<ResourceKey, Origin> origins) {
     Set<ProposalId> counted = new TreeSet<>();
     long bytes = 0;
     for (Origin origin : origins.values()) {

@@ -113,7 +113,7 @@ public final class DiagnosisFeature implements Feature {
   @Override
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>(presence().problems());
-    problems.addAll(limits.problems(node.policy().snapshot()));
+    problems.addAll(limits.problems(node.policy().image()));
     NodeInventory machine = sites.inventory().get();
     NodeChecks.disk(machine.getDiskFreeBytes(), machine.getDiskTotalBytes(), node.state().failure())
         .ifPresent(problems::add);

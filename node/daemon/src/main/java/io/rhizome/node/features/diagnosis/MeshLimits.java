@@ -6,6 +6,8 @@ import io.rhizome.node.base.problem.GrowthLimit;
 import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
+import io.rhizome.node.policy.Origins;
+import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.PolicySnapshot;
 import java.nio.charset.StandardCharsets;
@@ -32,11 +34,18 @@ final class MeshLimits {
   private static final GrowthLimit BYTES =
       new GrowthLimit(
           ProblemKind.LIMIT_NEAR, "bytes of policy", PolicyLimits.MAX_STATE_BYTES, TIDY);
+  private static final GrowthLimit ORIGINS =
+      new GrowthLimit(
+          ProblemKind.LIMIT_NEAR,
+          "bytes of signed proposals behind policy",
+          PolicyLimits.MAX_ORIGINS_BYTES,
+          "sign policy afresh with `rhizome policy protect`");
 
   private long checkedVersion = -1;
   private List<Problem> problems = List.of();
 
-  synchronized List<Problem> problems(PolicySnapshot policy) {
+  synchronized List<Problem> problems(PolicyImage image) {
+    PolicySnapshot policy = image.snapshot();
     if (policy.version() != checkedVersion) {
       checkedVersion = policy.version();
       long bytes =
@@ -47,7 +56,8 @@ final class MeshLimits {
           Stream.of(
                   NODES.check("nodes", policy.list(EnrollmentKind.NODE.text()).size()),
                   RESOURCES.check("policy-resources", policy.resources().size()),
-                  BYTES.check("policy-bytes", bytes))
+                  BYTES.check("policy-bytes", bytes),
+                  ORIGINS.check("policy-origins", Origins.estimatedBytes(image.origins())))
               .flatMap(Optional::stream)
               .toList();
     }

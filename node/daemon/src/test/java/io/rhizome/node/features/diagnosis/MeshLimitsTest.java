@@ -3,6 +3,7 @@ package io.rhizome.node.features.diagnosis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
@@ -19,7 +20,7 @@ class MeshLimitsTest {
       resources.put(key, new Resource(key, 1, "x".repeat(i < nodes ? 300 : 2_700), "operator", 0));
     }
     return new MeshLimits()
-        .problems(new PolicySnapshot(1, resources)).stream()
+        .problems(new PolicyImage(new PolicySnapshot(1, resources), List.of())).stream()
             .map(problem -> problem.severity().label() + " " + problem.subject())
             .toList();
   }

@@ -11,12 +11,12 @@ import org.junit.jupiter.api.Test;
 final class HistoryLimitsTest {
   @Test
   void aHistoryBelowFourFifthsHasNoProblem() {
-    assertThat(HistoryLimits.problems(new History.Size(200L << 20, 79_999, 7_999))).isEmpty();
+    assertThat(HistoryLimits.problems(new History.Size(200L << 20, 79_999, 39_999))).isEmpty();
   }
 
   @Test
   void eachBoundIsAProblemOfItsNodeThatReportsCarry() {
-    assertThat(HistoryLimits.problems(new History.Size(256L << 20, 80_000, 8_000)))
+    assertThat(HistoryLimits.problems(new History.Size(256L << 20, 80_000, 40_000)))
         .map(problem -> problem.reportedBy("node-1", "hq"))
         .allMatch(problem -> problem.site().equals("hq") && problem.severity() == Severity.INFO)
         .noneMatch(Problem::isSeenByAll)

@@ -33,8 +33,8 @@ public final class History {
   /** The records that wait in memory while the disk is full. */
   private static final long MAX_UNWRITTEN_BYTES = 8L << 20;
 
-  /** Leaves room for the death and return of a thousand nodes, as several owners record them. */
-  public static final int MAX_EVENTS_PER_HOUR = 10_000;
+  /** Leaves room for the death and return of 5,000 nodes, as several owners record them. */
+  public static final int MAX_EVENTS_PER_HOUR = 50_000;
 
   /** Bounds the index of events to about 20 MB. */
   public static final int MAX_EVENTS = 100_000;

@@ -59,8 +59,8 @@ public final class AlertTracker {
   /** The time between notices of an alert that holds although its receiver has a resolution. */
   private static final long REOPEN_MILLIS = 60_000;
 
-  /** Enough for each of 2,000 sites to be away. */
-  public static final int MAX_ALERTS = 4_000;
+  /** Enough for one alert of each node, as if one cause hits a whole fleet. */
+  public static final int MAX_ALERTS = 8_192;
 
   /** The outcome of a round: the alerts that changed, and the notices for each receiver. */
   public record Changes(

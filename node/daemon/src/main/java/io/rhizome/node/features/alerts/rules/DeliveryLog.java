@@ -27,7 +27,8 @@ import java.util.function.Predicate;
  * clocks ends a debt.
  */
 public final class DeliveryLog {
-  private static final int MAX_ENTRIES = 4_096;
+  /** Enough for two receivers of each open alert. */
+  private static final int MAX_ENTRIES = 2 * AlertTracker.MAX_ALERTS;
 
   private static final GrowthLimit OWED =
       new GrowthLimit(

@@ -10,10 +10,10 @@ import org.junit.jupiter.api.Test;
 final class DeliveryLogTest {
   @Test
   void reportsAProblemBeforeItForgetsADebt() {
-    assertThat(logOf(3_000, false).limitProblem()).isEmpty();
-    assertThat(logOf(3_500, true).limitProblem()).isEmpty();
-    assertThat(logOf(3_500, false).limitProblem().orElseThrow().summary())
-        .startsWith("3500 of at most 4096");
+    assertThat(logOf(13_000, false).limitProblem()).isEmpty();
+    assertThat(logOf(14_000, true).limitProblem()).isEmpty();
+    assertThat(logOf(14_000, false).limitProblem().orElseThrow().summary())
+        .startsWith("14000 of at most 16384");
   }
 
   private static DeliveryLog logOf(int deliveries, boolean resolved) {
