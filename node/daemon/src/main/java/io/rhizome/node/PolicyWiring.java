@@ -408,7 +408,7 @@ final class PolicyWiring {
 
   DeliveredPolicy delivered() {
     return new DeliveredPolicy(
-        cluster.meshId, quorum, epochs, cluster.enrolled, verifier, excerpts);
+        cluster.meshId, quorum, epochs, cluster.enrolled, verifier, excerpts, this::takesExcerpt);
   }
 
   PolicyFeature feature() {

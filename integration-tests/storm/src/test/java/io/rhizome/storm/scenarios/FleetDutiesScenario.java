@@ -10,9 +10,12 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.store.state.Seal;
 import io.rhizome.store.state.StateDirectory;
+import io.rhizome.storm.world.Program;
 import io.rhizome.storm.world.Scenario;
 import io.rhizome.storm.world.World;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
@@ -61,6 +64,8 @@ final class FleetDutiesScenario implements Scenario {
       aRolloutByShareCatchesUpWithAShipThatWasAway(mesh);
       aShipHoldsAnExcerptAndFetchesTheRest(mesh);
       aNodeJoinsThroughAShip(mesh);
+      aShipKeepsNoAdmissionThatAnOperatorHasChanged(mesh);
+      aBundleBringsOnlyTheExcerptOfItsShip(mesh);
       shipsServeEachOtherAndRecoverWithoutTheOffice(mesh);
 
       mesh.operate(1, "site", "rm", "a");
@@ -178,7 +183,7 @@ final class FleetDutiesScenario implements Scenario {
     mesh.eventually(() -> assertThat(savedPolicy(mesh, 9).list("Node")).hasSize(8));
   }
 
-  private static void shipsServeEachOtherAndRecoverWithoutTheOffice(ScriptedMesh mesh)
+  private static void aShipKeepsNoAdmissionThatAnOperatorHasChanged(ScriptedMesh mesh)
       throws Exception {
     mesh.apply(
         4,
@@ -188,11 +193,53 @@ final class FleetDutiesScenario implements Scenario {
     spec: {model: far, nodes: site = "d", replicas: {min: 1}}
     """);
     mesh.pushBuiltIn(8, "timer", "far", "--param", "service_millis=1");
-    World.Work inferFar =
-        () -> ScriptedMesh.succeeded(mesh.infer(9, "far", REQUEST, ScriptedMesh.LIMIT));
-    mesh.eventually(inferFar);
+    mesh.eventually(() -> inferFar(mesh));
     assertThat(mesh.copies(1, "far", 1, "READY")).containsExactly(8);
 
+    mesh.operate(1, "node", "rights", "node-8", "node-9", "--no-vote");
+    for (int second = 0; second < 45; second += 3) {
+      mesh.world().pass(Duration.ofSeconds(3));
+      inferFar(mesh);
+    }
+
+    assertThat(savedPolicy(mesh, 4).list("Node")).hasSize(7);
+    assertThat(mesh.operate(9, "node", "rights", "node-8").out()).contains("no vote");
+  }
+
+  private static void inferFar(ScriptedMesh mesh) throws Exception {
+    ScriptedMesh.succeeded(mesh.infer(9, "far", REQUEST, ScriptedMesh.LIMIT));
+  }
+
+  private static void aBundleBringsOnlyTheExcerptOfItsShip(ScriptedMesh mesh) throws Exception {
+    Path excerpt = mesh.world().directory().resolve("excerpt.bundle");
+    Path whole = excerpt.resolveSibling("whole.bundle");
+    mesh.mesh().uplink("b").loss(1);
+    mesh.apply(1, "{kind: Tenant, name: by-hand, spec: {}}");
+    mesh.operate(1, "bundle", "write", excerpt.toString(), "--site", "b");
+    mesh.operate(1, "bundle", "write", whole.toString(), "--site", "b", "--whole-policy");
+
+    String ca = mesh.mesh().operatorKey().resolveSibling("ca.pem").toString();
+    new Program(
+            mesh.world(),
+            mesh.node(6).host(),
+            List.of(
+                "bundle", "import", excerpt.toString(), "--node", mesh.node(6).entry(), "--ca", ca))
+        .await(ScriptedMesh.LIMIT)
+        .orThrow();
+
+    for (int node : List.of(6, 9)) {
+      mesh.eventually(
+          () -> assertThat(savedPolicy(mesh, node).get("Tenant", "by-hand")).isPresent());
+      assertThat(savedPolicy(mesh, node).list("Node")).hasSize(8);
+    }
+    // The whole policy has the certificate of ship d too.
+    assertThat(Files.size(excerpt)).isLessThan(Files.size(whole) - 10_000);
+    mesh.mesh().uplink("b").loss(0);
+    mesh.eventually(() -> inferFar(mesh));
+  }
+
+  private static void shipsServeEachOtherAndRecoverWithoutTheOffice(ScriptedMesh mesh)
+      throws Exception {
     assertThat(savedPolicy(mesh, 8).list("Node")).hasSize(8);
     assertThat(mesh.json(4, "node", "ls").findValuesAsText("name")).contains("node-8", "node-9");
     mesh.eventually(() -> mesh.operate(4, "status", "--on", "node-9"));
@@ -202,7 +249,7 @@ final class FleetDutiesScenario implements Scenario {
     // They forget the admissions that they have learned.
     List.of(5, 8, 9).forEach(mesh::kill);
     mesh.restart(List.of(5, 8, 9));
-    mesh.eventually(inferFar);
+    mesh.eventually(() -> inferFar(mesh));
     mesh.eventually(
         () -> ScriptedMesh.succeeded(mesh.infer(5, "far", REQUEST, ScriptedMesh.LIMIT)));
     mesh.eventually(() -> assertThat(mesh.json(5, "policy", "ls", "Node")).hasSize(9));

@@ -14,11 +14,11 @@ import io.rhizome.node.cli.policy.PolicyOption;
 import io.rhizome.node.cli.policy.PolicyView;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.core.identity.enrollment.ExcerptIndex;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.NodeRights.Vote;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
-import io.rhizome.node.policy.PolicyLimits;
 import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.ConfigException;
@@ -56,9 +56,6 @@ import picocli.CommandLine.Spec;
       "What no option names stays as it is. '*' allows all tenants or models again."
     })
 public final class RightsCommand implements Callable<Integer> {
-  /** Leaves room in a proposal for the keys of its changes, and for its proof. */
-  private static final int COMMIT_BYTES = PolicyLimits.MAX_PROPOSAL_BYTES * 3 / 4;
-
   @Spec CommandSpec spec = CommandSpec.create();
   @Mixin PolicyOption policy = new PolicyOption();
   @Mixin RightsOptions limits = new RightsOptions();
@@ -159,7 +156,7 @@ public final class RightsCommand implements Callable<Integer> {
                   Change.put(key, EntryBody.of(node.withRights(wanted)), view.version(key)));
             }
           });
-      commit(view, changes);
+      ExcerptIndex.splitAdmissions(changes).forEach(part -> RightsOptions.propose(view, part));
       return voting;
     }
   }
@@ -171,15 +168,6 @@ public final class RightsCommand implements Callable<Integer> {
             .filter(node -> !chosen.contains(node.key()))
             .noneMatch(node -> entry(node).rights().vote() == Vote.YES)) {
       throw new ConfigException("no node that may vote would be left; name fewer nodes");
-    }
-  }
-
-  private static void commit(PolicyView view, List<Change> changes) {
-    int largest =
-        changes.stream().mapToInt(change -> String.valueOf(change.body()).length()).max().orElse(1);
-    int atOnce = Math.min(PolicyLimits.MAX_CHANGES, COMMIT_BYTES / largest);
-    for (int from = 0; from < changes.size(); from += atOnce) {
-      RightsOptions.propose(view, changes.subList(from, Math.min(changes.size(), from + atOnce)));
     }
   }
 

@@ -77,6 +77,12 @@ final class BundleWriteCommand implements Callable<Integer> {
       description = "Carry that release only for this platform, such as linux-x86_64. Repeatable.")
   List<String> platforms = new ArrayList<>();
 
+  @Option(
+      names = "--whole-policy",
+      description =
+          "Carry the whole policy in place of a leaf's excerpt, for a node that has not heard that it lost its vote.")
+  boolean wholePolicy;
+
   @Option(names = "--overwrite", description = "Replace the file if it exists.")
   boolean overwrite;
 
@@ -88,6 +94,7 @@ final class BundleWriteCommand implements Callable<Integer> {
     WriteBundleRequest.Builder request =
         WriteBundleRequest.newBuilder()
             .setSite(site)
+            .setWholePolicy(wholePolicy)
             .setRelease(release || !platforms.isEmpty())
             .addAllPlatforms(platforms);
     models.forEach(model -> request.addModels(parse(model)));

@@ -4,6 +4,7 @@ package io.rhizome.node.cli.policy;
 import io.rhizome.node.cli.policy.MissingCredentials.Cause;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.core.identity.enrollment.ExcerptIndex;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.PolicyImage;
@@ -153,6 +154,7 @@ record RestorePlan(
 
   /**
    * Splits the changes into commits within the size limits. Deletions come first, to free capacity.
+   * Admissions come last, in small commits of their own, so that leaves need not keep them.
    */
   List<List<Change>> commits() {
     List<Change> ordered = new ArrayList<>();
@@ -162,7 +164,7 @@ record RestorePlan(
         .forEach(ordered::add);
     steps.values().stream()
         .map(Step::change)
-        .filter(change -> change.body() != null)
+        .filter(change -> change.body() != null && !ExcerptIndex.putsAdmission(change))
         .forEach(ordered::add);
     List<List<Change>> commits = new ArrayList<>();
     List<Change> commit = new ArrayList<>();
@@ -181,6 +183,12 @@ record RestorePlan(
     if (!commit.isEmpty()) {
       commits.add(commit);
     }
+    commits.addAll(
+        ExcerptIndex.splitAdmissions(
+            steps.values().stream()
+                .map(Step::change)
+                .filter(ExcerptIndex::putsAdmission)
+                .toList()));
     return commits;
   }
 

@@ -118,9 +118,13 @@ final class BundleExport {
           "this node is out of touch with the voters, so its policy may be old; `rhizome policy status` shows the others");
     }
 
+    PolicyImage delivered =
+        request.getWholePolicy()
+            ? policy
+            : delivery.cutFor(nodes.stream().map(Roster.Entry::id).toList(), policy);
     byte[] key = BundleCipher.newKey();
     byte[] contents =
-        new BundleCipher(key).apply(contents(policy).toByteString().asReadOnlyByteBuffer());
+        new BundleCipher(key).apply(contents(delivered).toByteString().asReadOnlyByteBuffer());
     if (contents.length > BundleHead.MAX_CONTENTS_BYTES) {
       throw new BundleException(
           "policy and the manifests have %d bytes, which is too many; name fewer models"

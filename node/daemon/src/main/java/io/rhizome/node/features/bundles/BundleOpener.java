@@ -47,6 +47,19 @@ final class BundleOpener {
     this.policy = policy;
   }
 
+  /** The refusal of an excerpt by a node that was away when its vote moved. */
+  static final class ExcerptAtVoterException extends BundleException {
+    private static final long serialVersionUID = 1L;
+
+    static final String CAUSE =
+        "the bundle has only an excerpt of policy, and this node still votes";
+    static final String REMEDY = "write one with `rhizome bundle write --whole-policy`";
+
+    ExcerptAtVoterException() {
+      super(CAUSE + "; " + REMEDY);
+    }
+  }
+
   /**
    * Checks that an operator of this mesh signed the head for this node, and returns the key of the
    * contents. Until then, the node spends no more than one message on a caller.
@@ -166,6 +179,9 @@ final class BundleOpener {
     }
     Enrollments members = enrollments.get();
     if (bundle.notNewer() == null) {
+      if (bundle.policy().snapshot().isExcerpt() && policy.needsWhole(bundle.epoch())) {
+        throw new ExcerptAtVoterException();
+      }
       try {
         policy.check(bundle.policy(), bundle.epoch());
       } catch (PolicyException e) {

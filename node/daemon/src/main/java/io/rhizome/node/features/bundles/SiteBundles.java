@@ -11,6 +11,7 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.models.support.BoundedWait;
+import io.rhizome.node.features.bundles.BundleOpener.ExcerptAtVoterException;
 import io.rhizome.node.features.bundles.format.BundleException;
 import io.rhizome.node.features.bundles.format.BundleHead;
 import io.rhizome.node.features.quorum.DeliveredPolicy;
@@ -355,6 +356,9 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
               .toList(),
           false);
       apply(bundle);
+    } catch (ExcerptAtVoterException e) {
+      retries.onFailure(
+          offer.step(), ExcerptAtVoterException.CAUSE, ExcerptAtVoterException.REMEDY);
     } catch (BundleException e) {
       refused.add(offer);
       log.warn(

@@ -26,6 +26,7 @@ final class AdmissionPages {
   private CompletableFuture<Void> running = CompletableFuture.completedFuture(null);
   private long usedNanos;
   private long fetchedEpoch;
+  private long fetchedFloor;
 
   /** The version of the last admission that was fetched. */
   private volatile long after;
@@ -45,6 +46,12 @@ final class AdmissionPages {
   synchronized CompletableFuture<Void> fetchAll() {
     usedNanos = nanoClock.getAsLong();
     if (running.isDone()) {
+      long floor = admissions.amendments().floor();
+      if (floor != fetchedFloor) {
+        // A new floor may outdate the admissions that have not changed, too.
+        fetchedFloor = floor;
+        after = 0;
+      }
       running = fetchRest();
     }
     return running.copy();

@@ -99,6 +99,21 @@ public final class DirectoryFeature implements Feature {
             .blockingOn(node.blocking()));
   }
 
+  /** Asks again before it drops a superseded admission, so that calls to that node go on. */
+  private void renewAdmissions() {
+    CompletableFuture<?>[] answers =
+        admissions.findSuperseded().stream()
+            .map(client::askForAdmission)
+            .toArray(CompletableFuture<?>[]::new);
+    if (answers.length == 0) {
+      admissions.dropOutdated();
+    } else {
+      var unused =
+          CompletableFuture.allOf(answers)
+              .whenCompleteAsync((done, failure) -> admissions.dropOutdated(), node.blocking());
+    }
+  }
+
   @Override
   public void start() {
     node.every(
@@ -106,7 +121,7 @@ public final class DirectoryFeature implements Feature {
         () -> {
           node.members().far().expire();
           meetingPlaces.tick(node.runtime().nanos());
-          admissions.dropOutdated();
+          renewAdmissions();
           client
               .pages()
               .expire(node.enrolled().current().policy().version() / EpochStatement.VERSIONS);

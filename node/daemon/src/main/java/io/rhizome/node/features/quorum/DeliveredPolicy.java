@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.features.quorum;
 
+import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.FleetExcerpts;
@@ -14,11 +15,13 @@ import io.rhizome.node.policy.PolicyException;
 import io.rhizome.node.policy.PolicyException.Code;
 import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyStatus;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +42,7 @@ public final class DeliveredPolicy {
   private final PolicyEnrolledMembers enrolled;
   private final MeshVerifier verifier;
   private final FleetExcerpts excerpts;
+  private final Predicate<NodeId> takesExcerpt;
 
   public DeliveredPolicy(
       String mesh,
@@ -46,13 +50,15 @@ public final class DeliveredPolicy {
       Epochs epochs,
       PolicyEnrolledMembers enrolled,
       MeshVerifier verifier,
-      FleetExcerpts excerpts) {
+      FleetExcerpts excerpts,
+      Predicate<NodeId> takesExcerpt) {
     this.mesh = mesh;
     this.quorum = quorum;
     this.epochs = epochs;
     this.enrolled = enrolled;
     this.verifier = verifier;
     this.excerpts = excerpts;
+    this.takesExcerpt = takesExcerpt;
   }
 
   public String mesh() {
@@ -62,6 +68,17 @@ public final class DeliveredPolicy {
   /** See {@link Epochs#encoded}. */
   public byte[] encodedEpoch() {
     return epochs.encoded();
+  }
+
+  /**
+   * Returns the policy to deliver to the nodes of one site. That is their excerpt if voters would
+   * send them one without far nodes. A leaf cuts none, because it cannot see which far nodes run
+   * release 0.4.
+   */
+  public PolicyImage cutFor(List<NodeId> site, PolicyImage whole) {
+    return !quorum.store().snapshot().isExcerpt() && site.stream().allMatch(takesExcerpt)
+        ? excerpts.cutForSite(whole, site).orElse(whole)
+        : whole;
   }
 
   /** See {@link MeshVerifier#signatures}. */
@@ -99,10 +116,20 @@ public final class DeliveredPolicy {
     return Optional.empty();
   }
 
+  /**
+   * Returns whether this node cannot take an excerpt, because it votes. A new recovery ends its
+   * vote.
+   */
+  public boolean needsWhole(@Nullable EpochStatement epoch) {
+    return quorum.actsAsVoter() && (epoch == null || !isNew(epoch));
+  }
+
   /** Verifies a newer policy against this node's, and changes nothing. */
   public void check(PolicyImage image, @Nullable EpochStatement epoch) throws PolicyException {
-    if (!image.snapshot().isProtected() || image.snapshot().isExcerpt()) {
-      throw new PolicyException(Code.DENIED, "it is not the whole policy of a protected mesh");
+    if (!image.snapshot().isProtected()
+        || image.snapshot().isExcerpt() != image.snapshot().lacksFarNodes()) {
+      throw new PolicyException(
+          Code.DENIED, "it is neither the whole policy of a protected mesh, nor a site's excerpt");
     }
     long number = epoch == null ? 0 : epoch.number();
     verifier.inEpoch(number).checkReceived(quorum.store().image(), image);

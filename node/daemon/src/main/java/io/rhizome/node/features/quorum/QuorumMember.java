@@ -151,22 +151,35 @@ public final class QuorumMember implements AutoCloseable {
   }
 
   /**
-   * Shows a whole, committed policy that no voter sent, if it passes verification. A voter's log
-   * stays as it is, and the voter shows this state until the log has caught up. Blocks on disk.
+   * Shows a committed policy that no voter sent, if it passes verification. A voter's log stays as
+   * it is, and the voter shows this state until the log has caught up. Blocks on disk.
    */
-  CompletionStage<Void> adopt(PolicyImage whole, FleetExcerpts excerpts) throws PolicyException {
+  CompletionStage<Void> adopt(PolicyImage delivered, FleetExcerpts excerpts)
+      throws PolicyException {
     VotingPolicyStore voter = stores.voter();
     PolicyStatus status = store().status();
     if (voter == null || status.role() == Role.FOLLOWER) {
-      return stores.follower().adopt(excerpts.cutLike(store().snapshot(), whole, self));
+      return stores.follower().adopt(excerpts.cutLike(store().snapshot(), delivered, self));
+    }
+    if (delivered.snapshot().isExcerpt()) {
+      throw new PolicyException(
+          PolicyException.Code.CONFLICT, "this node votes, and takes no excerpt");
     }
     PolicyImage shown = voter.image();
-    if (whole.snapshot().version() > shown.snapshot().version()) {
-      ports.source().verifier().checkReceived(shown, whole);
-      keepCopy(status.voters(), whole);
-      voter.show(whole);
+    if (delivered.snapshot().version() > shown.snapshot().version()) {
+      ports.source().verifier().checkReceived(shown, delivered);
+      keepCopy(status.voters(), delivered);
+      voter.show(delivered);
     }
     return CompletableFuture.completedFuture(null);
+  }
+
+  /**
+   * Returns whether this node acts as a voter, which serves followers and so needs the whole
+   * policy.
+   */
+  boolean actsAsVoter() {
+    return stores.voter() != null && store().status().role() != Role.FOLLOWER;
   }
 
   /** Returns whether a recovery has ended this node's vote, and the node has yet to resign. */

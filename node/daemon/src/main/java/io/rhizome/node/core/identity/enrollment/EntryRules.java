@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.identity.enrollment;
 
+import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.keys.NodeRights;
 import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
@@ -31,6 +32,7 @@ final class EntryRules {
       throw MeshRules.denied(
           "the key of '%s' was revoked; give it a new one".formatted(entry.name()));
     }
+    requireSameSite(policy, key, body);
     for (ResourceKey other : remaining(policy, proposal, key.kind())) {
       Resource held = policy.resources().get(other);
       if (held != null && !other.equals(key) && named(other, held.body(), entry.name())) {
@@ -47,6 +49,19 @@ final class EntryRules {
           && named(change.key(), put, entry.name())) {
         throw MeshRules.denied("the name '%s' is given twice".formatted(entry.name()));
       }
+    }
+  }
+
+  /** A leaf would miss the move of a node to another leaf, and refuse to let its admission go. */
+  private static void requireSameSite(PolicySnapshot policy, ResourceKey key, String body)
+      throws PolicyException {
+    Resource held = policy.resources().get(key);
+    if (policy.isProtected()
+        && held != null
+        && !SitePatterns.siteIn(held.body()).equals(SitePatterns.siteIn(body))) {
+      throw MeshRules.denied(
+          "%s is at site '%s', and cannot move to '%s' in a protected mesh; retire it, and let it join there"
+              .formatted(key, SitePatterns.siteIn(held.body()), SitePatterns.siteIn(body)));
     }
   }
 

@@ -3,6 +3,7 @@ package io.rhizome.node.core.identity.enrollment;
 
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.NodeCertificate;
+import io.rhizome.node.core.resources.Amendments;
 import io.rhizome.node.core.resources.FleetSummary;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.core.resources.SitePatterns;
@@ -31,15 +32,15 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Cuts the excerpts of one version of a protected policy. They are a {@link PolicyExcerpt} without
- * the admissions of <em>far nodes</em>, which are those at other leaves. Versions that change
- * nothing in an excerpt are {@linkplain PolicyRecord#blank blank}. Immutable.
+ * An index of one version of a protected policy, from which excerpts are cut. Each is a {@link
+ * PolicyExcerpt} without the admissions of <em>far nodes</em>, which are those at other leaves.
+ * Versions that change nothing in an excerpt are {@linkplain PolicyRecord#blank blank}. Immutable.
  *
  * <p>Every excerpt keeps the admissions that a peer cannot safely show:
  *
  * <ul>
- *   <li>those that an operator has written, because the node could show an earlier one;
  *   <li>those whose origin is large, or has a mesh key, as the founding does;
+ *   <li>those that an operator wrote in one proposal with other kinds, which may be secret;
  *   <li>those of nodes of release 0.4, which show none.
  * </ul>
  */
@@ -48,6 +49,9 @@ public final class ExcerptIndex {
   private static final int MAX_SHOWN_CHARS = 6_000;
 
   private static final int CHARS_PER_LINK = 800;
+
+  /** Leaves the other half of what can be shown for the signatures, and the signer's admission. */
+  private static final int MAX_CHARS_AT_ONCE = MAX_SHOWN_CHARS / 2;
 
   private final PolicyImage whole;
   private final Map<ResourceKey, String> sites = new HashMap<>();
@@ -82,7 +86,9 @@ public final class ExcerptIndex {
     Predicate<String> inFleet = rules.leaves().apply(policy);
     Set<String> leaves = new HashSet<>(bySite.keySet());
     leaves.removeIf(inFleet.negate());
-    String summary = new FleetSummary(sample(leaves), rules.waveEnds().apply(policy)).text();
+    String summary =
+        new FleetSummary(sample(leaves), rules.waveEnds().apply(policy), findAmendments(whole))
+            .text();
     voters.forEach(voter -> leaves.remove(siteOf(voter)));
     sites.forEach(
         (key, site) -> {
@@ -106,9 +112,7 @@ public final class ExcerptIndex {
   /** Returns whether a node can prove its admission to a leaf that lacks it. */
   public static boolean canBeShown(PolicyImage policy, ResourceKey node) {
     Origin origin = policy.origins().get(node);
-    if (origin == null
-        || !policy.snapshot().resources().containsKey(node)
-        || isAmended(policy, node)) {
+    if (origin == null || !policy.snapshot().resources().containsKey(node)) {
       return false;
     }
     int chars = 0;
@@ -118,14 +122,53 @@ public final class ExcerptIndex {
         if (change.key().equals(EnrollmentKind.MESH_KEY.only())) {
           return false;
         }
-        chars += change.key().name().length() + Objects.toString(change.body(), "").length();
+        chars += countChars(change);
       }
     }
-    return chars <= MAX_SHOWN_CHARS;
+    return chars <= MAX_SHOWN_CHARS && origin.chain().stream().noneMatch(ExcerptIndex::mixesKinds);
+  }
+
+  private static boolean mixesKinds(Origin link) {
+    List<Change> changes = link.proposal().changes();
+    return link.proposal().proof().by() == Proof.By.OPERATOR
+        && changes.stream().anyMatch(ExcerptIndex::putsAdmission)
+        && !changes.stream()
+            .allMatch(change -> putsAdmission(change) || change.key().equals(Origin.ENDORSEMENT));
+  }
+
+  /** Returns whether a change writes the admission of a node. */
+  public static boolean putsAdmission(Change change) {
+    return change.body() != null && change.key().kind().equals(EnrollmentKind.NODE.text());
+  }
+
+  private static int countChars(Change change) {
+    return change.key().name().length() + Objects.toString(change.body(), "").length();
+  }
+
+  /** Splits an operator's changes of admissions into proposals that {@link #canBeShown}. */
+  public static List<List<Change>> splitAdmissions(List<Change> admissions) {
+    List<List<Change>> proposals = new ArrayList<>();
+    int chars = 0;
+    for (Change change : admissions) {
+      if (proposals.isEmpty() || chars + countChars(change) > MAX_CHARS_AT_ONCE) {
+        proposals.add(new ArrayList<>());
+        chars = 0;
+      }
+      proposals.get(proposals.size() - 1).add(change);
+      chars += countChars(change);
+    }
+    return proposals;
+  }
+
+  private static Amendments findAmendments(PolicyImage policy) {
+    return Amendments.of(
+        policy.snapshot().list(EnrollmentKind.NODE.text()).values().stream()
+            .filter(node -> isAmended(policy, node.key()))
+            .toList());
   }
 
   /** Returns whether an operator has written an admission, so that an earlier one may exist. */
-  public static boolean isAmended(PolicyImage policy, ResourceKey node) {
+  private static boolean isAmended(PolicyImage policy, ResourceKey node) {
     Resource admission = policy.snapshot().resources().get(node);
     Origin origin = policy.origins().get(node);
     return (admission != null && admission.author().startsWith("operator:"))
@@ -208,32 +251,40 @@ public final class ExcerptIndex {
 
   /** Returns a node's excerpt. */
   public PolicyImage excerptFor(NodeId node) {
+    return excerptFor(List.of(node));
+  }
+
+  /** Returns one excerpt for several nodes of a site. It has the certificates of them all. */
+  PolicyImage excerptFor(List<NodeId> nodes) {
     SortedMap<ResourceKey, Resource> resources = new TreeMap<>(common.snapshot().resources());
     SortedMap<ResourceKey, Origin> origins = new TreeMap<>(common.origins());
-    List<ResourceKey> own = new ArrayList<>(bySite.getOrDefault(siteOf(node), List.of()));
-    own.add(NodeCertificate.key(node));
+    List<ResourceKey> own = new ArrayList<>(bySite.getOrDefault(siteOf(nodes.get(0)), List.of()));
+    nodes.forEach(node -> own.add(NodeCertificate.key(node)));
     for (ResourceKey key : own) {
       resources.compute(key, (same, none) -> whole.snapshot().resources().get(key));
       origins.compute(key, (same, none) -> whole.origins().get(key));
     }
     return new PolicyImage(
         new PolicySnapshot(whole.snapshot().version(), resources),
-        whole.records().stream().map(record -> recordFor(node, record)).toList(),
+        whole.records().stream().map(record -> recordFor(nodes, record)).toList(),
         origins);
   }
 
   /** Returns what a node gets of a record. It never changes the marks; see {@link #withMarks}. */
   public PolicyRecord recordFor(NodeId node, PolicyRecord record) {
+    return recordFor(List.of(node), record);
+  }
+
+  private PolicyRecord recordFor(List<NodeId> nodes, PolicyRecord record) {
     Origin origin = record.origin();
     if (record.beginsEpoch()) {
       return record;
     }
-    PolicyExcerpt excerpt = new PolicyExcerpt(node);
     Predicate<Change> concerns =
         change ->
-            !excerpt.lacks(change.key())
+            nodes.stream().anyMatch(node -> !new PolicyExcerpt(node).lacks(change.key()))
                 && !change.key().equals(Origin.ENDORSEMENT)
-                && !admitsFarNode(node, change);
+                && !admitsFarNode(nodes.get(0), change);
     return (origin == null ? record.changes() : origin.proposal().changes())
             .stream().anyMatch(concerns)
         ? withChanges(record, record.changes().stream().filter(concerns).toList())

@@ -54,20 +54,35 @@ public final class FleetExcerpts {
   }
 
   /**
+   * Returns one excerpt for the nodes of a site; empty unless they can do without far nodes.
+   *
+   * @param nodes at least one
+   */
+  public Optional<PolicyImage> cutForSite(PolicyImage whole, List<NodeId> nodes) {
+    return of(whole)
+        .filter(index -> index.serves(nodes.get(0)))
+        .map(index -> index.excerptFor(nodes));
+  }
+
+  /**
    * Cuts a whole, protected policy to the form that a node holds. The node cannot see why a voter
    * gave it the admission of a far node, such as one of release 0.4, so it keeps those that it has.
+   * A policy from {@link #cutForSite} only loses the certificates of other nodes.
    */
-  public PolicyImage cutLike(PolicySnapshot held, PolicyImage whole, NodeId node) {
+  public PolicyImage cutLike(PolicySnapshot held, PolicyImage delivered, NodeId node) {
+    if (delivered.snapshot().isExcerpt()) {
+      return new PolicyExcerpt(node).narrow(delivered);
+    }
     if (held.lacksFarNodes()) {
       // This index is not kept, because it holds all admissions.
       ExcerptIndex index =
-          new ExcerptIndex(whole, rules, voters.get(), findOlder(membership.get()));
+          new ExcerptIndex(delivered, rules, voters.get(), findOlder(membership.get()));
       if (index.serves(node)) {
         Set<ResourceKey> admissions = Set.copyOf(held.list(EnrollmentKind.NODE.text()).keySet());
-        return index.excerptFor(node).withMissing(whole.select(admissions::contains));
+        return index.excerptFor(node).withMissing(delivered.select(admissions::contains));
       }
     }
-    return held.isExcerpt() ? new PolicyExcerpt(node).of(whole) : whole;
+    return held.isExcerpt() ? new PolicyExcerpt(node).of(delivered) : delivered;
   }
 
   private static Set<NodeId> findOlder(MembershipView view) {

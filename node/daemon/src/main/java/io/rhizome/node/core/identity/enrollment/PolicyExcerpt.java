@@ -86,6 +86,26 @@ public record PolicyExcerpt(NodeId node) {
         needsOrigin ? origin : null);
   }
 
+  /** Takes the certificates of other nodes out of an excerpt that was cut for a whole site. */
+  PolicyImage narrow(PolicyImage ofSite) {
+    PolicyImage kept = ofSite.select(key -> !lacks(key));
+    return new PolicyImage(
+        kept.snapshot(), ofSite.records().stream().map(this::narrow).toList(), kept.origins());
+  }
+
+  private PolicyRecord narrow(PolicyRecord record) {
+    List<Change> kept = record.changes().stream().filter(change -> !lacks(change.key())).toList();
+    return kept.isEmpty() && !record.changes().isEmpty()
+        ? PolicyRecord.blank(record.version())
+        : new PolicyRecord(
+            record.version(),
+            record.id(),
+            record.author(),
+            record.stampMillis(),
+            kept,
+            record.origin());
+  }
+
   /**
    * Cuts an excerpt again before a recovery, and leaves a whole policy as it is. An older voter may
    * have sent a token whose deletion a newer one has withheld.

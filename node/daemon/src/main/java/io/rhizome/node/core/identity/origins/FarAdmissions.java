@@ -10,6 +10,8 @@ import io.rhizome.node.core.identity.enrollment.Enrollments;
 import io.rhizome.node.core.identity.enrollment.EntryBody;
 import io.rhizome.node.core.identity.enrollment.ExcerptIndex;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
+import io.rhizome.node.core.resources.Amendments;
+import io.rhizome.node.core.resources.FleetSummary;
 import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
@@ -31,6 +33,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -50,7 +53,8 @@ import org.slf4j.LoggerFactory;
  * <p>An admission must pass the checks of policy, and be at another leaf. It also needs a
  * <em>witness</em>: a node that is no leaf, and has it in its policy. The origin alone would not
  * do, because whoever has seen a token can sign a join that was never committed, even after the
- * token is used up.
+ * token is used up. The witness must have seen the version that the excerpt's {@link Amendments}
+ * ask for, or a node could show the rights that it had before an operator changed them.
  *
  * <p>Thread-safe. The methods that sign or verify take milliseconds for each admission.
  */
@@ -81,7 +85,11 @@ public final class FarAdmissions {
 
   private List<Resource> published = List.of();
   private volatile @Nullable Learned own;
+  private volatile Summary summary = new Summary(null, Amendments.NONE);
   private volatile Predicate<ResourceKey> revokedByOperator = key -> false;
+
+  /** The amendments that were last read, with the mark that had them. */
+  private record Summary(@Nullable Resource mark, Amendments amendments) {}
 
   /**
    * A verified admission.
@@ -164,16 +172,21 @@ public final class FarAdmissions {
   /** Returns the admissions that follow a version, for a leaf's {@link #addPage}. */
   public ListAdmissionsResponse pageAfter(long version) {
     PolicyImage now = policy.get();
-    List<Learned> next =
+    List<Resource> later =
         now.snapshot().list(EnrollmentKind.NODE.text()).values().stream()
             .filter(node -> node.version() > version && ExcerptIndex.canBeShown(now, node.key()))
             .sorted(Comparator.comparingLong(Resource::version))
-            .limit(PAGE)
+            .toList();
+    // A page ends with a whole version, because the next begins after it.
+    long last = later.size() > PAGE ? later.get(PAGE - 1).version() : Long.MAX_VALUE;
+    List<Learned> next =
+        later.stream()
+            .takeWhile(node -> node.version() <= last)
             .map(node -> read(now, node.key(), WitnessedAdmission.getDefaultInstance()))
             .toList();
     return ListAdmissionsResponse.newBuilder()
         .setImage(ByteString.copyFrom(PolicyCodec.encode(imageOf(now.snapshot().version(), next))))
-        .setMore(next.size() == PAGE)
+        .setMore(next.size() < later.size())
         .build();
   }
 
@@ -200,12 +213,12 @@ public final class FarAdmissions {
       boolean unknown = false;
       for (Learned next : valid) {
         if (next.id().equals(self.nodeId())) {
-          own = next;
+          own = own != null && isSuperseded(next) ? own : next;
           continue;
         }
         Learned before = kept.remove(next.id());
         unknown |= before == null;
-        kept.put(next.id(), before == null ? next : newer(before, next));
+        kept.put(next.id(), before == null || isOutdated(before) ? next : newer(before, next));
         if (kept.size() > maxKept) {
           dropOne(next.id());
         }
@@ -233,7 +246,7 @@ public final class FarAdmissions {
     PolicyImage image = PolicyCodec.image(page.getImage().toByteArray());
     List<Learned> offered =
         image.snapshot().resources().keySet().stream()
-            .limit(PAGE)
+            .limit(PAGE + PolicyLimits.MAX_CHANGES)
             .map(key -> read(image, key, WitnessedAdmission.getDefaultInstance()))
             .toList();
     List<Learned> valid = verify(offered);
@@ -254,7 +267,8 @@ public final class FarAdmissions {
   }
 
   /**
-   * Forgets revoked nodes, and all that a recovery may have expelled. Call it every few seconds.
+   * Forgets revoked nodes, and all that a recovery may have expelled or an operator may have
+   * changed. Call it every few seconds.
    */
   public synchronized void dropOutdated() {
     boolean dropped = kept.values().removeIf(this::isOutdated);
@@ -263,9 +277,38 @@ public final class FarAdmissions {
     }
   }
 
+  /** Returns what this node's excerpt says of the admissions that operators have written. */
+  public Amendments amendments() {
+    PolicySnapshot now = policy.get().snapshot();
+    Resource mark = now.resources().get(PolicySnapshot.FLEET);
+    Summary known = summary;
+    if (!Objects.equals(mark, known.mark())) {
+      known = new Summary(mark, FleetSummary.in(now).amendments());
+      summary = known;
+    }
+    return known.amendments();
+  }
+
+  /**
+   * Returns the most recently learned nodes that an operator may have changed since. {@link
+   * #dropOutdated} forgets them unless they are learned again.
+   */
+  public synchronized List<NodeId> findSuperseded() {
+    List<NodeId> all = kept.values().stream().filter(this::isSuperseded).map(Learned::id).toList();
+    return all.subList(Math.max(0, all.size() - MAX_PASSED), all.size());
+  }
+
+  private boolean isSuperseded(Learned admission) {
+    return amendments().mayHaveChanged(admission.id(), admission.seenAt());
+  }
+
+  /**
+   * This node keeps its own superseded admission, because leaves that are cut off still take it.
+   */
   private boolean isOutdated(Learned admission) {
     Enrollments now = enrolled.current();
     return now.revoked(admission.id()).isPresent()
+        || (isSuperseded(admission) && !admission.id().equals(self.nodeId()))
         || admission.witness().map(EnrollmentKind.NODE::key).filter(revokedByOperator).isPresent()
         || admission.origin().chain().stream()
             .map(link -> link.proposal().proof())
@@ -282,9 +325,13 @@ public final class FarAdmissions {
     return Optional.ofNullable(own).filter(this::canBePassedOn).map(Learned::shown);
   }
 
-  /** Returns whether other leaves may lack this node's admission, and it has none to show. */
+  /**
+   * Returns whether other leaves may lack this node's admission, and it has no current one to show.
+   */
   public boolean needsOwn() {
-    return own().isEmpty()
+    return Optional.ofNullable(own)
+            .filter(held -> canBePassedOn(held) && !isSuperseded(held))
+            .isEmpty()
         && ExcerptIndex.canBeShown(policy.get(), EnrollmentKind.NODE.key(self.nodeId()));
   }
 
@@ -339,7 +386,10 @@ public final class FarAdmissions {
   }
 
   private static Learned newer(Learned held, Learned next) {
-    return OriginAge.of(held.origin()).isAfter(OriginAge.of(next.origin())) ? held : next;
+    boolean seenLater = held.origin().equals(next.origin()) && held.seenAt() > next.seenAt();
+    return seenLater || OriginAge.of(held.origin()).isAfter(OriginAge.of(next.origin()))
+        ? held
+        : next;
   }
 
   /** A learned node is no witness, or one thief could vouch for further keys. */

@@ -4,7 +4,6 @@ package io.rhizome.node.core.identity.origins;
 import com.google.common.base.Suppliers;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
-import io.rhizome.node.core.identity.enrollment.ExcerptIndex;
 import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Origin;
@@ -37,7 +36,7 @@ public record FarNodeRule(NodeId self, Function<PolicySnapshot, Predicate<String
   /**
    * Tests for the admissions that the held state may have left out, although they existed. Its
    * documents cannot tell, because a site stops being a leaf before its admissions arrive. Every
-   * excerpt has those of its own site, and those that an operator has written.
+   * excerpt has those of its own site.
    */
   Predicate<ResourceKey> lackedBy(PolicyImage held, PolicyImage next) {
     if (!held.snapshot().lacksFarNodes()) {
@@ -46,15 +45,10 @@ public record FarNodeRule(NodeId self, Function<PolicySnapshot, Predicate<String
     String ownSite = ownSite(held);
     Supplier<Map<ResourceKey, Resource>> all = Suppliers.memoize(() -> withPredecessors(next));
     return key ->
-        isAdmission(key)
-            && !(next.snapshot().resources().containsKey(key) && ExcerptIndex.isAmended(next, key))
-            && isAbsentOrAt(all.get().get(key), site -> !site.equals(ownSite));
+        isAdmission(key) && isAbsentOrAt(all.get().get(key), site -> !site.equals(ownSite));
   }
 
-  /**
-   * Tests for the admissions that the next state may leave out. One that an operator has changed
-   * must stay, or the node could show the earlier one.
-   */
+  /** Tests for the admissions that the next state may leave out. */
   Predicate<ResourceKey> droppedBy(PolicyImage held, PolicyImage next) {
     if (!next.snapshot().lacksFarNodes()) {
       return key -> false;
@@ -63,7 +57,6 @@ public record FarNodeRule(NodeId self, Function<PolicySnapshot, Predicate<String
     Supplier<Predicate<String>> far = Suppliers.memoize(() -> findFarSites(held, next, before));
     return key ->
         isAdmission(key)
-            && !ExcerptIndex.isAmended(held, key)
             && isAbsentOrAt(
                 before.getOrDefault(key, next.snapshot().resources().get(key)),
                 site -> far.get().test(site));

@@ -2,7 +2,7 @@
 package io.rhizome.node.features.bundles.format;
 
 /** Says why a bundle is refused, or cannot be written. The message is meant for the operator. */
-public final class BundleException extends Exception {
+public class BundleException extends Exception {
   private static final long serialVersionUID = 1L;
 
   public BundleException(String message) {

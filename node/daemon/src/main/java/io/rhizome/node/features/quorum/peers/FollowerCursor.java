@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
  * Tracks what one follower has of policy, and chooses its next message. Not thread-safe.
  *
  * <p>A leaf that lacks far nodes is not sent {@linkplain PolicyRecord#blank blank} versions. It
- * gets the last of them only after a heartbeat has announced it, or if it waits for it.
+ * gets the last of them only after a heartbeat has announced it, or if it waits for it. New marks
+ * come with the next record that is sent, so a long series of changes to far nodes costs one record
+ * for each heartbeat.
  */
 final class FollowerCursor {
   private enum Form {
@@ -82,12 +84,11 @@ final class FollowerCursor {
   }
 
   private void passBlanks(ExcerptIndex index) {
-    while (marksHash == index.hashMarks()
-        && index
-            .whole()
-            .recordAfter(passed)
-            .filter(record -> index.recordFor(node, record).isBlank())
-            .isPresent()) {
+    while (index
+        .whole()
+        .recordAfter(passed)
+        .filter(record -> index.recordFor(node, record).isBlank())
+        .isPresent()) {
       passed++;
     }
   }
@@ -164,7 +165,7 @@ final class FollowerCursor {
   private Optional<FollowPolicyResponse> confirm(ExcerptIndex index, long announced) {
     boolean compares = !index.shared().equals(comparedShared);
     if (sent < passed && (compares || sent < Math.max(announced, request.getAwaited()))) {
-      return Optional.of(encode(PolicyRecord.blank(passed)).build());
+      return Optional.of(recordWithMarks(index, PolicyRecord.blank(passed)));
     }
 
     comparedShared = index.shared();

@@ -202,20 +202,72 @@ final class FarAdmissionsTest {
     assertThat(admissions.learn(witness(fleet.office, altered, far))).isFalse();
   }
 
+  private void rename(Identity node, String name, String site) {
+    mesh.put(keyOf(node), SignedFleet.bodyOf(name, node, site));
+  }
+
   @Test
-  void anAdmissionThatAnOperatorHasChangedStaysInEveryExcerptAndCannotGoBack()
+  void anAdmissionThatAnOperatorHasChangedIsInNoOtherExcerptAndCannotGoBack()
       throws PolicyException {
     Identity far = fleet.ship(2);
     List<WitnessedAdmission> earlier = witnessed(far);
-    mesh.put(keyOf(far), SignedFleet.bodyOf("renamed", far, "ship-2"));
+    admissions.learn(earlier);
+    admissions.learn(witnessed(fleet.ship(3)));
+    rename(far, "renamed", "ship-2");
     follow();
 
+    assertThat(held.snapshot().resources()).doesNotContainKey(keyOf(far));
+    assertThat(admissions.findSuperseded()).containsOnly(far.nodeId());
+
+    admissions.dropOutdated();
+
+    assertThat(admissions.learn(earlier)).isFalse();
+    assertThat(admissions.keptNodes()).containsOnly(fleet.ship(3).nodeId());
+
+    admissions.learn(witnessed(far));
     admissions.learn(earlier);
 
     assertThat(enrolled.name(far.nodeId())).contains("renamed");
-    assertThatThrownBy(
-            () -> verifier.checkReceived(held, held.select(key -> !key.equals(keyOf(far)))))
-        .hasMessageContaining("it is missing");
+  }
+
+  @Test
+  void anEarlierAdmissionStaysRefusedAfterManyLaterChangesAndItsNodeFetchesANewOne()
+      throws PolicyException {
+    List<WitnessedAdmission> earlier = witnessed(fleet.ship(2));
+    admissions.learn(witnessed(self));
+    rename(fleet.ship(2), "renamed", "ship-2");
+    for (int i = 0; i < 16; i++) {
+      rename(fleet.join("new-" + i, "ship-9"), "renamed-" + i, "ship-9");
+    }
+    follow();
+
+    assertThat(admissions.learn(earlier)).isFalse();
+    assertThat(admissions.needsOwn()).isTrue();
+    assertThat(admissions.own()).isPresent();
+
+    admissions.learn(witnessed(self));
+
+    assertThat(admissions.needsOwn()).isFalse();
+    assertThat(admissions.learn(witnessed(fleet.ship(2)))).isTrue();
+  }
+
+  @Test
+  void anAdmissionThatWasWrittenBesideAKeyIsNotShown() throws PolicyException {
+    Identity far = fleet.ship(2);
+    mesh.commit(
+        mesh.byOperator(
+            Change.put(new ResourceKey("ApiKey", "k"), "{}", Change.ANY),
+            Change.put(keyOf(far), SignedFleet.bodyOf("renamed", far, "ship-2"), Change.ANY)));
+    follow();
+
+    assertThat(admissionsOf(fleet.office, mesh.store::image).witness(far.nodeId())).isEmpty();
+    assertThat(enrolled.name(far.nodeId())).contains("renamed");
+  }
+
+  @Test
+  void noOperatorMovesANodeToAnotherSite() {
+    assertThatThrownBy(() -> rename(fleet.office, "office", "ship-2"))
+        .hasMessageContaining("is at site 'hq', and cannot move to 'ship-2'");
   }
 
   @Test
@@ -233,13 +285,15 @@ final class FarAdmissionsTest {
   }
 
   @Test
-  void aRevokedOperatorCannotAddANodeToTheCoreOfAnExcerpt() throws PolicyException {
+  void aRevokedOperatorCannotAddANodeToTheOwnSiteOfAnExcerpt() throws PolicyException {
     Identity stolen = mesh.identity("stolen");
     mesh.commit(mesh.byOperator(SignedMesh.admission(EnrollmentKind.OPERATOR, "stolen", stolen)));
     Origin grant = mesh.store.image().origins().get(EnrollmentKind.OPERATOR.key(stolen.nodeId()));
     mesh.revoke(mesh.operator, EnrollmentKind.OPERATOR, stolen);
     follow();
-    Change admission = SignedMesh.admission(EnrollmentKind.NODE, "thief", mesh.identity("thief"));
+    Identity thief = mesh.identity("thief");
+    Change admission =
+        Change.put(keyOf(thief), SignedFleet.bodyOf("thief", thief, "ship-1"), Change.ABSENT);
     Origin origin = new Origin(mesh.sign(stolen, Proof.By.OPERATOR, List.of(admission)), grant);
     PolicyMachine forged = new PolicyMachine(held);
     forged.replay(

@@ -17,18 +17,25 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.mesh.v1.FollowPolicyRequest;
+import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.enrollment.EnrollmentFile;
 import io.rhizome.node.core.identity.enrollment.EnrollmentKind;
 import io.rhizome.node.core.identity.enrollment.Enrollments;
+import io.rhizome.node.core.identity.enrollment.EntryBody;
+import io.rhizome.node.core.identity.enrollment.ExcerptIndex;
+import io.rhizome.node.core.identity.enrollment.FleetExcerpts;
 import io.rhizome.node.core.identity.enrollment.PolicyEnrolledMembers;
 import io.rhizome.node.core.identity.enrollment.PolicyExcerpt;
 import io.rhizome.node.core.identity.origins.SignedFleet;
 import io.rhizome.node.core.identity.origins.SignedMesh;
 import io.rhizome.node.core.mesh.CallingPeer;
 import io.rhizome.node.core.mesh.link.LinkProfile;
+import io.rhizome.node.core.resources.SitePatterns;
 import io.rhizome.node.features.quorum.PolicyCopyFile;
 import io.rhizome.node.features.sites.SiteTerms;
 import io.rhizome.node.keys.Identity;
+import io.rhizome.node.keys.NodeRights;
+import io.rhizome.node.keys.Roster;
 import io.rhizome.node.policy.Change;
 import io.rhizome.node.policy.Epochs;
 import io.rhizome.node.policy.FollowerPolicyStore;
@@ -40,6 +47,7 @@ import io.rhizome.node.policy.PolicyImage;
 import io.rhizome.node.policy.PolicyMachine;
 import io.rhizome.node.policy.PolicyRecord;
 import io.rhizome.node.policy.PolicySnapshot;
+import io.rhizome.node.policy.Proof;
 import io.rhizome.node.policy.Proposal;
 import io.rhizome.node.policy.ProposalId;
 import io.rhizome.node.policy.ResourceKey;
@@ -191,6 +199,25 @@ final class FarNodesFeedTest {
   }
 
   @Test
+  void takesTheExcerptOfItsSiteFromABundleWithoutTheCertificateOfItsMate() throws IOException {
+    server.shutdownNow();
+    NodeId mate = fleet.join("mate", "ship-1").nodeId();
+    fleet.join("far", "ship-9");
+    mesh.put(NodeCertificate.key(mate), "{}");
+    PolicyImage whole = mesh.put(NodeCertificate.key(ship), "{}");
+    FleetExcerpts excerpts = fleet.excerpts(() -> voters);
+    PolicyImage ofSite =
+        PolicyCodec.image(
+            PolicyCodec.encode(excerpts.cutForSite(whole, List.of(mate, ship)).orElseThrow()));
+
+    leaf.adopt(excerpts.cutLike(leaf.snapshot(), ofSite, ship)).toCompletableFuture().join();
+
+    assertThat(ofSite.snapshot().list(NodeCertificate.KIND)).hasSize(2);
+    assertThat(saved()).isEqualTo(excerpts.of(whole).orElseThrow().excerptFor(ship).snapshot());
+    assertThat(excerpts.cutForSite(whole, List.of(fleet.office.nodeId()))).isEmpty();
+  }
+
+  @Test
   void seesItsOwnBlankWriteAtOnce() {
     long version = leaf.propose(fleet.signJoin("far", "ship-9")).toCompletableFuture().join();
 
@@ -232,9 +259,8 @@ final class FarNodesFeedTest {
     await().until(() -> saved().lacksFarNodes() && enrolled.current().nodes().size() == 4);
   }
 
-  @Test
-  void isSentNothingForAJoinElsewhereAndOneSmallRecordAfterAHeartbeat() {
-    PolicySnapshot held = leaf.snapshot();
+  /** Returns a cursor that has sent its first digest. */
+  private FollowerCursor cursorAt(PolicySnapshot held) {
     FollowerCursor cursor =
         new FollowerCursor(
             ship,
@@ -250,6 +276,31 @@ final class FarNodesFeedTest {
             () -> true,
             fleet.excerpts(() -> voters)::of);
     assertThat(cursor.next(mesh.store.image(), 0).orElseThrow().getDigest()).isNotEmpty();
+    return cursor;
+  }
+
+  @Test
+  void isSentOneRecordAfterAHeartbeatForManyChangesOfFarNodes() {
+    PolicySnapshot held = leaf.snapshot();
+    FollowerCursor cursor = cursorAt(held);
+
+    for (int number = 2; number <= 5; number++) {
+      Identity far = fleet.ship(number);
+      mesh.put(keyOf(far), SignedFleet.bodyOf("renamed-" + number, far, "ship-" + number));
+      assertThat(cursor.next(mesh.store.image(), held.version())).isEmpty();
+    }
+
+    long newest = mesh.store.snapshot().version();
+    assertThat(cursor.next(mesh.store.image(), newest).orElseThrow().getRecord().toStringUtf8())
+        .contains(fleet.ship(2).nodeId().shortName(), fleet.ship(5).nodeId().shortName())
+        .doesNotContain("renamed");
+    assertThat(cursor.next(mesh.store.image(), newest)).isEmpty();
+  }
+
+  @Test
+  void isSentNothingForAJoinElsewhereAndOneSmallRecordAfterAHeartbeat() {
+    PolicySnapshot held = leaf.snapshot();
+    FollowerCursor cursor = cursorAt(held);
 
     for (int number = 6; number < 9; number++) {
       fleet.join("ship-" + number, "ship-" + number);
@@ -275,6 +326,49 @@ final class FarNodesFeedTest {
         .isGreaterThan(4_500_000);
     assertThat(atFiveThousand).isLessThanOrEqualTo(atFifty);
     assertThat(atFifty).isLessThan(18_500);
+  }
+
+  @Test
+  void neitherItsCopyNorItsBundleGrowsWithTheAdmissionsThatAnOperatorHasChanged()
+      throws IOException, PolicyException {
+    PolicyImage large = withLimitedRights(grownTo(5_000));
+
+    assertThat(storedBytes(large)).isLessThan(20_000);
+    assertThat(
+            PolicyCodec.encode(
+                    fleet.excerpts(() -> voters).cutForSite(large, List.of(ship)).orElseThrow())
+                .length)
+        .isLessThan(10_000);
+  }
+
+  /** Takes the vote from the copied joins, in the proposals that {@code node rights} makes. */
+  private PolicyImage withLimitedRights(PolicyImage whole) {
+    Roster.Entry entry =
+        EntryBody.parse(keyOf(fleet.ship(5)), mesh.resource(keyOf(fleet.ship(5))).body());
+    String limited = EntryBody.of(entry.withRights(NodeRights.ALL.withVote(NodeRights.Vote.NO)));
+    List<Change> changes =
+        whole.snapshot().list("Node").values().stream()
+            .filter(node -> node.version() > mesh.store.snapshot().version())
+            .map(
+                node ->
+                    Change.put(
+                        node.key(),
+                        limited.replace("ship-5", SitePatterns.siteIn(node.body())),
+                        node.version()))
+            .toList();
+    PolicyMachine machine = new PolicyMachine(whole);
+    for (List<Change> part : ExcerptIndex.splitAdmissions(changes)) {
+      Proposal proposal = mesh.sign(mesh.operator, Proof.By.OPERATOR, part);
+      machine.replay(
+          new PolicyRecord(
+              machine.version() + 1,
+              proposal.id(),
+              proposal.proof().author(),
+              0,
+              part,
+              new Origin(proposal, null)));
+    }
+    return machine.image();
   }
 
   /**
