@@ -375,7 +375,7 @@ class PolicyCommandsTest {
     RestorePlan others = RestorePlan.of(withNode, PolicyImage.EMPTY, false, false);
     RestorePlan back = RestorePlan.of(tenants, new PolicyImage(withNode, List.of()), true, false);
 
-    assertThat(own.commits()).extracting(List::size).containsExactly(64, 64, 3);
+    assertThat(own.commits()).extracting(List::size).containsExactly(64, 64, 2, 1);
     assertThat(others.steps()).hasSize(130).doesNotContainKey(node);
     assertThat(back.steps()).isEmpty();
   }
