@@ -18,6 +18,7 @@ import io.rhizome.node.core.mesh.link.PathWatch;
 import io.rhizome.node.core.mesh.link.SitePrices;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.Supplier;
@@ -61,6 +62,17 @@ public final class LinkProfiles {
         loops,
         () -> to(path.peer()),
         watch);
+  }
+
+  /**
+   * Meters an open connection from now on, whose link was not known when it was made.
+   *
+   * @return the counters of its link; empty, without a meter, unless the peer is in another site
+   */
+  public Optional<LinkTraffic.Counters> meter(Channel connection, NodeId peer) {
+    Optional<LinkTraffic.Counters> link = traffic.to(peer);
+    link.ifPresent(counters -> LinkMeter.count(connection, counters));
+    return link;
   }
 
   /** The counters and measurements from which the profiles derive. */

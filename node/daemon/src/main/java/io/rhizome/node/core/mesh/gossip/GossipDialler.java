@@ -8,6 +8,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslContext;
 import io.rhizome.gossip.Endpoint;
@@ -20,6 +21,7 @@ import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.mesh.PeerPath;
+import io.rhizome.node.core.mesh.link.BackgroundTraffic;
 import io.rhizome.node.core.mesh.link.ConnectionTimeouts;
 import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.core.mesh.link.PathWatch;
@@ -84,11 +86,17 @@ final class GossipDialler {
     private final @Nullable NodeId wanted;
     private volatile @Nullable NodeId peer;
 
+    /** The connection while it has no meter: it leads to a seed, or to no known other site. */
+    private volatile @Nullable Channel unmetered;
+
+    private volatile @Nullable BackgroundTraffic lateMeter;
+
     Dialled(NettyChannelBuilder builder, EventLoop loop, Endpoint at, @Nullable NodeId wanted) {
       this.wanted = wanted;
       var sockets = links.tunnels().sockets(loops);
-      if (wanted == null) {
-        ConnectionTimeouts.install(builder, sockets, loops, this::link, PathWatch.NONE);
+      if (wanted == null || links.traffic().to(wanted).isEmpty()) {
+        ConnectionTimeouts.install(
+            builder, () -> unmetered = sockets.newChannel(), loops, this::link, PathWatch.NONE);
       } else {
         links.equip(builder, sockets, loops, PeerPath.direct(wanted, at), PathWatch.NONE);
       }
@@ -132,6 +140,7 @@ final class GossipDialler {
 
     @Override
     public void send(GossipPacket packet) {
+      count(packet);
       call.sendMessage(packet);
     }
 
@@ -166,9 +175,32 @@ final class GossipDialler {
     public void onMessage(GossipPacket packet) {
       NodeId from = peer;
       if (from != null) {
+        meterOnceKnown(from);
+        count(packet);
         streams.onPacket(stream, from, packet);
       }
       call.request(1);
+    }
+
+    /** A stream of a node's first seconds may serve it for good, as the one to its relay. */
+    private void meterOnceKnown(NodeId from) {
+      Channel connection = unmetered;
+      if (connection != null) {
+        links
+            .meter(connection, from)
+            .ifPresent(
+                link -> {
+                  unmetered = null;
+                  lateMeter = link.background();
+                });
+      }
+    }
+
+    private void count(GossipPacket packet) {
+      BackgroundTraffic meter = lateMeter;
+      if (meter != null) {
+        meter.onMessage(BackgroundTraffic.Kind.GOSSIP, packet.getSerializedSize());
+      }
     }
 
     @Override

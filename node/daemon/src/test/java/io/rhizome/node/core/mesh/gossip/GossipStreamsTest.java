@@ -16,8 +16,11 @@ import io.rhizome.node.core.identity.EnrolledMembers;
 import io.rhizome.node.core.identity.EnrollmentFixtures;
 import io.rhizome.node.core.identity.MeshTls;
 import io.rhizome.node.core.mesh.EnrolledPeerInterceptor;
+import io.rhizome.node.core.mesh.LinkProfiles;
 import io.rhizome.node.core.mesh.PeerAuthentication;
 import io.rhizome.node.core.mesh.TestLinks;
+import io.rhizome.node.core.mesh.link.BackgroundTraffic.Kind;
+import io.rhizome.node.core.mesh.link.LinkTraffic;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.Roster;
 import java.io.IOException;
@@ -48,6 +51,7 @@ class GossipStreamsTest {
   /** Each reading adds a nanosecond, which orders the streams by their last use. */
   private final AtomicLong nowNanos = new AtomicLong();
 
+  private final LinkProfiles linksOfOne = TestLinks.between("ship", "hq");
   private Side one;
   private Side two;
   private Side three;
@@ -76,17 +80,18 @@ class GossipStreamsTest {
     EnrolledMembers enrolled = EnrollmentFixtures.of(new Roster(entries, List.of()));
     entries.add(Roster.Entry.of("stranger", identities.get(3), new TreeMap<>()));
     EnrolledMembers all = EnrollmentFixtures.of(new Roster(entries, List.of()));
-    one = start(identities.get(0), enrolled);
-    two = start(identities.get(1), enrolled);
-    three = start(identities.get(2), enrolled);
-    stranger = start(identities.get(3), all);
+    one = start(identities.get(0), enrolled, linksOfOne);
+    two = start(identities.get(1), enrolled, TestLinks.none());
+    three = start(identities.get(2), enrolled, TestLinks.none());
+    stranger = start(identities.get(3), all, TestLinks.none());
   }
 
-  private Side start(Identity identity, EnrolledMembers enrolled) throws Exception {
+  private Side start(Identity identity, EnrolledMembers enrolled, LinkProfiles links)
+      throws Exception {
     MeshTls tls = new MeshTls(identity, enrolled);
     GossipStreams streams =
         new GossipStreams(
-            identity.nodeId(), loops, tls, enrolled, TestLinks.none(), nowNanos::incrementAndGet);
+            identity.nodeId(), loops, tls, enrolled, links, nowNanos::incrementAndGet);
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .channelFactory(loops::newServerChannel)
@@ -140,6 +145,21 @@ class GossipStreamsTest {
     one.send(two, NOWHERE, 3);
     await().until(() -> two.received().size() == 3);
     assertThat(one.streams().open()).isEqualTo(1);
+  }
+
+  @Test
+  void aStreamToASeedAddressCountsOnItsLinkOnceThePeerIsKnown() {
+    one.streams().sendToSeed(two.at(), new byte[] {1});
+    await().until(() -> two.received().size() == 1);
+    two.send(one, NOWHERE, 2);
+    await().until(() -> one.received().size() == 1);
+
+    one.streams().send(two.id(), NOWHERE, new byte[1_000]);
+    await().until(() -> two.received().size() == 2);
+
+    LinkTraffic.Counters link = linksOfOne.traffic().to(two.id()).orElseThrow();
+    assertThat(link.sentBytes().sum()).isBetween(1_000L, 1_500L);
+    assertThat(link.background().totals().get(Kind.GOSSIP)).isBetween(1_000L, 1_500L);
   }
 
   @Test
