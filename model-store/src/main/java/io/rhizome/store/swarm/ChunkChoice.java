@@ -49,6 +49,7 @@ final class ChunkChoice {
   private static final int RARITY_SAMPLES = 64;
 
   private final NodeId self;
+  private final String uplink;
   private final int chunks;
   private final int haste;
   private final Neighbourhood peers;
@@ -62,13 +63,14 @@ final class ChunkChoice {
   private long sawUnexportedAt;
 
   ChunkChoice(
-      NodeId self,
+      SwarmPeer self,
       ChunkIndex index,
       Neighbourhood peers,
       long stallNanos,
       RandomGenerator random,
       long nowNanos) {
-    this.self = self;
+    this.self = self.id();
+    this.uplink = self.uplink();
     this.chunks = index.chunks().size();
     this.haste = haste(index);
     this.peers = peers;
@@ -218,6 +220,7 @@ final class ChunkChoice {
     }
     int best = -1;
     int fewest = Integer.MAX_VALUE;
+    long longestLead = Long.MIN_VALUE;
     int chunk = random.nextInt(chunks);
     for (int left = Math.min(RARITY_SAMPLES, choices.cardinality()); left > 0; left--) {
       chunk = choices.nextSetBit(chunk + 1);
@@ -226,12 +229,28 @@ final class ChunkChoice {
       for (Neighbour other : peers.all()) {
         copies += other.serves() && (other.have.get(chunk) || other.fetching.get(chunk)) ? 1 : 0;
       }
-      if (copies < fewest) {
+      long lead = lead(chunk);
+      if (copies < fewest || (copies == fewest && lead > longestLead)) {
         best = chunk;
         fewest = copies;
+        longestLead = lead;
       }
     }
     return best;
+  }
+
+  /**
+   * Returns by how much this site's weight for a chunk exceeds that of the other fetching sites.
+   * Sites that go by it take the origin's chunks from opposite ends, and rarely the same at once.
+   */
+  private long lead(int chunk) {
+    long rival = 0;
+    for (Neighbour other : peers.all()) {
+      if (!other.inSite && !other.atOrigin) {
+        rival = Math.max(rival, score(other.peer.uplink().hashCode(), chunk) >>> 1);
+      }
+    }
+    return rival == 0 ? 0 : (score(uplink.hashCode(), chunk) >>> 1) - rival;
   }
 
   private static boolean mayBeFetching(Neighbour peer) {
@@ -240,7 +259,11 @@ final class ChunkChoice {
 
   /** The weight of a node for a chunk: the finaliser of SplitMix64. */
   private static long score(NodeId node, int chunk) {
-    long mixed = node.prefix() + chunk * 0x9e3779b97f4a7c15L;
+    return score(node.prefix(), chunk);
+  }
+
+  private static long score(long name, int chunk) {
+    long mixed = name + chunk * 0x9e3779b97f4a7c15L;
     mixed = (mixed ^ (mixed >>> 30)) * 0xbf58476d1ce4e5b9L;
     mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;
     return mixed ^ (mixed >>> 31);

@@ -10,13 +10,13 @@ import io.rhizome.store.PartialFile;
  *
  * <p>As in LEDBAT (RFC 6817), the shortest round trip is that of the empty path, and the rest of a
  * round trip is time in a queue. The window is what the path delivers in the shortest round trip
- * plus the target: 30 ms and the time of three packets. At 20 Mbit/s and 100 ms that is 330 kB; at
+ * plus the target: 20 ms and the time of three packets. At 20 Mbit/s and 100 ms that is 305 kB; at
  * 64 kbit/s and 800 ms it is 11 kB. Each round uses its best sample, so one lost packet or a pause
  * of the process does not count as a queue. Not thread-safe.
  */
 final class DelayWindow {
   private static final double NANOS_PER_SECOND = 1e9;
-  private static final long TARGET_NANOS = 30_000_000L;
+  private static final long TARGET_NANOS = 20_000_000L;
   private static final int TARGET_BYTES = 3 * 1_500;
   private static final long RANGE_NANOS = 25_000_000L;
 

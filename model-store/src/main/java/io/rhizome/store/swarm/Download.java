@@ -109,7 +109,14 @@ public final class Download {
     this.config = config;
     this.cap = cap;
     this.peers = new Neighbourhood(site, index.chunks().size(), config);
-    this.choice = new ChunkChoice(self, index, peers, config.stallNanos(), random, nowNanos);
+    this.choice =
+        new ChunkChoice(
+            new SwarmPeer(self, site, 0, false),
+            index,
+            peers,
+            config.stallNanos(),
+            random,
+            nowNanos);
     this.overdue = new OverduePeers(index, peers, config.stallNanos(), nowNanos);
     this.present = (BitSet) onDisk.chunks().clone();
     this.presentBytes = present.stream().mapToLong(this::length).sum();

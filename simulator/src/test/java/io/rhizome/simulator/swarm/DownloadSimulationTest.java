@@ -42,10 +42,10 @@ class DownloadSimulationTest {
 
     assertThat(fetchers).allMatch(node -> node.complete);
     assertThat(seconds).isLessThan(1.45 * lineSeconds(swarm, a));
-    assertThat(swarm.copies(a.out)).isLessThan(1.25);
+    assertThat(swarm.copies(a.out)).isLessThan(1.15);
     assertThat(swarm.copies(b.in)).isLessThan(1.1);
     assertThat(swarm.copies(c.in)).isLessThan(1.1);
-    assertThat(a.out.p95WaitNanos()).isLessThan(SECOND / 10);
+    assertThat(a.out.p95WaitNanos()).isLessThan(SECOND / 12);
   }
 
   @Test
