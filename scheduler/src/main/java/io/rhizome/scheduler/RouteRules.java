@@ -48,7 +48,10 @@ public record RouteRules(
   public RouteRules {
     zones = List.copyOf(zones);
     tiers = List.copyOf(tiers);
-    latencyBounds = Collections.unmodifiableSortedMap(new TreeMap<>(latencyBounds));
+    latencyBounds =
+        latencyBounds.isEmpty()
+            ? Collections.emptySortedMap()
+            : Collections.unmodifiableSortedMap(new TreeMap<>(latencyBounds));
   }
 
   /**

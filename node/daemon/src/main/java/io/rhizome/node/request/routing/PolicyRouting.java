@@ -15,6 +15,7 @@ import io.rhizome.node.policy.PolicySnapshot;
 import io.rhizome.node.policy.PolicyStore;
 import io.rhizome.node.policy.PolicyWatcher;
 import io.rhizome.node.policy.Resource;
+import io.rhizome.node.request.routing.RouteIndex.Routed;
 import io.rhizome.node.request.serving.view.RouteLimits;
 import io.rhizome.node.request.serving.view.Routing;
 import io.rhizome.scheduler.LinkState;
@@ -25,9 +26,7 @@ import io.rhizome.scheduler.Router;
 import io.rhizome.scheduler.placement.SiteFacts;
 import io.rhizome.scheduler.routers.Routers;
 import java.time.LocalTime;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,14 +67,11 @@ public final class PolicyRouting implements Routing {
 
   private volatile Map<String, LinkState> avoidedLinks = Collections.emptyMap();
 
-  /** A route with its router, if it names one. */
-  private record Routed(Route route, Router router, boolean own) {}
-
   /** A site's location, its link prices by destination site, and the price of its uplink. */
   private record Site(Place place, SortedMap<String, Double> prices, double uplinkPrice) {}
 
   private record Rules(
-      List<Routed> routes,
+      RouteIndex routes,
       Map<String, Site> sites,
       List<Router> routers,
       List<Router> engineRouters) {}
@@ -89,7 +85,10 @@ public final class PolicyRouting implements Routing {
     this.engineDefault = routers.create(Routers.ENGINE_DEFAULT, Collections.emptySortedMap());
     this.rules =
         new Rules(
-            List.of(), Collections.emptySortedMap(), List.of(byDefault), List.of(engineDefault));
+            new RouteIndex(List.of()),
+            Collections.emptySortedMap(),
+            List.of(byDefault),
+            List.of(engineDefault));
   }
 
   /** Creates a routing for nodes that have no admissions, and so all rights, as in a simulation. */
@@ -134,18 +133,13 @@ public final class PolicyRouting implements Routing {
 
   private synchronized void applyPolicy(PolicySnapshot policy) {
     applied = policy.lacksFarNodes() ? policy : PolicySnapshot.EMPTY;
-    List<Routed> routes = new ArrayList<>();
-    for (Resource resource : policy.list(ROUTE).values()) {
-      routes.add(routed(route(resource)));
-    }
-    routes.sort(
-        Comparator.comparingInt((Routed routed) -> routed.route().specificity())
-            .reversed()
-            .thenComparing(routed -> routed.route().name()));
+    RouteIndex routes =
+        new RouteIndex(
+            policy.list(ROUTE).values().stream().map(this::route).map(this::routed).toList());
     Map<String, Site> sites =
         parsedSites.of(SitePatterns.expand(enrollments.get().addFarNodesTo(policy)));
-    List<Router> own = routes.stream().filter(Routed::own).map(Routed::router).toList();
-    rules = new Rules(List.copyOf(routes), sites, with(byDefault, own), with(engineDefault, own));
+    List<Router> own = routes.all().stream().filter(Routed::own).map(Routed::router).toList();
+    rules = new Rules(routes, sites, with(byDefault, own), with(engineDefault, own));
   }
 
   private static List<Router> with(Router first, List<Router> others) {
@@ -163,7 +157,10 @@ public final class PolicyRouting implements Routing {
       return Route.of(name, spec);
     } catch (RuntimeException e) {
       Optional<Route> last =
-          rules.routes().stream().map(Routed::route).filter(r -> r.name().equals(name)).findFirst();
+          rules.routes().all().stream()
+              .map(Routed::route)
+              .filter(r -> r.name().equals(name))
+              .findFirst();
       log.warn(
           "Route/{} cannot be read by this release; {}: {}",
           name,
@@ -177,7 +174,7 @@ public final class PolicyRouting implements Routing {
     if (route.router().name().isEmpty()) {
       return new Routed(route, byDefault, false);
     }
-    for (Routed known : rules.routes()) {
+    for (Routed known : rules.routes().all()) {
       if (known.own()
           && known.route().name().equals(route.name())
           && known.route().router().equals(route.router())) {
@@ -213,21 +210,12 @@ public final class PolicyRouting implements Routing {
 
   @Override
   public Router router(Request request) {
-    return router(request, byDefault);
+    return rules.routes().match(request).routerOr(byDefault);
   }
 
   @Override
   public Router engineRouter(Request request) {
-    return router(request, engineDefault);
-  }
-
-  private Router router(Request request, Router otherwise) {
-    for (Routed routed : rules.routes()) {
-      if (routed.own() && routed.route().isFor(request)) {
-        return routed.router();
-      }
-    }
-    return otherwise;
+    return rules.routes().match(request).routerOr(engineDefault);
   }
 
   @Override
@@ -247,12 +235,7 @@ public final class PolicyRouting implements Routing {
 
   @Override
   public RouteRules rules(Request request) {
-    RouteRules all = RouteRules.NONE;
-    for (Routed routed : rules.routes()) {
-      if (routed.route().isFor(request)) {
-        all = all.and(routed.route().rules(timeOfDay.get()));
-      }
-    }
+    RouteRules all = rules.routes().match(request).rules(timeOfDay);
     return enrollments.get().limitsRequests()
         ? all.about(new RouteRules.Subject(request.client().tenant(), request.model()))
         : all;
@@ -284,7 +267,7 @@ public final class PolicyRouting implements Routing {
 
   /** Returns whether a route restricts the places at which a model may run, for any tenant. */
   public boolean hasLocationRules(String model) {
-    return rules.routes().stream()
+    return rules.routes().all().stream()
         .map(Routed::route)
         .filter(route -> route.models().matcher(model).matches())
         .anyMatch(route -> route.rules().closedFor("").objectionToRun(Place.UNKNOWN) != null);
@@ -292,13 +275,7 @@ public final class PolicyRouting implements Routing {
 
   @Override
   public RouteLimits limits(Request request) {
-    RouteLimits all = RouteLimits.NONE;
-    for (Routed routed : rules.routes()) {
-      if (routed.route().isFor(request)) {
-        all = all.and(routed.route().limits());
-      }
-    }
-    return all;
+    return rules.routes().match(request).limits();
   }
 
   /** Uses the member's {@code Site} resource, or its admission labels if there is none. */

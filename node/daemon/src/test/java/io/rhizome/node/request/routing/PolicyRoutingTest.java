@@ -103,6 +103,34 @@ final class PolicyRoutingTest {
   }
 
   @Test
+  void remembersTheRulesOfEachNameAndTenantUntilPolicyChanges() {
+    policy.put("Route", "a", "{\"models\":\"med\",\"minSecurityLevel\":1}");
+    policy.put("Route", "b", "{\"models\":\"*\",\"tenants\":[\"acme\"],\"minSecurityLevel\":2}");
+    Request plain = request("digits", "");
+    RouteRules aliased = routing.rules(plain.withAlias("med"));
+
+    assertThat(aliased.minSecurityLevel()).isEqualTo(1);
+    assertThat(routing.rules(plain).minSecurityLevel()).isZero();
+    assertThat(routing.rules(request("digits", "acme")).minSecurityLevel()).isEqualTo(2);
+    assertThat(routing.rules(plain.withAlias("med"))).isSameAs(aliased);
+
+    policy.put("Route", "c", "{\"models\":\"digits\",\"minSecurityLevel\":3}");
+    assertThat(routing.rules(plain).minSecurityLevel()).isEqualTo(3);
+  }
+
+  @Test
+  void madeUpNamesDisplaceRememberedRulesWithoutChangingThem() {
+    policy.put("Route", "a", "{\"models\":\"*\",\"minSecurityLevel\":1}");
+    RouteRules before = routing.rules(request("digits", ""));
+
+    for (int i = 0; i < RouteIndex.MAX_MATCHES; i++) {
+      assertThat(routing.rules(request("made-up-" + i, ""))).isEqualTo(before);
+    }
+
+    assertThat(routing.rules(request("digits", ""))).isEqualTo(before).isNotSameAs(before);
+  }
+
+  @Test
   void anyMatchingRouteCanEnableLoadingOnDemand() {
     policy.put("Route", "all", "{\"models\":\"*\",\"minSecurityLevel\":1}");
     policy.put(
