@@ -29,6 +29,7 @@ final class CallPaths implements FailoverCall.Paths {
   private final Lane lane;
   private final CallOptions options;
   private final AttemptPath attempt;
+  private final RelayRule rule;
   private final List<PeerPath> tried = new ArrayList<>(2);
   private Status whyNone = NO_PATH;
   private int moves;
@@ -44,14 +45,19 @@ final class CallPaths implements FailoverCall.Paths {
   /** The action that the connection has for this call, until the call's answer begins. */
   private @Nullable Runnable move;
 
-  CallPaths(PathDriver driver, NodeId peer, Lane lane, CallOptions options) {
+  CallPaths(
+      PathDriver driver,
+      NodeId peer,
+      Lane lane,
+      CallOptions options,
+      AttemptPath attempt,
+      RelayRule rule) {
     this.driver = driver;
     this.peer = peer;
     this.lane = lane;
     this.options = options;
-    attempt =
-        Objects.requireNonNullElseGet(
-            options.getOption(MeshChannels.ATTEMPT_PATH), AttemptPath::new);
+    this.attempt = attempt;
+    this.rule = rule;
   }
 
   @Override
@@ -107,7 +113,10 @@ final class CallPaths implements FailoverCall.Paths {
       return List.of();
     }
     PathRanking ranking = driver.table().ranking(nowNanos, view, member);
-    List<PeerPath> paths = attempt.isRetry() ? ranking.toRetry(this::isAvoided) : ranking.toTry();
+    List<PeerPath> paths =
+        attempt.isRetry()
+            ? ranking.toRetry(this::isAvoided)
+            : driver.table().toTry(nowNanos, view, member);
     if (options.getOption(MeshChannels.DIRECT_ONLY)) {
       return paths.get(0).isDirect()
           ? paths.stream().filter(PeerPath::isDirect).toList()
@@ -133,7 +142,6 @@ final class CallPaths implements FailoverCall.Paths {
       return true;
     }
     MembershipView view = driver.view();
-    RelayRule rule = options.getOption(MeshChannels.RELAY_RULE);
     String objection =
         path.firstHop().equals(view.self())
             ? null

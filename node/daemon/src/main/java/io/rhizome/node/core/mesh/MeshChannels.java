@@ -2,7 +2,9 @@
 package io.rhizome.node.core.mesh;
 
 import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.netty.channel.EventLoop;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.Member;
@@ -43,10 +45,6 @@ public final class MeshChannels implements AutoCloseable {
   /** Restricts the relays through which the data of a call may pass. */
   public static final CallOptions.Key<RelayRule> RELAY_RULE =
       CallOptions.Key.createWithDefault("rhizome-relay-rule", RelayRule.ANY);
-
-  /** Receives the path of a request's attempt, and knows those of the attempts before it. */
-  public static final CallOptions.Key<AttemptPath> ATTEMPT_PATH =
-      CallOptions.Key.create("rhizome-attempt-path");
 
   /** Marks a call that needs a connection which this node has dialled to the peer itself. */
   public static final CallOptions.Key<Boolean> DIRECT_ONLY =
@@ -119,8 +117,32 @@ public final class MeshChannels implements AutoCloseable {
 
   /** Returns the channel to a peer; null if the node is not a usable member. */
   public @Nullable ManagedChannel to(NodeId peer, Lane lane) {
+    return isUsable(peer) ? driver.channel(peer, lane) : null;
+  }
+
+  /**
+   * Creates the call for one attempt of a request; null if the node is not a usable member. The
+   * path and the rule are arguments, because adding an option to gRPC's takes a third of a
+   * microsecond.
+   *
+   * @param path receives the path of this attempt, and knows those of the attempts before it
+   * @param rule takes the place of {@link #RELAY_RULE}
+   */
+  public <Q, R> @Nullable ClientCall<Q, R> newAttempt(
+      NodeId peer,
+      MethodDescriptor<Q, R> method,
+      CallOptions options,
+      AttemptPath path,
+      RelayRule rule) {
+    return isUsable(peer)
+        ? new FailoverCall<>(
+            method, options, new CallPaths(driver, peer, Lane.REQUESTS, options, path, rule))
+        : null;
+  }
+
+  private boolean isUsable(NodeId peer) {
     Member member = driver.view().members().get(peer);
-    return member == null || !member.status().usable() ? null : driver.channel(peer, lane);
+    return member != null && member.status().usable();
   }
 
   /** Returns a caller whose calls travel in one lane. */

@@ -45,10 +45,10 @@ record PathRanking(
       return byStanding(behindNat());
     }
     List<PeerPath> direct = byStanding(direct());
-    boolean helped = PeerPaths.isBehindBrokenLink(peer);
-    if (works(direct.get(0)) || (!helped && findings.isEmpty())) {
+    if (needsNoDetour(direct.get(0))) {
       return direct;
     }
+    boolean helped = PeerPaths.isBehindBrokenLink(peer);
     List<PeerPath> detours = detours();
     List<PeerPath> around =
         byStanding(Stream.concat(reverse().filter(this::works), detours.stream()).toList());
@@ -59,6 +59,15 @@ record PathRanking(
     return helped
         ? Stream.concat(detours.stream().filter(path -> !fails(path)), direct.stream()).toList()
         : direct;
+  }
+
+  private boolean needsNoDetour(PeerPath bestDirect) {
+    return works(bestDirect) || (!PeerPaths.isBehindBrokenLink(peer) && findings.isEmpty());
+  }
+
+  /** True if the paths for a call depend on nothing but the peer's entry and the findings. */
+  boolean isSettled() {
+    return !peer.relaying().dialsOutOnly() && needsNoDetour(byStanding(direct()).get(0));
   }
 
   /**

@@ -85,7 +85,16 @@ public final class PathTable {
     }
   }
 
+  /** The direct paths for calls, which hold as long as the peer's entry and the findings do. */
+  private record SettledPaths(Member peer, Map<PeerPath, Finding> findings, List<PeerPath> paths) {
+    @SuppressWarnings("ReferenceEquality") // Both are replaced when they change.
+    boolean holdFor(Member currentPeer, Map<PeerPath, Finding> currentFindings) {
+      return peer == currentPeer && findings == currentFindings;
+    }
+  }
+
   private static final class PeerState {
+    volatile @Nullable SettledPaths settled;
     volatile Map<PeerPath, Finding> findings = Map.of();
 
     /** The end of the time in which a ping on a direct path may still be answered. */
@@ -155,6 +164,23 @@ public final class PathTable {
         relay -> !relay.equals(view.self()) && isInDoubt(nowNanos, relay));
   }
 
+  /**
+   * Returns {@link PathRanking#toTry}, without ranking a healthy peer's addresses for each call.
+   */
+  List<PeerPath> toTry(long nowNanos, MembershipView view, Member peer) {
+    PeerState state = peers.get(peer.id());
+    SettledPaths known = state == null ? null : state.settled;
+    if (state != null && known != null && known.holdFor(peer, state.findings)) {
+      return known.paths();
+    }
+    PathRanking ranking = ranking(nowNanos, view, peer);
+    List<PeerPath> paths = ranking.toTry();
+    if (state != null && ranking.isSettled()) {
+      state.settled = new SettledPaths(peer, ranking.findings(), paths);
+    }
+    return paths;
+  }
+
   private Map<PeerPath, Finding> findings(NodeId peer) {
     PeerState state = peers.get(peer);
     return state == null ? Map.of() : state.findings;
@@ -177,6 +203,9 @@ public final class PathTable {
 
   /** Returns the relays of which a call to a peer needs one; empty if a direct path may do. */
   public List<NodeId> relays(long nowNanos, MembershipView view, Member peer) {
+    if (toTry(nowNanos, view, peer).get(0).isDirect()) {
+      return List.of();
+    }
     PathRanking ranking = ranking(nowNanos, view, peer);
     List<PeerPath> paths = ranking.forCalls();
     return paths.get(0).isDirect()

@@ -16,9 +16,9 @@ import io.rhizome.node.core.mesh.link.Liveness;
 import io.rhizome.node.core.mesh.link.PathWatch;
 import io.rhizome.node.core.mesh.link.PathWatch.Trust;
 import java.time.Duration;
-import java.util.LinkedHashSet;
+import java.util.ArrayDeque;
 import java.util.List;
-import java.util.Set;
+import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -64,8 +64,11 @@ final class PeerConnection implements PathWatch {
   private final ManagedChannel channel;
   private final CallTimeouts calls;
 
-  /** The actions that move the calls whose answer has not begun. Guarded by itself. */
-  private final Set<Runnable> waiting = new LinkedHashSet<>();
+  /**
+   * The actions that move the calls whose answer has not begun. The oldest is usually the next to
+   * leave. Guarded by itself.
+   */
+  private final Queue<Runnable> waiting = new ArrayDeque<>();
 
   /** The time since which calls have waited without a check. Guarded by {@link #waiting}. */
   private long waitingSinceNanos;

@@ -67,7 +67,9 @@ class PathTableTest {
   }
 
   private List<PeerPath> paths() {
-    return table.ranking(nowNanos, view(), peer).forCalls();
+    PathRanking ranking = table.ranking(nowNanos, view(), peer);
+    assertThat(table.toTry(nowNanos, view(), peer)).isEqualTo(ranking.toTry());
+    return ranking.forCalls();
   }
 
   private PathReport report() {
@@ -324,6 +326,21 @@ class PathTableTest {
     faults.remove(DIRECT);
     pass(16);
     assertThat(paths()).startsWith(DIRECT);
+  }
+
+  @Test
+  void ranksTheAddressesOfAHealthyPeerAgainOnlyAfterAChange() {
+    Member withOneAddress = peer;
+    giveVpnAddress();
+    pass(60);
+    List<PeerPath> first = table.toTry(nowNanos, view(), peer);
+    assertThat(table.toTry(nowNanos, view(), peer)).isSameAs(first).containsExactly(DIRECT, VPN);
+
+    assertThat(table.toTry(nowNanos, view(), withOneAddress)).containsExactly(DIRECT);
+    assertThat(table.toTry(nowNanos, view(), peer)).containsExactly(DIRECT, VPN);
+
+    table.onFailed(nowNanos, DIRECT, PathFault.SILENT);
+    assertThat(table.toTry(nowNanos, view(), peer)).containsExactly(VPN, DIRECT);
   }
 
   @Test

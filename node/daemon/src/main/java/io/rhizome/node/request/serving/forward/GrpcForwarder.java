@@ -5,8 +5,8 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Context;
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.opentelemetry.api.trace.Tracer;
 import io.rhizome.gossip.NodeId;
@@ -16,6 +16,8 @@ import io.rhizome.mesh.v1.GetLoadResponse;
 import io.rhizome.mesh.v1.ListEngineModelsRequest;
 import io.rhizome.mesh.v1.ListEngineModelsResponse;
 import io.rhizome.mesh.v1.PromptCache;
+import io.rhizome.mesh.v1.StreamRequest;
+import io.rhizome.mesh.v1.StreamResponse;
 import io.rhizome.node.base.memory.InFlightBytes;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.StreamHandle;
@@ -52,11 +54,13 @@ public final class GrpcForwarder implements Forwarder {
   /** The timeout of a load probe. A slower peer counts as failing. */
   private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
 
-  private static final CallOptions FORWARDING =
+  private static final CallOptions STREAM =
       CallOptions.DEFAULT.withOption(MeshChannels.FORWARDS_REQUEST, true);
-
-  private static final CallOptions FORWARDING_UNARY =
-      FORWARDING.withOption(MeshChannels.UNSHARED, true);
+  private static final CallOptions UNARY = STREAM.withOption(MeshChannels.UNSHARED, true);
+  private static final CallOptions REPEATABLE_STREAM =
+      STREAM.withOption(MeshChannels.REPEATABLE, true);
+  private static final CallOptions REPEATABLE_UNARY =
+      UNARY.withOption(MeshChannels.REPEATABLE, true);
 
   private final MeshChannels channels;
   private final PeerCalls calls;
@@ -72,18 +76,17 @@ public final class GrpcForwarder implements Forwarder {
   @Override
   public Cancellable forward(
       NodeId to, HopMetadata hop, byte[] message, @Nullable TraceContext trace, Result result) {
-    ManagedChannel channel = channels.to(to, Lane.REQUESTS);
-    if (channel == null) {
-      result.onBroken("left the mesh", false);
-      return () -> {};
-    }
+    ResponseTracker tracker = new ResponseTracker(inFlight);
+    CallOptions options = result.isRepeatable() ? REPEATABLE_UNARY : UNARY;
     // Detach from the client's gRPC context: its deadline and cancellation would end the call
     // without the request execution's knowledge.
     Context previous = Context.ROOT.attach();
     try {
-      ResponseTracker tracker = new ResponseTracker(inFlight);
       ClientCall<byte[], InputStream> call =
-          channel.newCall(RawMessages.FORWARD_INFER, options(FORWARDING_UNARY, result, tracker));
+          newCall(to, RawMessages.FORWARD_INFER, options.withStreamTracerFactory(tracker), result);
+      if (call == null) {
+        return () -> {};
+      }
       call.start(new Attempt(result, tracker), headers(hop, trace));
       call.request(2);
       call.sendMessage(message);
@@ -94,11 +97,15 @@ public final class GrpcForwarder implements Forwarder {
     }
   }
 
-  private static CallOptions options(CallOptions base, Failures attempt, PeerFailures tracer) {
-    return base.withStreamTracerFactory(tracer)
-        .withOption(MeshChannels.REPEATABLE, attempt.isRepeatable())
-        .withOption(MeshChannels.ATTEMPT_PATH, attempt.path())
-        .withOption(MeshChannels.RELAY_RULE, attempt::objectionToRelay);
+  /** Returns null, after reporting it to the attempt, if the peer is not a usable member. */
+  private <Q, R> @Nullable ClientCall<Q, R> newCall(
+      NodeId to, MethodDescriptor<Q, R> method, CallOptions options, Failures attempt) {
+    ClientCall<Q, R> call =
+        channels.newAttempt(to, method, options, attempt.path(), attempt::objectionToRelay);
+    if (call == null) {
+      attempt.onBroken("left the mesh", false);
+    }
+    return call;
   }
 
   private static Metadata headers(HopMetadata hop, @Nullable TraceContext trace) {
@@ -117,20 +124,20 @@ public final class GrpcForwarder implements Forwarder {
       EngineRequest request,
       @Nullable TraceContext trace,
       StreamResult result) {
-    ManagedChannel channel = channels.to(to, Lane.REQUESTS);
-    if (channel == null) {
-      result.onBroken("left the mesh", false);
-      return StreamHandle.NONE;
-    }
+    PeerFailures failures = new PeerFailures();
+    CallOptions options = result.isRepeatable() ? REPEATABLE_STREAM : STREAM;
     Context previous = Context.ROOT.attach();
     try {
-      PeerFailures failures = new PeerFailures();
-      StreamCaller caller =
-          new StreamCaller(
-              channel.newCall(
-                  ForwardServiceGrpc.getStreamMethod(), options(FORWARDING, result, failures)),
-              result,
-              failures);
+      ClientCall<StreamRequest, StreamResponse> call =
+          newCall(
+              to,
+              ForwardServiceGrpc.getStreamMethod(),
+              options.withStreamTracerFactory(failures),
+              result);
+      if (call == null) {
+        return StreamHandle.NONE;
+      }
+      StreamCaller caller = new StreamCaller(call, result, failures);
       caller.start(headers(hop, trace), request);
       return caller;
     } finally {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.ByteBufUtil;
 import io.rhizome.gossip.Endpoint;
@@ -322,7 +323,12 @@ class RelaysTest {
   @Test
   void anAttemptNamesEachRelayThatItsCallHasTaken() throws Exception {
     AttemptPath path = new AttemptPath();
-    var answer = caller.call(Lane.REQUESTS, REPEATABLE.withOption(MeshChannels.ATTEMPT_PATH, path));
+    var call =
+        caller.channels.newAttempt(
+            target.id, ModelServiceGrpc.getFetchChunkMethod(), REPEATABLE, path, RelayRule.ANY);
+    var answer =
+        ClientCalls.futureUnaryCall(
+            Objects.requireNonNull(call), FetchChunkRequest.getDefaultInstance());
     arrived.take();
     first.kill();
     arrived.take().answer(7);
