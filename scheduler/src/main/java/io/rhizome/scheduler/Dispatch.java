@@ -528,7 +528,12 @@ public final class Dispatch {
     boolean timed = request.isEntering() && request.repeatable() && !cold;
     Latencies latencies = resilience.latencies();
     long allowed = timed ? latencies.timeoutNanos(now, request.model()) : -1;
-    long hedge = timed && pending.isEmpty() ? latencies.hedgeNanos(now, request.model()) : -1;
+    // A hedge that has nowhere to go would still cost each request a timer of a few milliseconds.
+    boolean hedged =
+        timed
+            && pending.isEmpty()
+            && view.holders(request.model()).hasSeveralWarm(request.version());
+    long hedge = hedged ? latencies.hedgeNanos(now, request.model()) : -1;
     long timeout =
         allowed < 0 ? NEVER : Math.min(allowed, NEVER / timeoutMultiplier) * timeoutMultiplier;
     PendingAttempt attempt =

@@ -159,6 +159,15 @@ public final class Holders {
     return (held.isEmpty() ? versions : held).stream().sorted(order(nodes, versions)).toList();
   }
 
+  /** True if a request for a version, or for any with 0, has a second warm holder to go to. */
+  boolean hasSeveralWarm(long version) {
+    int count = 0;
+    for (List<NodeId> nodes : wanted(version).values()) {
+      count += nodes.size();
+    }
+    return count > 1;
+  }
+
   /** True if the node must load the version before running it. */
   boolean isCold(long version, NodeId node) {
     return contains(cold, version, node) && !contains(byVersion, version, node);

@@ -108,7 +108,7 @@ class DispatchColdTest extends DispatchFixture {
   void aHedgeNeverTriggersALoad() {
     answersTake10Millis();
     Dispatch dispatch = dispatch();
-    dispatch.start(holders(0, 1));
+    dispatch.start(holders(0, 1, 2));
     long hedge = dispatch.nextTimerNanos();
 
     assertThat(dispatch.onTimer(cold(hedge, 2).from(0))).isEmpty();

@@ -142,10 +142,11 @@ class DispatchTimersTest extends DispatchFixture {
   void theTimeoutIncludesTheReportedQueueTime() {
     answersTake10Millis();
     Dispatch dispatch = dispatchWith(1, 0);
-    dispatch.start(new Views().holder(1, MILLI, 50 * MILLI, 1).from(0));
+    dispatch.start(
+        new Views().holder(1, MILLI, 50 * MILLI, 1).holder(2, MILLI, 90 * MILLI, 1).from(0));
 
     assertThat(dispatch.nextTimerNanos()).isEqualTo(hedge() + 50 * MILLI);
-    assertThat(passTimeToHedge(dispatch, 1)).isEqualTo(timeout() + 50 * MILLI);
+    assertThat(passTimeToHedge(dispatch, 1, 2)).isEqualTo(timeout() + 50 * MILLI);
   }
 
   @Test
@@ -175,7 +176,7 @@ class DispatchTimersTest extends DispatchFixture {
     answersTake10Millis();
     Dispatch dispatch = dispatchWith(1, 0);
     dispatch.start(holders(0, 1));
-    long over = passTimeToHedge(dispatch, 1);
+    long over = dispatch.nextTimerNanos();
 
     assertThat(dispatch.onTimer(holders(over, 1))).isEmpty();
 
@@ -230,8 +231,17 @@ class DispatchTimersTest extends DispatchFixture {
     poor.start(holders(0, 1, 2));
     passTimeToHedge(poor, 1, 2);
     Dispatch lonely = dispatchWith(9, 9);
-    lonely.start(holders(0, 1));
+    lonely.start(holders(0, 1, 2));
     passTimeToHedge(lonely, 1);
+  }
+
+  @Test
+  void setsNoHedgeTimerIfTheModelHasOneHolder() {
+    answersTake10Millis();
+    Dispatch dispatch = dispatch();
+    dispatch.start(holders(0, 1));
+
+    assertThat(dispatch.nextTimerNanos()).isEqualTo(timeout());
   }
 
   private Dispatch hedged() {
@@ -317,9 +327,9 @@ class DispatchTimersTest extends DispatchFixture {
   void stopsARouterThatHedgesOnTheNodeOfTheFirstAttempt() {
     answersTake10Millis();
     Dispatch dispatch = stubborn(REQUEST, new Action.Forward(node(1), null, 1));
-    dispatch.start(holders(0, 1));
+    dispatch.start(holders(0, 1, 2));
 
-    assertThatIllegalStateException().isThrownBy(() -> dispatch.onTimer(holders(hedge(), 1)));
+    assertThatIllegalStateException().isThrownBy(() -> dispatch.onTimer(holders(hedge(), 1, 2)));
     assertThat(dispatch.onAnswer(holders(hedge() + 1, 1), 1, null)).isEmpty();
   }
 }
