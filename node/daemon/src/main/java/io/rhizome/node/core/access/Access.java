@@ -356,12 +356,14 @@ public final class Access implements AutoCloseable {
       return;
     }
     TenantRules rules = rules(policy, tenant);
-    if (names.stream().noneMatch(rules::mayUse)) {
-      throw new AccessException(
-          Reason.NOT_ALLOWED,
-          "tenant '%s' may not use model '%s'"
-              .formatted(tenant, String.join("', that is '", names)));
+    for (String name : names) {
+      if (rules.mayUse(name)) {
+        return;
+      }
     }
+    throw new AccessException(
+        Reason.NOT_ALLOWED,
+        "tenant '%s' may not use model '%s'".formatted(tenant, String.join("', that is '", names)));
   }
 
   private static TenantRules rules(AccessIndex policy, String tenant) throws AccessException {

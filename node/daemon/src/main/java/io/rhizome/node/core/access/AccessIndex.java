@@ -14,6 +14,7 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.node.policy.ResourceKey;
 import io.rhizome.text.Durations;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -33,6 +34,7 @@ import org.slf4j.LoggerFactory;
  * @param tenants tenant rules by name
  * @param meshes the rules of each Mesh resource; the strictest applies
  * @param routes the routes that limit policy age, by name
+ * @param combined what each request needs of {@code meshes} and {@code routes}
  * @param stampMillis the newest record's timestamp, see {@link ExpiryClock}
  */
 record AccessIndex(
@@ -41,9 +43,11 @@ record AccessIndex(
     Map<String, TenantRules> tenants,
     Map<String, MeshRules> meshes,
     Map<String, AgeRule> routes,
+    Combined combined,
     long stampMillis) {
   static final AccessIndex EMPTY =
-      new AccessIndex(Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), 0);
+      new AccessIndex(
+          Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Combined.of(List.of(), List.of()), 0);
 
   private static final Logger log = LoggerFactory.getLogger(AccessIndex.class);
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -64,6 +68,24 @@ record AccessIndex(
 
   /** The maximum policy age for models that match a pattern. */
   record AgeRule(Pattern models, long maxAgeNanos) {}
+
+  /**
+   * The rules of all Mesh and Route resources together.
+   *
+   * @param needsKeys true if a Mesh resource requires keys
+   * @param isOpen true if a Mesh resource lets in clients without keys
+   * @param maxAgeNanos the lowest limit that a Mesh resource sets on the age of policy
+   */
+  record Combined(boolean needsKeys, boolean isOpen, long maxAgeNanos, List<AgeRule> ageRules) {
+    static Combined of(Collection<MeshRules> meshes, Collection<AgeRule> routes) {
+      List<String> clients = meshes.stream().map(MeshRules::clients).toList();
+      return new Combined(
+          clients.stream().anyMatch(rule -> !rule.isEmpty() && !rule.equals("open")),
+          clients.contains("open"),
+          meshes.stream().mapToLong(MeshRules::maxAgeNanos).min().orElse(Long.MAX_VALUE),
+          List.copyOf(routes));
+    }
+  }
 
   AccessIndex {
     keys = Collections.unmodifiableMap(keys);
@@ -87,7 +109,7 @@ record AccessIndex(
 
   private AccessIndex with(List<Change> changes, long stamp) {
     if (changes.stream().noneMatch(change -> concerns(change.key()))) {
-      return new AccessIndex(keys, certificates, tenants, meshes, routes, stamp);
+      return new AccessIndex(keys, certificates, tenants, meshes, routes, combined, stamp);
     }
     Map<String, ApiKey> nextKeys = new HashMap<>(keys);
     Map<String, TenantRules> nextTenants = new HashMap<>(tenants);
@@ -105,7 +127,13 @@ record AccessIndex(
       }
     }
     return new AccessIndex(
-        nextKeys, byCertificate(nextKeys), nextTenants, nextMeshes, nextRoutes, stamp);
+        nextKeys,
+        byCertificate(nextKeys),
+        nextTenants,
+        nextMeshes,
+        nextRoutes,
+        Combined.of(nextMeshes.values(), nextRoutes.values()),
+        stamp);
   }
 
   private static Map<Bytes, ApiKey> byCertificate(Map<String, ApiKey> keys) {
@@ -194,15 +222,7 @@ record AccessIndex(
 
   /** Returns whether clients need a key; {@code byDefault} applies if policy sets nothing. */
   boolean keysRequired(boolean byDefault) {
-    boolean open = false;
-    for (MeshRules mesh : meshes.values()) {
-      boolean opens = mesh.clients().equals("open");
-      if (!opens && !mesh.clients().isEmpty()) {
-        return true;
-      }
-      open |= opens;
-    }
-    return byDefault && !open;
+    return combined.needsKeys() || (byDefault && !combined.isOpen());
   }
 
   Optional<TenantRules> tenant(String name) {
@@ -218,11 +238,8 @@ record AccessIndex(
 
   /** The maximum policy age for a model of these names; {@link Long#MAX_VALUE} for any. */
   long maxAgeNanos(List<String> names) {
-    long least = Long.MAX_VALUE;
-    for (MeshRules mesh : meshes.values()) {
-      least = Math.min(least, mesh.maxAgeNanos());
-    }
-    for (AgeRule route : routes.values()) {
+    long least = combined.maxAgeNanos();
+    for (AgeRule route : combined.ageRules()) {
       if (route.maxAgeNanos() < least && Glob.matchesAny(route.models(), names)) {
         least = route.maxAgeNanos();
       }
