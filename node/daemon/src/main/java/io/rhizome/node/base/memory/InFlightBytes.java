@@ -150,6 +150,9 @@ public final class InFlightBytes {
     private volatile long stalledNanos;
     private long moved;
 
+    /** True once it has been evictable. Most holds never are, and so need no hash code. */
+    private volatile boolean wasEvictable;
+
     private Hold(long number, @Nullable Runnable onEvicted) {
       this.number = number;
       this.onEvicted = onEvicted;
@@ -179,6 +182,7 @@ public final class InFlightBytes {
         return false;
       }
       if (onEvicted != null && before <= keptBytes && before + more > keptBytes) {
+        wasEvictable = true;
         evictable.add(this);
       }
       return true;
@@ -240,16 +244,22 @@ public final class InFlightBytes {
       if (had != CLOSED) {
         held.addAndGet(-had);
       }
-      evictable.remove(this);
+      endEvictable();
       waitQueue.remove(this);
     }
 
     /** Releases all bytes. Idempotent. */
     public void release() {
-      evictable.remove(this);
+      endEvictable();
       long had = bytes.getAndUpdate(have -> have == CLOSED ? CLOSED : 0);
       if (had != CLOSED) {
         held.addAndGet(-had);
+      }
+    }
+
+    private void endEvictable() {
+      if (wasEvictable) {
+        evictable.remove(this);
       }
     }
 

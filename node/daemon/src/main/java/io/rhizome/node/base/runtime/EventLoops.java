@@ -66,12 +66,22 @@ public final class EventLoops implements AutoCloseable {
 
   /** Returns the calling thread's loop, or the next in round-robin order for other threads. */
   public EventLoop current() {
-    for (EventLoop loop : loops) {
-      if (loop.inEventLoop()) {
-        return loop;
+    return loops.get(chooseLoop());
+  }
+
+  private int chooseLoop() {
+    int own = findOwnLoop();
+    return own >= 0 ? own : Math.floorMod(next.getAndIncrement(), loops.size());
+  }
+
+  /** Returns the index of the calling thread's loop, or -1. */
+  private int findOwnLoop() {
+    for (int i = 0; i < loops.size(); i++) {
+      if (loops.get(i).inEventLoop()) {
+        return i;
       }
     }
-    return loops.get(Math.floorMod(next.getAndIncrement(), loops.size()));
+    return -1;
   }
 
   /** Returns the same loop for equal keys. */
@@ -81,12 +91,12 @@ public final class EventLoops implements AutoCloseable {
 
   /** Returns whether the calling thread is one of the loops. */
   public boolean isCurrentThread() {
-    return loops.stream().anyMatch(EventLoop::inEventLoop);
+    return findOwnLoop() >= 0;
   }
 
   /** Returns timers that run on the {@linkplain #current current} loop. */
   public Timers timers() {
-    return timers.get(loops.indexOf(current()));
+    return timers.get(chooseLoop());
   }
 
   /** Creates an acceptor loop that the caller shuts down. Shutdown skips the quiet period. */

@@ -47,27 +47,35 @@ final class RequestSteps {
     awaited = lookup.thenAccept(result);
   }
 
-  private void run(Step[] steps, int index) {
-    awaited = null;
-    try {
-      steps[index].run();
-    } catch (MalformedException | RefusedException | AccessException | RuntimeException e) {
-      onFailure.accept(e);
-      return;
+  private void run(Step[] steps, int first) {
+    for (int index = first; ; index++) {
+      awaited = null;
+      try {
+        steps[index].run();
+      } catch (MalformedException | RefusedException | AccessException | RuntimeException e) {
+        onFailure.accept(e);
+        return;
+      }
+      if (index + 1 == steps.length) {
+        return;
+      }
+      if (awaited != null) {
+        scheduleAfter(awaited, steps, index + 1);
+        return;
+      }
+      if (parsesMuch.getAsBoolean()) {
+        schedule(steps, index + 1);
+        return;
+      }
     }
-    if (index + 1 == steps.length) {
-      return;
-    }
-    CompletableFuture<?> lookup = awaited;
-    if (lookup == null) {
-      schedule(steps, index + 1);
-      return;
-    }
+  }
+
+  private void scheduleAfter(CompletableFuture<?> lookup, Step[] steps, int index) {
     var unused =
         lookup.whenComplete(
             (done, failure) -> {
               if (failure == null) {
-                schedule(steps, index + 1);
+                schedule(steps, index);
               } else {
                 onFailure.accept(failure);
               }
