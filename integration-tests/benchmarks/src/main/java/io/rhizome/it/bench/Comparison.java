@@ -6,6 +6,8 @@ import io.rhizome.node.protocol.inference.ModelInferRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -89,23 +91,38 @@ final class Comparison {
     }
   }
 
-  /** Warms one target at a time, because a JVM drops its queued compilations while it is idle. */
+  /**
+   * Warms one target at a time, because a JVM drops its queued compilations while it is idle. It
+   * compiles a method after a number of calls, and its compilers are idle before that too. So the
+   * load with the most calls gets half of the time.
+   */
   private void warmUp() throws IOException, InterruptedException {
-    JitActivity compilers = new JitActivity(targets.stream().map(Target::pid).toList());
+    Load busiest =
+        Collections.min(
+            loads,
+            Comparator.comparingInt(Load::bytes).thenComparingInt(load -> -load.concurrency()));
+    Duration half = WARM_UP.dividedBy(2);
+    JitActivity compilers = watchCompilers();
     for (Target target : targets) {
       compilers.warmUpUntilIdle(
           timing.warmUps(),
           number -> {
             for (Load load : loads) {
               // A cold node may answer nothing in its first window, which has no quantiles then.
-              var unused = send(load, target, Duration.ZERO, WARM_UP.dividedBy(loads.size()));
+              var unused = send(load, target, Duration.ZERO, half.dividedBy(loads.size()));
             }
+            var unused = send(busiest, target, Duration.ZERO, half);
             return target.name() + " warm-up " + number;
           });
     }
   }
 
+  private JitActivity watchCompilers() throws IOException {
+    return new JitActivity(targets.stream().map(Target::pid).toList());
+  }
+
   private void measureRounds() throws IOException, InterruptedException {
+    JitActivity compilers = watchCompilers();
     for (int round = 0; round < timing.rounds(); round++) {
       for (Load load : loads) {
         for (int i = 0; i < targets.size(); i++) {
@@ -114,7 +131,9 @@ final class Comparison {
           rounds(load, target).add(one);
         }
       }
-      System.out.println("round " + (round + 1) + " of " + timing.rounds() + " done");
+      System.out.printf(
+          "round %d of %d: compilers used %.2f cores%n",
+          round + 1, timing.rounds(), compilers.coresSinceLast());
     }
   }
 

@@ -36,6 +36,7 @@ final class HopBench implements Benchmark {
           new Comparison.Load(LARGE, 64));
   private static final Duration CALL_LIMIT = Duration.ofSeconds(5);
   private static final Duration SPREAD_LIMIT = Duration.ofSeconds(20);
+  private static final Duration ALLOCATION_WINDOW = Duration.ofSeconds(1);
   private static final int HOLDER = 1;
   private static final int OTHER = 2;
 
@@ -72,6 +73,8 @@ final class HopBench implements Benchmark {
         p50_added_ratio: (hop - direct) / (proxy - direct) for p50 at 1 KB c=1.
         cpu_ratio, rps_ratio: hop / proxy for CPU per request and requests/s at 1 KB c=64.
         rps_600k_ratio: hop / proxy for requests/s at 600 KB c=8.
+        entry_bytes, holder_bytes, proxy_bytes: heap allocated for each request at 1 KB c=64, by
+        node-2, by node-1 behind it, and by the proxy.
         The ratios compare means over all rounds. The table shows medians.
         """
             .formatted(cores, timing.method(), cores, String.join(" ", ProxyProcess.JVM_FLAGS))
@@ -113,12 +116,31 @@ final class HopBench implements Benchmark {
         .until(() -> InferResponses.nodes(entry.infer(request, CALL_LIMIT)).equals(path));
   }
 
+  /** Returns the heap that a process allocates for each small request to a target. */
+  private double allocatedBytes(Target target, long pid) throws IOException, InterruptedException {
+    try (LoadClient client = new LoadClient(target.port(), cores)) {
+      byte[] request = Echo.request(SMALL).toByteArray();
+      AllocatedBytes before = AllocatedBytes.read(pid);
+      LoadClient.Window window =
+          client.run(
+              request, SMALL, MANY_SMALL.concurrency(), Duration.ZERO, ALLOCATION_WINDOW, () -> 0);
+      return (double) AllocatedBytes.read(pid).since(before) / window.latencies().count();
+    }
+  }
+
   private Result compare(Target direct, Target proxy, Target hop)
       throws IOException, InterruptedException {
     Comparison comparison = new Comparison(timing, cores, LOADS, List.of(direct, proxy, hop));
     comparison.run();
     System.out.println();
     System.out.print(comparison.table());
+    List<Figure> reported =
+        new ArrayList<>(
+            List.of(
+                Figure.reported("entry_bytes", allocatedBytes(hop, hop.pid())),
+                Figure.reported("holder_bytes", allocatedBytes(hop, direct.pid())),
+                Figure.reported("proxy_bytes", allocatedBytes(proxy, proxy.pid()))));
+    reported.addAll(DecisionCosts.measure(quick));
     double base = comparison.mean(ONE_SMALL, direct, Comparison.Measured::p50Micros);
     double added = comparison.mean(ONE_SMALL, hop, Comparison.Measured::p50Micros) - base;
     double proxyAdded = comparison.mean(ONE_SMALL, proxy, Comparison.Measured::p50Micros) - base;
@@ -138,14 +160,14 @@ final class HopBench implements Benchmark {
             Figure.requiredAtLeast(
                     "rps_ratio",
                     comparison.ratio(MANY_SMALL, hop, proxy, Comparison.Measured::perSecond),
-                    0.8)
+                    0.9)
                 .against(RIVAL, Figure.Better.HIGHER),
             Figure.requiredAtLeast(
                     "rps_600k_ratio",
                     comparison.ratio(SOME_LARGE, hop, proxy, Comparison.Measured::perSecond),
                     0.9)
                 .against(RIVAL, Figure.Better.HIGHER)),
-        DecisionCosts.measure(quick),
+        reported,
         comparison.rows(),
         Map.of());
   }

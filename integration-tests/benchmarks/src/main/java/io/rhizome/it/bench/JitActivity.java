@@ -49,7 +49,7 @@ public final class JitActivity {
   }
 
   /** Returns the mean number of cores that the compilers used since the previous call. */
-  private double coresSinceLast() throws IOException {
+  double coresSinceLast() throws IOException {
     double before = seconds;
     long from = nanos;
     seconds = compilers.seconds();

@@ -28,7 +28,7 @@ public final class DecisionCosts {
   }
 
   /**
-   * Runs JMH, which takes one to two minutes.
+   * Runs JMH, which takes about 40 seconds.
    *
    * @throws IllegalStateException if the run fails
    */
