@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class EngineQueueIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
-  /** Fewer than the 64 requests from which a node on a slow machine sheds load. */
+  /** Fewer than the 64 waiting requests that a node on a slow machine never sheds. */
   private static final int BURST = 60;
 
   private final HttpClient http =

@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  *            may have run, not idempotent              ENDED    Fail
  *            may have run, no retry budget             ENDED    Fail
  *            no attempts left, or router refuses       ENDED    Fail
+ *            two holders overloaded, no search budget  ENDED    Fail
  *            load queue full, next holder is cold      ENDED    Fail
  *            router picks a node                       PENDING  RunHere or Forward
  * PENDING  attempt times out:
@@ -65,6 +66,9 @@ import org.jspecify.annotations.Nullable;
  * idempotent requests, and only on the entry node, which knows the full deadline. Retrying an
  * attempt that provably reached no executor costs no budget. A node is used neither as holder nor
  * as relay if an attempt is pending there or may have been lost there.
+ *
+ * <p>A request that ends as overloaded adds nothing to the budgets. Extra attempts thus stay in
+ * proportion to the requests that the mesh can serve, however many arrive.
  *
  * <p>An attempt whose path has stalled goes on, because the node may find it another path. It does
  * not count as "another attempt" at a time-out or a suspicion, so the first path that works wins.
@@ -169,10 +173,6 @@ public final class Dispatch {
   public List<Step> start(ClusterView view) {
     if (state != State.NEW) {
       throw new IllegalStateException("already started");
-    }
-    if (request.isEntering()) {
-      resilience.retries().onRequest();
-      resilience.hedges().onRequest();
     }
     state = State.PENDING;
     List<Step> steps = new ArrayList<>();
@@ -371,6 +371,7 @@ public final class Dispatch {
     if (request.isEntering() && !answered.cold && !answered.stalled && state == State.PENDING) {
       resilience.latencies().add(now, request.model(), now - answered.sentNanos);
     }
+    earnBudget();
     end(now, Failure.Kind.CANCELLED, steps);
     return steps;
   }
@@ -444,10 +445,21 @@ public final class Dispatch {
         failExhausted(view, "too many requests wait for it to be loaded", List.of(), steps);
       } else if ((mayHaveRun || timeoutMultiplier > 1) && !resilience.retries().tryTake(now)) {
         failExhausted(view, "too many requests are being retried", List.of(), steps);
+      } else if (isSearching(failure) && !resilience.searches().tryTake(now)) {
+        failExhausted(view, "too many requests look for a free holder", List.of(), steps);
       } else {
         startAttempt(view, decision, steps);
       }
     }
+  }
+
+  /** True if this failure is a rejection as overloaded, and not the first. */
+  private boolean isSearching(@Nullable Failure failure) {
+    return failure != null && failure.kind() == Failure.Kind.OVERLOADED && overloads() > 1;
+  }
+
+  private long overloads() {
+    return attempts.stream().filter(a -> a.failure().kind() == Failure.Kind.OVERLOADED).count();
   }
 
   /**
@@ -594,9 +606,7 @@ public final class Dispatch {
   /** Fails with {@code kind}, or with OVERLOADED if any holder was overloaded. */
   private void failUnlessFull(
       ClusterView view, Kind kind, String why, List<Considered> considered, List<Step> steps) {
-    boolean overloaded =
-        attempts.stream().anyMatch(a -> a.failure().kind() == Failure.Kind.OVERLOADED);
-    fail(view, overloaded ? Kind.OVERLOADED : kind, why, considered, steps);
+    fail(view, overloads() > 0 ? Kind.OVERLOADED : kind, why, considered, steps);
   }
 
   private void deadlineExceeded(ClusterView view, List<Step> steps) {
@@ -610,9 +620,18 @@ public final class Dispatch {
 
   private void fail(
       ClusterView view, Kind kind, String why, List<Considered> considered, List<Step> steps) {
+    if (kind != Kind.OVERLOADED) {
+      earnBudget();
+    }
     end(view.nowNanos(), Failure.Kind.CANCELLED, steps);
     String message = ErrorMessage.of(request, why, attempts, considered, view::name);
     steps.add(new Step.Fail(new DispatchError(kind, message, attempts, retryNanos)));
+  }
+
+  private void earnBudget() {
+    if (request.isEntering()) {
+      resilience.onRequest();
+    }
   }
 
   /** Ends the request and abandons all pending attempts with the given outcome. */

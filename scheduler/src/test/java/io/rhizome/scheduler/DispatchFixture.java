@@ -65,7 +65,7 @@ abstract class DispatchFixture {
   }
 
   static Resilience budgets(int retries, int hedges) {
-    return new Resilience(budget(retries), budget(hedges), new Latencies());
+    return new Resilience(budget(retries), budget(hedges), budget(9), new Latencies());
   }
 
   /** A budget with a fixed number of tokens. */

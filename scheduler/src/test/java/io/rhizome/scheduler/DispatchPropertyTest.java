@@ -91,7 +91,8 @@ class DispatchPropertyTest {
     final List<Serving> all = new ArrayList<>();
     final Counting router;
     final Resilience resilience =
-        new Resilience(new Budget(0.2, 0, 3), new Budget(0.1, 0, 2), new Latencies());
+        new Resilience(
+            new Budget(0.2, 0, 3), new Budget(0.1, 0, 2), new Budget(1, 0, 3), new Latencies());
     int entered;
     int retries;
     int hedges;

@@ -403,18 +403,42 @@ class DispatchTest extends DispatchFixture {
   }
 
   @Test
-  void onlyRequestsThatEnteredHereEarnBudget() {
-    Resilience earning = new Resilience(new Budget(1, 0, 1), new Budget(1, 0, 1), new Latencies());
-    assertThat(earning.retries().tryTake(0)).isTrue();
-    assertThat(earning.hedges().tryTake(0)).isTrue();
+  void onlyRequestsThatEnteredHereAndFoundRoomEarnBudget() {
+    Resilience earning =
+        new Resilience(
+            new Budget(1, 0, 1), new Budget(1, 0, 1), new Budget(1, 0, 1), new Latencies());
+    List<Budget> budgets = List.of(earning.retries(), earning.hedges(), earning.searches());
+    assertThat(budgets).allMatch(budget -> budget.tryTake(0));
     Request forwarded = REQUEST.withPath(new Path(List.of(node(9)), 3, null));
-    dispatch(forwarded, DispatchConfig.DEFAULT, earning).start(holders(0, 0));
-    assertThat(earning.retries().tryTake(0)).isFalse();
+    started(forwarded, earning).onAnswer(holders(1, 0), 1, null);
+    started(REQUEST, earning).onFailure(holders(1, 0), 1, OVERLOADED, null);
+    assertThat(budgets).noneMatch(budget -> budget.tryTake(0));
 
-    dispatch(REQUEST, DispatchConfig.DEFAULT, earning).start(holders(0, 0));
+    started(REQUEST, earning).onAnswer(holders(1, 0), 1, null);
+    assertThat(budgets).allMatch(budget -> budget.tryTake(0));
 
-    assertThat(earning.retries().tryTake(0)).isTrue();
-    assertThat(earning.hedges().tryTake(0)).isTrue();
+    started(REQUEST, earning).onFailure(holders(1, 0), 1, REFUSED, null);
+    assertThat(budgets).allMatch(budget -> budget.tryTake(0));
+  }
+
+  private Dispatch started(Request request, Resilience shared) {
+    Dispatch dispatch = dispatch(request, DispatchConfig.DEFAULT, shared);
+    dispatch.start(holders(0, 0));
+    return dispatch;
+  }
+
+  @Test
+  void triesAThirdHolderAfterTwoFullOnesOnlyWithABudget() {
+    Resilience shared = new Resilience(budget(0), budget(0), budget(1), new Latencies());
+    Dispatch dispatch = dispatch(REQUEST, DispatchConfig.DEFAULT, shared);
+    dispatch.start(holders(0, 1, 2, 3, 4));
+
+    assertThat(dispatch.onFailure(holders(0, 1, 2, 3, 4), 1, OVERLOADED, null))
+        .containsExactly(forward(2, 2, DEADLINE));
+    assertThat(dispatch.onFailure(holders(0, 1, 2, 3, 4), 2, OVERLOADED, null))
+        .containsExactly(forward(3, 3, DEADLINE));
+    assertThat(fail(dispatch.onFailure(holders(0, 1, 2, 3, 4), 3, OVERLOADED, null)).kind())
+        .isEqualTo(Kind.OVERLOADED);
   }
 
   // PENDING: relays

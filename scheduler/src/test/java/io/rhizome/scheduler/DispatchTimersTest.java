@@ -128,7 +128,8 @@ class DispatchTimersTest extends DispatchFixture {
   }
 
   private Dispatch dispatchWith(int retries, int hedges) {
-    Resilience shared = new Resilience(budget(retries), budget(hedges), resilience.latencies());
+    Resilience shared =
+        new Resilience(budget(retries), budget(hedges), budget(9), resilience.latencies());
     return dispatch(REQUEST, DispatchConfig.DEFAULT, shared);
   }
 

@@ -13,6 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Admission control for the local executor or an engine: runs, queues or rejects each request.
@@ -24,8 +25,11 @@ import java.util.stream.Stream;
  * <p><b>Algorithm.</b> The executor has {@link ConcurrencyLimit} slots. Other requests queue by
  * priority, round robin among the tenants of a priority. A request is rejected on arrival if its
  * estimated wait exceeds half the time to its deadline. The other half covers execution and
- * estimation error. Early rejection is cheap, while running an expired request wastes a run (as in
- * CoDel and DAGOR).
+ * estimation error. Early rejection is cheap, while running an expired request wastes a run.
+ *
+ * <p>Many clients state no deadline, and simply leave. Under a standing overload, a {@link
+ * QueueShedder} therefore sets a much shorter wait. If clients leave, requests that have waited
+ * twice as long are rejected in favour of newer ones.
  *
  * <p>A request is also rejected if the queue limit of its priority or model is reached, unless it
  * can displace another. The victim is the newest request of the tenant with the longest queue, in
@@ -54,6 +58,7 @@ import java.util.stream.Stream;
  * NEW      offered: queue full or wait too long   ENDED    in {@link Change#refused}
  * WAITING  dequeued                               RUNNING  in {@link Change#run}
  * WAITING  dequeued after its deadline            ENDED    in {@link Change#expired}
+ * WAITING  dequeued when it is stale              ENDED    in {@link Change#refused}
  * WAITING  displaced                              ENDED    in {@link Change#refused}
  * WAITING  cancelled                              ENDED
  * RUNNING  ended                                  ENDED
@@ -73,6 +78,9 @@ public final class Admission<W> {
   /** The longest wait is the time to a request's deadline, divided by this. */
   private static final int PART_TO_WAIT = 2;
 
+  /** The requests that a tenant may queue however long they wait, so that no slot stays idle. */
+  private static final int MIN_QUEUED = 2;
+
   private static final double LEAST_SHARE = 0.02;
   private static final double NANOS_PER_SECOND = 1e9;
   private static final long MIN_RETRY_NANOS = 20_000_000L;
@@ -91,6 +99,7 @@ public final class Admission<W> {
   private final SortedMap<String, Integer> waitingByModel = new TreeMap<>();
   private final StartRates rates = new StartRates();
   private final StartRateLimiter startLimiter = new StartRateLimiter();
+  private final QueueShedders shedders = new QueueShedders();
   private boolean sawLive;
   private long lastLiveNanos;
   private int waiting;
@@ -153,27 +162,55 @@ public final class Admission<W> {
       lastLiveNanos = nowNanos;
     }
     if (isSlotFree(nowNanos, ticket.priority()) && isDue(nowNanos, ticket.priority())) {
+      shedders.onFreeSlot(nowNanos, ticket);
       startCall(nowNanos, ticket, change);
       return change;
     }
     noteReached();
     long wait = waitNanos(nowNanos, ticket.priority(), ticket.tenant());
+    QueueShedder shedder = shedders.of(nowNanos, ticket);
+    if (shedder.isTooLong(nowNanos, wait) && hasOthersQueued(ticket)) {
+      shedder.onShed(nowNanos);
+      refuse(nowNanos, ticket, "the queue is full: " + describeWait(wait), wait, change);
+      return change;
+    }
+    String full = makeRoom(nowNanos, ticket, wait, change);
+    if (full == null) {
+      ticket.shedder = shedder;
+      ticket.queuedNanos = nowNanos;
+      enqueue(ticket);
+      fillSlots(nowNanos, change);
+    } else {
+      shedder.onOverflow(nowNanos, wait);
+      refuse(nowNanos, ticket, full, wait, change);
+    }
+    return change;
+  }
+
+  /** Displaces a queued request if that is needed. Returns why there is no room, or null. */
+  private @Nullable String makeRoom(long nowNanos, Ticket<W> ticket, long wait, Change<W> change) {
     if (wait > (ticket.deadlineNanos() - nowNanos) / PART_TO_WAIT) {
-      String why = "it would wait about " + wait / 1_000_000 + " ms";
-      refuse(nowNanos, ticket, why, wait, change);
-    } else if (ofExecutor
+      return describeWait(wait);
+    }
+    if (ofExecutor
         && waitingByModel.getOrDefault(ticket.model(), 0) >= config.roomPerModel(ticket.priority())
         && !displaceQueued(
             nowNanos, ticket, other -> other.model().equals(ticket.model()), change)) {
-      refuse(nowNanos, ticket, "too many requests for this model are queued", wait, change);
-    } else if (waiting >= config.room(ticket.priority())
-        && !displaceQueued(nowNanos, ticket, other -> true, change)) {
-      refuse(nowNanos, ticket, "the queue is full: " + waiting + " requests wait", wait, change);
-    } else {
-      enqueue(ticket);
-      fillSlots(nowNanos, change);
+      return "too many requests for this model are queued";
     }
-    return change;
+    if (waiting >= config.room(ticket.priority())
+        && !displaceQueued(nowNanos, ticket, other -> true, change)) {
+      return "the queue is full: " + waiting + " requests wait";
+    }
+    return null;
+  }
+
+  private static String describeWait(long waitNanos) {
+    return "it would wait about " + waitNanos / 1_000_000 + " ms";
+  }
+
+  private boolean hasOthersQueued(Ticket<W> ticket) {
+    return queue(ticket.priority()).waiting(ticket.tenant()) >= MIN_QUEUED;
   }
 
   /**
@@ -213,8 +250,19 @@ public final class Admission<W> {
     return change;
   }
 
-  /** Cancels a queued request; false if it is not queued. The driver cancels running requests. */
-  public boolean cancel(Ticket<W> ticket) {
+  /**
+   * Records that the caller has given up a request, and dequeues it. Returns false if it is not
+   * queued; the driver cancels running requests.
+   */
+  public boolean cancel(long nowNanos, Ticket<W> ticket) {
+    boolean mostlyWaited =
+        ticket.state == Ticket.State.WAITING
+            || (ticket.state == Ticket.State.RUNNING
+                && ticket.handedNanos - ticket.queuedNanos > nowNanos - ticket.handedNanos);
+    if (mostlyWaited && ticket.shedder != null) {
+      ticket.shedder.onAbandoned(nowNanos, nowNanos - ticket.queuedNanos);
+      ticket.shedder = null;
+    }
     if (ticket.state != Ticket.State.WAITING) {
       return false;
     }
@@ -296,13 +344,28 @@ public final class Admission<W> {
       }
       Ticket<W> next = queue(priority).poll().orElseThrow();
       onDequeued(next);
+      QueueShedder shedder = Objects.requireNonNull(next.shedder);
+      long waited = nowNanos - next.queuedNanos;
       if (next.deadlineNanos() - nowNanos <= 0) {
+        shedder.onAbandoned(nowNanos, waited);
         next.state = Ticket.State.ENDED;
         change.expired().add(next);
+      } else if (isHopeless(nowNanos, next, shedder) && hasOthersQueued(next)) {
+        shedder.onShed(nowNanos);
+        String why = "the queue is full: it has waited " + waited / 1_000_000 + " ms";
+        refuse(nowNanos, next, why, 0, change);
       } else {
+        shedder.onStart(nowNanos, waited);
         startCall(nowNanos, next, change);
       }
     }
+  }
+
+  /** True under overload if a request's client or its deadline is unlikely to outlast a run. */
+  private boolean isHopeless(long nowNanos, Ticket<W> ticket, QueueShedder shedder) {
+    return shedder.isStale(nowNanos, nowNanos - ticket.queuedNanos)
+        || (shedder.isShedding(nowNanos)
+            && ticket.deadlineNanos() - nowNanos < Math.round(runTimes.nanos(nowNanos)));
   }
 
   private Priority mostUrgentWaiting() {

@@ -165,7 +165,10 @@ public final class EngineSlots implements SlotLimit {
     queue.onHeldBack();
   }
 
-  /** Records a request. It must end with {@link #onAnswered} or {@link #onDropped}. */
+  /**
+   * Records a request. It must end with {@link #onAnswered}, {@link #onCutShort} or {@link
+   * #onDropped}.
+   */
   public Sent onSent(long nowNanos) {
     Sent request = new Sent(nowNanos, sent.size() + 1);
     sent.add(request);
@@ -187,6 +190,15 @@ public final class EngineSlots implements SlotLimit {
     if (sent.remove(request) && request.answering) {
       answering--;
     }
+  }
+
+  /**
+   * Records the end of an answer that began well and was cut short. Under overload, clients may
+   * leave before any answer is complete, so these too must show that the engine queues.
+   */
+  public void onCutShort(long nowNanos, Sent request) {
+    queue.onAnswered(nowNanos, request.position);
+    onDropped(request);
   }
 
   /** Records the end of a successful answer, after its first byte. */

@@ -19,6 +19,10 @@ public final class Ticket<W> {
   private final W work;
   State state = State.NEW;
   long handedNanos;
+  long queuedNanos;
+
+  /** Learns what becomes of the request; null if it never waited, or has been reported as lost. */
+  @Nullable QueueShedder shedder;
 
   /** The tickets that run in one call with this one, itself included. */
   List<Ticket<W>> call = List.of(this);

@@ -6,24 +6,38 @@ package io.rhizome.scheduler.resilience;
  *
  * @param retries the budget for retrying attempts that may have run
  * @param hedges the budget for hedged attempts
+ * @param searches the budget for trying further holders after two were overloaded
  * @param latencies recent attempt latencies
  */
-public record Resilience(Budget retries, Budget hedges, Latencies latencies) {
+public record Resilience(Budget retries, Budget hedges, Budget searches, Latencies latencies) {
   private static final double RETRY_SHARE = 0.2;
   private static final double RETRIES_PER_SECOND = 10;
   private static final double RETRY_BURST = 128;
   private static final double HEDGE_SHARE = 0.02;
   private static final double HEDGES_PER_SECOND = 1;
   private static final double HEDGE_BURST = 10;
+  private static final double SEARCH_SHARE = 1;
+
+  /** Lets a burst that fills two holders' queues reach the others. */
+  private static final double SEARCH_BURST = 1_024;
 
   /**
    * Allows retries for 20% of requests plus 10 per second, with a burst that covers the requests
-   * lost with one node. Allows hedges for 2% of requests plus 1 per second.
+   * lost with one node. Allows hedges for 2% of requests plus 1 per second. Allows as many searches
+   * as requests, plus 10 per second.
    */
   public static Resilience defaults() {
     return new Resilience(
         new Budget(RETRY_SHARE, RETRIES_PER_SECOND, RETRY_BURST),
         new Budget(HEDGE_SHARE, HEDGES_PER_SECOND, HEDGE_BURST),
+        new Budget(SEARCH_SHARE, RETRIES_PER_SECOND, SEARCH_BURST),
         new Latencies());
+  }
+
+  /** Adds the tokens for one request to all budgets. */
+  public void onRequest() {
+    retries.onRequest();
+    hedges.onRequest();
+    searches.onRequest();
   }
 }

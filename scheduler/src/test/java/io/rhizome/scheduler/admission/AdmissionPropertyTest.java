@@ -78,14 +78,14 @@ class AdmissionPropertyTest {
       ended++;
       follow(admission.onEnd(now, ticket, random.nextLong(-1, 40) * MILLI));
       follow(admission.onEnd(now, ticket, MILLI));
-      assertThat(admission.cancel(ticket)).isFalse();
+      assertThat(admission.cancel(now, ticket)).isFalse();
     }
 
     void cancel() {
       Ticket<Integer> ticket = waiting.remove(random.nextInt(waiting.size()));
       ended++;
-      assertThat(admission.cancel(ticket)).isTrue();
-      assertThat(admission.cancel(ticket)).isFalse();
+      assertThat(admission.cancel(now, ticket)).isTrue();
+      assertThat(admission.cancel(now, ticket)).isFalse();
     }
 
     void follow(Admission.Change<Integer> change) {

@@ -210,10 +210,10 @@ class AdmissionTest {
     Ticket<String> running = run(one, standard("running"));
     Ticket<String> gone = queue(one, standard("gone"));
 
-    assertThat(one.cancel(gone)).isTrue();
+    assertThat(one.cancel(now, gone)).isTrue();
 
     assertThat(one.waiting()).isZero();
-    assertThat(one.cancel(gone)).isFalse();
+    assertThat(one.cancel(now, gone)).isFalse();
     assertNothing(one.onEnd(now, running, MILLI));
   }
 
@@ -221,13 +221,13 @@ class AdmissionTest {
   void cancelIgnoresARunningRequest() {
     Ticket<String> running = run(one, standard("running"));
 
-    assertThat(one.cancel(running)).isFalse();
+    assertThat(one.cancel(now, running)).isFalse();
     assertThat(one.running()).isEqualTo(1);
   }
 
   @Test
   void cancelIgnoresARequestThatWasNeverOffered() {
-    assertThat(one.cancel(standard("new"))).isFalse();
+    assertThat(one.cancel(now, standard("new"))).isFalse();
   }
 
   @Test

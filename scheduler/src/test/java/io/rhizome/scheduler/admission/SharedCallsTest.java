@@ -106,7 +106,7 @@ class SharedCallsTest {
     waits("a", 32, 1);
     Ticket<String> cancelled = offered("b", "", Priority.STANDARD, new Batch(32, 1, 4));
     waits("c", 32, 1);
-    assertThat(admission.cancel(cancelled)).isTrue();
+    assertThat(admission.cancel(0, cancelled)).isTrue();
 
     assertThat(calls()).containsExactly(List.of("a", "c"));
   }

@@ -39,7 +39,7 @@ final class WorkerRunner implements ModelRunner {
     Work work = new Work(item.model(), item.workNanos(), listener);
     Ticket<Work> ticket = new Ticket<>(item.model(), "", request.priority(), deadlineNanos, work);
     apply(admission.offer(node.nowNanos(), ticket));
-    return () -> admission.cancel(ticket);
+    return () -> admission.cancel(node.nowNanos(), ticket);
   }
 
   private void apply(Admission.Change<Work> change) {

@@ -180,7 +180,7 @@ final class RoutedNode {
     if (model.leave(run)) {
       return true;
     }
-    return admission == null ? workers.cancel(run.job()) : admission.cancel(run.ticket());
+    return admission == null ? workers.cancel(run.job()) : admission.cancel(now(), run.ticket());
   }
 
   private static void applyChange(Admission.Change<SimulatedRun> change) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.base.runtime;
 
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -18,11 +20,13 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.scheduler.Priority;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 /**
  * The event loops shared by all client and peer connections. A request is forwarded on the loop
@@ -101,7 +105,18 @@ public final class EventLoops implements AutoCloseable {
 
   /** Creates an acceptor loop that the caller shuts down. Shutdown skips the quiet period. */
   public EventLoopGroup acceptor(String name) {
+    return acceptor(name, socket -> {});
+  }
+
+  /** Like {@link #acceptor(String)}, and prepares each server socket before it is bound. */
+  public EventLoopGroup acceptor(String name, Consumer<Channel> prepare) {
     return new SleepingLoops(1, name, runtime, io) {
+      @Override
+      public ChannelFuture register(Channel socket) {
+        prepare.accept(socket);
+        return super.register(socket);
+      }
+
       @Override
       public Future<?> shutdownGracefully(long quietPeriod, long timeout, TimeUnit unit) {
         return super.shutdownGracefully(0, timeout, unit);
@@ -141,7 +156,7 @@ public final class EventLoops implements AutoCloseable {
 
   private final class LoopTimers implements Timers {
     private final EventExecutor loop;
-    private final LagMeter lag = new LagMeter(runtime::nanos, this);
+    private final LoopHeartbeat heartbeat = new LoopHeartbeat(runtime::nanos, this);
 
     LoopTimers(EventExecutor loop) {
       this.loop = loop;
@@ -154,8 +169,8 @@ public final class EventLoops implements AutoCloseable {
     }
 
     @Override
-    public long lagNanos() {
-      return loop.isShuttingDown() ? 0 : lag.lagNanos();
+    public long shed(Priority priority, String tenant) {
+      return loop.isShuttingDown() ? 0 : heartbeat.shed(priority, tenant, loop.inEventLoop());
     }
   }
 }

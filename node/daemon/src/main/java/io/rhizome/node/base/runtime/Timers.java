@@ -2,8 +2,9 @@
 package io.rhizome.node.base.runtime;
 
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.scheduler.Priority;
 
-/** Schedules one-shot tasks and reports the scheduler's lag. */
+/** Schedules one-shot tasks on a thread, and protects that thread from overload. */
 @FunctionalInterface
 public interface Timers {
   /**
@@ -13,8 +14,12 @@ public interface Timers {
    */
   Cancellable schedule(Runnable task, long delayNanos);
 
-  /** Returns the current lag of the thread that runs the tasks; 0 if unknown. */
-  default long lagNanos() {
+  /**
+   * Counts a new request against the thread that runs the tasks. Call it once for each request.
+   *
+   * @return 0 if the thread takes the request, or else the delay for which it must be rejected
+   */
+  default long shed(Priority priority, String tenant) {
     return 0;
   }
 }

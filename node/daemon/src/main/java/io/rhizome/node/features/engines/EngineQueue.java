@@ -264,6 +264,7 @@ final class EngineQueue {
     private long demand;
 
     private long chunksPassed;
+    private byte[] lastChunk = {};
 
     /** The time since which the request has waited, for the engine or for its client. */
     private long progressNanos;
@@ -331,6 +332,8 @@ final class EngineQueue {
       }
       if (measured && complete) {
         slots.onAnswered(now, sent);
+      } else if (measured) {
+        slots.onCutShort(now, sent);
       } else {
         slots.onDropped(sent);
       }
@@ -374,7 +377,11 @@ final class EngineQueue {
     public void cancel() {
       boolean waited;
       synchronized (EngineQueue.this) {
-        waited = admission.cancel(ticket) && runs.remove(this);
+        waited =
+            runs.contains(this)
+                && !LastEvent.isIn(lastChunk)
+                && admission.cancel(clock.getAsLong(), ticket)
+                && runs.remove(this);
         if (!givenUp && sent != null && runs.contains(this)) {
           progress.onCancelled(clock.getAsLong(), work);
         }
@@ -423,6 +430,7 @@ final class EngineQueue {
         progressNanos = clock.getAsLong();
         progress.onBytes(progressNanos);
         chunksPassed++;
+        lastChunk = bytes;
         if (draining.contains(this)) {
           drainProgressNanos = progressNanos;
         }

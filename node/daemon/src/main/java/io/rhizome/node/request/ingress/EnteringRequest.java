@@ -16,6 +16,7 @@ import io.rhizome.node.request.api.continuation.KeptAnswer;
 import io.rhizome.node.request.serving.AttachedFrame;
 import io.rhizome.node.request.serving.InboundRequest;
 import io.rhizome.node.request.serving.InboundStream;
+import io.rhizome.node.request.serving.Overload;
 import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.TraceContext;
 import io.rhizome.node.request.serving.names.ModelNames;
@@ -71,8 +72,8 @@ final class EnteringRequest {
     this.timers = parts.threads().loops().timers();
   }
 
-  /** Checks the key against the current policy. */
-  void identify() throws AccessException, MalformedException {
+  /** Checks the key against the current policy, and sheds work that no port has seen. */
+  void identify() throws AccessException, MalformedException, RefusedException {
     if (sender instanceof Sender.Client client) {
       caller = client.credentials().require(Permission.INFER);
       hints = RequestHints.of(client.priority(), client.affinity());
@@ -81,6 +82,12 @@ final class EnteringRequest {
     } else if (sender instanceof Sender.Step step) {
       caller = step.caller();
       hints = step.hints();
+    }
+    if (!(sender instanceof Sender.Client) && calledAs().isEmpty()) {
+      ServingError behind = Overload.shed(timers, hints.priority(), caller.tenant());
+      if (behind != null) {
+        throw new RefusedException(behind);
+      }
     }
   }
 

@@ -15,8 +15,11 @@ import io.rhizome.node.request.api.json.AttachedModel;
 import io.rhizome.node.request.api.openai.TaskRoute;
 import io.rhizome.node.request.serving.Serving;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.Reply;
+import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
+import io.rhizome.scheduler.Priority;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * StreamIngress} do everything between, in this order:
  *
  * <ol>
- *   <li>The key is checked against the current policy.
+ *   <li>The key is checked against the current policy. A port has done so before, and has called
+ *       {@link #shed}.
  *   <li>The name is resolved, and the tenant's models and limits are checked.
  *   <li>The body is parsed, off the event loops if it is large.
  *   <li>The request gets its class and deadline, and joins a rollout's trial.
@@ -76,6 +80,27 @@ public final class Ingress {
   /** Sets the composed models by name. The map must not change afterwards. */
   public void setComposedModels(Map<String, ? extends ComposedModel> byName) {
     composed = byName;
+  }
+
+  /**
+   * Counts a client's request against the event loop on which it has arrived. A port calls this
+   * once for each request, after it has checked the key and before it parses the body.
+   *
+   * @param priority the header {@value RequestHints#CLASS}; a wrong one is refused later
+   * @return the rejection, or null if the node takes the request
+   */
+  public @Nullable ServingError shed(Caller caller, @Nullable String priority) {
+    Priority asked =
+        priority == null ? Priority.STANDARD : Priority.parse(priority).orElse(Priority.BATCH);
+    return parts
+        .serving()
+        .overload()
+        .shedEntering(parts.threads().loops().timers(), asked, caller.tenant());
+  }
+
+  /** Returns the rejection of a request for which its port has no room. */
+  public ServingError rejectAsOverloaded(String why) {
+    return parts.serving().overload().rejectEntering(new ServingError(ErrorCode.OVERLOADED, why));
   }
 
   /**

@@ -67,7 +67,7 @@ public final class AdmissionDriver {
   /** Removes a queued request without a callback. Returns false if it was not queued. */
   boolean cancel(Ticket<Run> ticket) {
     synchronized (admission) {
-      return admission.cancel(ticket);
+      return admission.cancel(clock.getAsLong(), ticket);
     }
   }
 

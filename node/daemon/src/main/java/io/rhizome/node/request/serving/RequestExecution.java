@@ -361,7 +361,7 @@ abstract class RequestExecution implements DispatchDriver.Port {
     if (span != null) {
       span.fail(error);
     }
-    fail(error);
+    fail(node.overload().withJitter(request, error));
   }
 
   private void finish() {

@@ -40,7 +40,6 @@ import io.rhizome.scheduler.Forecast;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.Load;
 import io.rhizome.scheduler.Peers;
-import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.RouteRules;
 import io.rhizome.scheduler.Router;
@@ -75,11 +74,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; does not block.
  */
 public final class Serving {
-  private static final long MAX_RETRY_NANOS = 1_000_000_000L;
-
-  /** The number of active requests from which event loop lag causes load shedding. */
-  private static final int MIN_ACTIVE_FOR_SHEDDING = 64;
-
   /** The memory reserved for a stream's chunks in transit, in addition to its request. */
   private static final int STREAM_BYTES = 32 << 10;
 
@@ -98,6 +92,7 @@ public final class Serving {
   private final InFlightBytes inFlightBytes;
   private final InFlightBytes keptBytes;
   private final RequestCounters counters;
+  private final Overload overload;
   private final AtomicInteger activeRequests = new AtomicInteger();
   private final WaitingStreams waitingStreams;
   private final PrefixIndex prefixes = new PrefixIndex();
@@ -198,6 +193,7 @@ public final class Serving {
                     nowNanos -> engines.load(model),
                     dependencies.onUnreachable()));
     this.counters = new RequestCounters(runtime::wallMillis, peers::ejections);
+    this.overload = new Overload(counters, runtime);
     this.context =
         new ServingContext(
             self,
@@ -213,6 +209,7 @@ public final class Serving {
             forwarder,
             dependencies.streamIdleTimeout().toNanos(),
             counters,
+            overload,
             clock,
             tracing,
             true);
@@ -269,7 +266,7 @@ public final class Serving {
             InferenceCodec.memoryBytes(inbound.message()));
     if (refusal != null) {
       node.counters().addFailed(inbound.request(), refusal.code());
-      reply.fail(refusal);
+      reply.fail(overload.withJitter(inbound.request(), refusal));
       return () -> {};
     }
     RouteLimits limits = limits(inbound.request());
@@ -317,7 +314,7 @@ public final class Serving {
     }
     if (refusal != null) {
       counters.addFailed(inbound.request(), refusal.code());
-      reply.fail(refusal);
+      reply.fail(overload.withJitter(inbound.request(), refusal));
       return StreamHandle.NONE;
     }
     domains.onStream(inbound.request().model(), membership.get());
@@ -377,10 +374,13 @@ public final class Serving {
               + objection
               + "; call another node, or ask an operator to widen them with `rhizome node rights`");
     }
-    long lag = request.isEntering() ? timers.lagNanos() : 0;
-    if (activeRequests.get() >= MIN_ACTIVE_FOR_SHEDDING && lag > maxLagNanos(request.priority())) {
-      String why = "this node is " + lag / 1_000_000 + " ms behind with its work";
-      return new ServingError(ErrorCode.OVERLOADED, why, Math.min(MAX_RETRY_NANOS, 2 * lag));
+    // A request that enters here was counted before its body was parsed.
+    ServingError behind =
+        request.isEntering()
+            ? null
+            : Overload.shed(timers, request.priority(), request.client().tenant());
+    if (behind != null) {
+      return behind;
     }
     return hold.grow(bytes) ? null : ServingError.memoryFull(hold);
   }
@@ -404,19 +404,6 @@ public final class Serving {
     return domains.isOfEngines(request.model())
         ? routing.engineRouter(request)
         : routing.router(request);
-  }
-
-  /**
-   * Returns the event loop lag above which a busy node rejects client requests of this priority.
-   * Accepted requests would be forwarded too late and increase the lag (H. Zhou et al., "Overload
-   * Control for Scaling WeChat Microservices", SoCC 2018).
-   */
-  private static long maxLagNanos(Priority priority) {
-    return switch (priority) {
-      case INTERACTIVE -> 500_000_000L;
-      case STANDARD -> 250_000_000L;
-      case BATCH -> 100_000_000L;
-    };
   }
 
   /** Only the entry node applies route limits. Later nodes receive the remaining budget. */
@@ -659,6 +646,11 @@ public final class Serving {
   /** The budget for what streams keep to be continued. It takes no room from requests. */
   public InFlightBytes keptBytes() {
     return keptBytes;
+  }
+
+  /** Rejects the requests of clients while this node is overloaded. */
+  public Overload overload() {
+    return overload;
   }
 
   /** The request statistics of this node. */

@@ -34,6 +34,7 @@ record ServingContext(
     Forwarder forwarder,
     long streamIdleNanos,
     RequestCounters counters,
+    Overload overload,
     LongSupplier clock,
     @Nullable Tracing tracing,
     boolean observed) {
@@ -53,6 +54,7 @@ record ServingContext(
         forwarder,
         streamIdleNanos,
         new RequestCounters(() -> 0, () -> 0),
+        overload,
         clock,
         null,
         false);

@@ -6,6 +6,8 @@ import static io.rhizome.scheduler.Priority.INTERACTIVE;
 import static io.rhizome.scheduler.Priority.STANDARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineModel;
@@ -129,6 +131,23 @@ class EngineQueueTest {
             "OVERLOADED the engine is busy: a request of a tenant with fewer waiting took its place",
             "OVERLOADED the engine is busy: the queue is full: 512 requests wait");
     assertThat(other.reply.events).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"data: {}, true", "data: [DONE], false"})
+  void shedsIfClientsLeaveBeforeTheLastEvent(String lastChunk, boolean sheds) {
+    List<Client> clients = new ArrayList<>(offer(20, "a", STANDARD));
+    for (int i = 0; i < 30; i++) {
+      nowNanos += SECOND;
+      Client running = sent.get(i);
+      running.stream(0, 1);
+      running.engine().onChunk(lastChunk.getBytes(StandardCharsets.UTF_8));
+      running.call.cancel();
+      clients.add(offer("a", STANDARD));
+    }
+
+    assertThat(clients.stream().flatMap(client -> client.reply.events.stream()).anyMatch(event -> event.startsWith("OVERLOADED")))
+        .isEqualTo(sheds);
   }
 
   @Test

@@ -226,7 +226,7 @@ final class ServingFixture {
     passTime(Duration.ofMillis(10));
   }
 
-  /** Sets the event loop lag. */
+  /** Lets the event loop shed all requests, because of this delay. */
   void lag(Duration behind) {
     timers.lagNanos = behind.toNanos();
   }

@@ -400,21 +400,17 @@ class ServingTest {
   }
 
   @Test
-  void aBusyLaggingNodeShedsClientRequestsButAcceptsForwardedOnes() {
+  void anOverloadedEventLoopShedsForwardedRequestsWithARetryHint() {
     mesh.holds(A, Status.ALIVE, 1);
     mesh.lag(Duration.ofMillis(251));
-    for (int i = 0; i < 64; i++) {
-      assertThat(mesh.request(List.of()).ended()).isFalse();
-    }
 
-    ServingFixture.Client refused = mesh.request(List.of());
+    ServingFixture.Client refused = mesh.request(List.of(B));
 
     assertThat(refused.error().code()).isEqualTo(ErrorCode.OVERLOADED);
     assertThat(refused.error().message()).isEqualTo("this node is 251 ms behind with its work");
     assertThat(refused.error().retryNanos()).isEqualTo(502_000_000L);
-    assertThat(mesh.request(List.of(B)).ended()).as("a peer's request is taken").isFalse();
-    mesh.lag(Duration.ofMillis(250));
-    assertThat(mesh.request(List.of()).ended()).isFalse();
+    assertThat(mesh.sent).isEmpty();
+    assertThat(mesh.request(List.of()).ended()).as("a port has admitted it").isFalse();
   }
 
   @Test

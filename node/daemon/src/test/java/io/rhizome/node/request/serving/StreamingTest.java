@@ -254,11 +254,11 @@ class StreamingTest {
     for (int i = 1; i < WaitingStreams.MAX_OF_SHARE; i++) {
       roomy.stream();
     }
-    assertThat(roomy.stream().error())
-        .isEqualTo(
-            new ServingError(
-                ErrorCode.OVERLOADED,
-                "tenant 'acme' has as many requests waiting for engines as this node takes"));
+    ServingError refused = roomy.stream().error();
+    assertThat(refused.code()).isEqualTo(ErrorCode.OVERLOADED);
+    assertThat(refused.message())
+        .isEqualTo("tenant 'acme' has as many requests waiting for engines as this node takes");
+    assertThat(refused.retryNanos()).as("a hint with jitter").isBetween(100_000_001L, 151_000_000L);
 
     roomy.streamed.get(0).result.onHead(200, Map.of());
 

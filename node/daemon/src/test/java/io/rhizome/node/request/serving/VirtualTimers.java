@@ -3,6 +3,7 @@ package io.rhizome.node.request.serving;
 
 import io.rhizome.node.base.runtime.Timers;
 import io.rhizome.node.executor.Executor.Cancellable;
+import io.rhizome.scheduler.Priority;
 import io.rhizome.scheduler.time.EventQueue;
 import io.rhizome.scheduler.time.VirtualTime;
 import java.util.ArrayList;
@@ -17,7 +18,7 @@ final class VirtualTimers implements Timers {
   private final EventQueue events = new EventQueue(time);
   private final List<Object> pending = new ArrayList<>();
 
-  /** The reported event loop lag. */
+  /** The delay for which requests are shed; 0 if none are. */
   long lagNanos;
 
   @Override
@@ -35,7 +36,7 @@ final class VirtualTimers implements Timers {
   }
 
   @Override
-  public long lagNanos() {
+  public long shed(Priority priority, String tenant) {
     return lagNanos;
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Limits on inbound connections whose peers are not authenticated yet, for the mesh port and the
- * public gRPC port. Depends only on Netty.
+ * public ports. Depends only on Netty.
  *
  * <p>Start reading at {@link io.rhizome.node.core.mesh.inbound.ProgressLimit}.
  */

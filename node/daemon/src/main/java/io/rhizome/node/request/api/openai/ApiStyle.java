@@ -68,6 +68,9 @@ public enum ApiStyle {
     }
   };
 
+  /** The header with a retry hint that the clients of OpenAI and Anthropic prefer. */
+  public static final String RETRY_MILLIS = "retry-after-ms";
+
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final long SECOND_NANOS = 1_000_000_000L;
 
@@ -105,6 +108,10 @@ public enum ApiStyle {
     if (error.code().retryLater()) {
       long seconds = (error.retryNanos() + SECOND_NANOS - 1) / SECOND_NANOS;
       headers.put("retry-after", Long.toString(Math.max(1, seconds)));
+    }
+    if (error.code() == ErrorCode.OVERLOADED && error.retryNanos() > 0) {
+      // Whole seconds would lose the jitter.
+      headers.put(RETRY_MILLIS, Long.toString(1 + error.retryNanos() / 1_000_000));
     }
     if (error.code() == ErrorCode.UNAUTHENTICATED) {
       headers.put("www-authenticate", "Bearer");

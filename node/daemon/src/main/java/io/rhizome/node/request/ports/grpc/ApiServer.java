@@ -36,7 +36,6 @@ import java.util.concurrent.TimeUnit;
 /** The public gRPC server, with a plaintext port, a TLS port or both. Set up by one thread. */
 public final class ApiServer implements AutoCloseable {
   private static final int FLOW_CONTROL_WINDOW = 1 << 20;
-  private static final int MAX_CONNECTIONS = 2_048;
   private static final Duration HANDSHAKE_SILENCE = Duration.ofSeconds(10);
   private static final int CALLS_A_CONNECTION = 1_024;
   private static final int RESETS_A_WINDOW = 10_000;
@@ -60,8 +59,6 @@ public final class ApiServer implements AutoCloseable {
   private final BlockingCalls blockingCalls;
   private final int maxMessageBytes;
   private final CallMemory memory;
-  private final ConnectionLimit connections =
-      new ConnectionLimit(MAX_CONNECTIONS, HANDSHAKE_SILENCE);
   private final List<Server> servers = new CopyOnWriteArrayList<>();
 
   /**
@@ -165,9 +162,11 @@ public final class ApiServer implements AutoCloseable {
   }
 
   private NettyServerBuilder builder(InetSocketAddress address) {
+    ConnectionLimit connections =
+        new ConnectionLimit(ConnectionLimit.MAX_KEPT, ConnectionLimit.SHORT_LIFE);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
-            .channelFactory(() -> connections.on(loops.newServerChannel()))
+            .channelFactory(() -> connections.onGrpc(loops.newServerChannel(), HANDSHAKE_SILENCE))
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .directExecutor()

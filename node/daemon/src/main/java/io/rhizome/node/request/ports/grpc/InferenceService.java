@@ -164,6 +164,12 @@ public final class InferenceService extends GRPCInferenceServiceGrpc.GRPCInferen
   /** Begins to serve a request, in the context of its call. */
   private Cancellable infer(
       byte[] message, Metadata headers, @Nullable ResponseParts parts, Reply reply) {
+    // A rejection at the headers would reset the stream, and many resets end a connection.
+    ServingError overloaded = ingress.shed(caller(), headers.get(CLASS));
+    if (overloaded != null) {
+      reply.fail(overloaded);
+      return () -> {};
+    }
     Sender sender =
         new Sender.Client(
             Objects.requireNonNull(AccessGuard.CREDENTIALS.get(), "AccessGuard comes first"),

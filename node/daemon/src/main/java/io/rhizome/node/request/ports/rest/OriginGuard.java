@@ -14,6 +14,7 @@ import com.linecorp.armeria.server.cors.CorsService;
 import io.rhizome.node.core.access.LocalCallers;
 import io.rhizome.node.core.access.PortAuthenticator;
 import io.rhizome.node.protocol.Reasons;
+import io.rhizome.node.request.api.openai.ApiStyle;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.text.Excerpt;
@@ -87,6 +88,7 @@ public final class OriginGuard implements DecoratingHttpServiceFunction {
                 InferEndpoint.JSON_BYTES,
                 InferEndpoint.POLICY_AGE,
                 HttpHeaderNames.RETRY_AFTER,
+                ApiStyle.RETRY_MILLIS,
                 Reasons.NAME)
             .newDecorator());
     server.decorator(this);

@@ -131,7 +131,10 @@ public final class RestServer implements AutoCloseable {
     InferEndpoint infer = new InferEndpoint(parts);
     for (String version : new String[] {"", "/versions/{version}"}) {
       at(builder, "/v2/models/{model}" + version + "/infer", HttpMethod.POST)
-          .build(compressing(guard.of(Permission.INFER, new DisconnectWatcher(infer))));
+          .build(
+              compressing(
+                  guard.of(
+                      Permission.INFER, new OverloadGuard(ingress, new DisconnectWatcher(infer)))));
     }
     HttpService vision = new DisconnectWatcher(new VisionEndpoint(guard, parts));
     for (String path : new String[] {"detection", "custom/{model}"}) {
@@ -141,7 +144,9 @@ public final class RestServer implements AutoCloseable {
         new LanguageModels(
             served, authenticator.access(), serving.engineNames(), serving.engineDetails());
     HttpService engines =
-        guard.of(Permission.INFER, new DisconnectWatcher(new EngineEndpoint(parts, models)));
+        guard.of(
+            Permission.INFER,
+            new OverloadGuard(ingress, new DisconnectWatcher(new EngineEndpoint(parts, models))));
     builder
         .route()
         .pathPrefix("/v1/")
@@ -186,8 +191,10 @@ public final class RestServer implements AutoCloseable {
         authenticator.local());
     AtomicBoolean draining = new AtomicBoolean();
     builder.decorator(
-        (delegate, ctx, request) ->
-            draining.get() ? rejectDraining(ctx) : delegate.serve(ctx, request));
+        (delegate, ctx, request) -> {
+          RestConnections.closeUnlessKept(ctx);
+          return draining.get() ? rejectDraining(ctx) : delegate.serve(ctx, request);
+        });
     Server server = ContentGuard.addTo(builder).build();
     try {
       server.start().join();

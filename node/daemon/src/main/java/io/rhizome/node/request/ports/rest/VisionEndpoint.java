@@ -18,6 +18,7 @@ import io.rhizome.node.request.api.json.SizeLimit;
 import io.rhizome.node.request.ingress.IngressBody;
 import io.rhizome.node.request.ingress.TensorBody;
 import io.rhizome.node.request.serving.names.ModelNames.Target;
+import io.rhizome.node.request.serving.reply.ServingError;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -116,6 +117,11 @@ final class VisionEndpoint implements HttpService {
             form.key().isEmpty()
                 ? guard.credentials(ctx, headers)
                 : guard.credentials(ctx, form.key());
+        ServingError overloaded =
+            OverloadGuard.refusal(parts.ingress(), ctx, credentials.require(Permission.INFER));
+        if (overloaded != null) {
+          throw new RefusedException(overloaded);
+        }
         reply.keepAbove(form.minConfidence());
         IngressBody.Name name =
             new IngressBody.Name(ctx.pathParams().getOrDefault("model", MODEL), 0);
@@ -126,7 +132,7 @@ final class VisionEndpoint implements HttpService {
                     parts.sender(credentials, headers),
                     new Image(name, form.image(), body, parts.body()),
                     reply));
-      } catch (MalformedException | RuntimeException e) {
+      } catch (MalformedException | AccessException | RefusedException | RuntimeException e) {
         refuse(body, e);
       }
     }

@@ -7,15 +7,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
+import io.grpc.protobuf.services.HealthStatusManager;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ServerChannel;
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.rhizome.node.Patience;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
+import io.rhizome.node.core.mesh.inbound.ConnectionLimit.Standing;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -23,9 +30,11 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,15 +45,20 @@ class ConnectionLimitTest {
 
   private final EventLoops loops = NodeRuntime.system().eventLoops(1);
   private final CompletableFuture<Channel> accepted = new CompletableFuture<>();
+  private final HealthStatusManager health = new HealthStatusManager();
   private final List<Server> servers = new ArrayList<>();
 
   private SocketAddress listen(Duration silence) throws IOException {
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .channelFactory(
-                () -> observed(new ConnectionLimit(1, silence).on(loops.newServerChannel())))
+                () ->
+                    observed(
+                        new ConnectionLimit(2, Duration.ofSeconds(1))
+                            .onGrpc(loops.newServerChannel(), silence)))
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
+            .addService(health.getHealthService())
             .build()
             .start();
     servers.add(server);
@@ -79,6 +93,48 @@ class ConnectionLimitTest {
       Channel connection = accepted.get(Patience.LIMIT_SECONDS, TimeUnit.SECONDS);
 
       assertThat(connection.closeFuture().await(Patience.LIMIT.toMillis())).isTrue();
+    }
+  }
+
+  @Test
+  void stopsAcceptingAtTheLimitUntilAConnectionEnds() {
+    EmbeddedChannel port = new ConnectionLimit(4, Duration.ofSeconds(10)).on(new EmbeddedChannel());
+    List<EmbeddedChannel> open = Stream.generate(EmbeddedChannel::new).limit(6).toList();
+    open.forEach(port::writeInbound);
+
+    assertThat(open.stream().map(ConnectionLimit::standing).skip(3))
+        .containsExactly(Standing.KEPT, Standing.SPARE, Standing.EXCESS);
+    assertThat(port.config().isAutoRead()).isFalse();
+
+    ConnectionLimit.takeOver(open.get(4));
+    port.advanceTimeBy(10, TimeUnit.SECONDS);
+    port.runScheduledPendingTasks();
+
+    assertThat(open.stream().map(Channel::isOpen).skip(3)).containsExactly(true, true, false);
+    assertThat(port.config().isAutoRead()).isTrue();
+  }
+
+  @Test
+  void aCallOutlivesAConnectionThatIsNotKept() throws Exception {
+    SocketAddress address = listen(Patience.LIMIT);
+    ManagedChannel client = NettyChannelBuilder.forAddress(address).usePlaintext().build();
+    try (Socket first = new Socket();
+        Socket second = new Socket()) {
+      first.connect(address);
+      second.connect(address);
+      Iterator<HealthCheckResponse> states =
+          HealthGrpc.newBlockingStub(client)
+              .withWaitForReady()
+              .withDeadlineAfter(Patience.LIMIT_SECONDS, TimeUnit.SECONDS)
+              .watch(HealthCheckRequest.getDefaultInstance());
+      assertThat(states.next().getStatus()).isEqualTo(ServingStatus.SERVING);
+
+      await().atMost(Patience.LIMIT).until(() -> client.getState(false) == ConnectivityState.IDLE);
+      health.setStatus("", ServingStatus.NOT_SERVING);
+
+      assertThat(states.next().getStatus()).isEqualTo(ServingStatus.NOT_SERVING);
+    } finally {
+      client.shutdownNow();
     }
   }
 

@@ -6,15 +6,21 @@ import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerTlsConfig;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
+import io.netty.util.AttributeKey;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.core.identity.ShownCertificates;
+import io.rhizome.node.core.mesh.inbound.ConnectionLimit;
+import io.rhizome.node.core.mesh.inbound.ConnectionLimit.Standing;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.security.KeyStore.PrivateKeyEntry;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -22,7 +28,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Settings of the HTTP port's connections: TLS, limits and time-outs. */
 public final class RestConnections {
-  private static final int MAX_CONNECTIONS = 2_048;
+  /** Clients that give up under overload reset their streams. Armeria allows 400 a minute. */
+  private static final int RESETS_A_WINDOW = 10_000;
+
+  private static final int RESET_WINDOW_SECONDS = 10;
   private static final int MAX_HEADER_BYTES = 16 << 10;
 
   /**
@@ -32,6 +41,9 @@ public final class RestConnections {
   private static final Duration IDLE_LIMIT = Duration.ofMinutes(65);
 
   private static final Pattern SCHEME_AND_AUTHORITY = Pattern.compile("^[A-Za-z]+://[^/?#]*/?");
+
+  private static final AttributeKey<AtomicInteger> OPEN_STREAMS =
+      AttributeKey.valueOf(RestConnections.class, "OPEN_STREAMS");
 
   private RestConnections() {}
 
@@ -47,17 +59,55 @@ public final class RestConnections {
       @Nullable Predicate<SocketAddress> plainFrom,
       EventLoops loops) {
     ServerBuilder server = tls == null ? plainText(address) : overTls(address, tls, plainFrom);
+    ConnectionLimit connections =
+        new ConnectionLimit(ConnectionLimit.MAX_KEPT, ConnectionLimit.SHORT_LIFE);
     server
         .workerGroup(loops.group(), false)
-        .bossGroupFactory(loops::acceptor)
+        .bossGroupFactory(name -> loops.acceptor(name, connections::on))
         .startStopExecutor(loops.runtime().serialScheduler("HTTP port"))
         .http1MaxHeaderSize(MAX_HEADER_BYTES)
-        .maxNumConnections(MAX_CONNECTIONS)
+        .http2MaxResetFramesPerWindow(RESETS_A_WINDOW, RESET_WINDOW_SECONDS)
         .idleTimeout(IDLE_LIMIT)
         .childChannelOption(ChannelOption.SO_KEEPALIVE, true)
         .absoluteUriTransformer(RestConnections::path);
     loops.keepAliveOptions().forEach(server::childChannelOption);
     return server;
+  }
+
+  /** Ends a connection that the port does not keep, after the response to this request. */
+  public static void closeUnlessKept(ServiceRequestContext ctx) {
+    Channel connection = ctx.log().partial().channel();
+    if (connection == null || ConnectionLimit.standing(connection) == Standing.KEPT) {
+      return;
+    }
+    ConnectionLimit.takeOver(connection);
+    if (ctx.sessionProtocol().isMultiplex()) {
+      closeAfterLastStream(ctx, connection);
+    } else {
+      var unused = ctx.initiateConnectionShutdown();
+    }
+  }
+
+  /** Java 17's HTTP client fails its open streams at a GOAWAY, so that is sent only after them. */
+  private static void closeAfterLastStream(ServiceRequestContext ctx, Channel connection) {
+    connection.attr(OPEN_STREAMS).setIfAbsent(new AtomicInteger());
+    AtomicInteger open = connection.attr(OPEN_STREAMS).get();
+    open.incrementAndGet();
+    var unused =
+        ctx.log()
+            .whenComplete()
+            .thenRun(
+                () -> {
+                  if (open.decrementAndGet() == 0) {
+                    var unusedEnd = ctx.initiateConnectionShutdown();
+                  }
+                });
+  }
+
+  /** Returns whether a request must be answered at once, to make room for other connections. */
+  public static boolean isExcess(ServiceRequestContext ctx) {
+    Channel connection = ctx.log().partial().channel();
+    return connection != null && ConnectionLimit.standing(connection) == Standing.EXCESS;
   }
 
   private static ServerBuilder plainText(InetSocketAddress address) {
