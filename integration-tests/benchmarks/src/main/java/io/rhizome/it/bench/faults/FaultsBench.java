@@ -33,7 +33,8 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
           new SwitchRow(),
           new FirewallRow(),
           new LossyTcpRow(),
-          new OverloadRow());
+          new OverloadRow(),
+          new SurgeRow());
 
   /** The rows that allow no client errors and no long waits. */
   private static final String[] OUTAGES = {
@@ -85,7 +86,8 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
         findings.atMost("gap_relay_ms", 500, "relay.gap_ms"),
         findings.atMost("gap_roll_ms", 250, "roll.gap_ms"),
         findings.atMost("lossy_share", 0.05, "lossy.share"),
-        findings.none("ejected_healthy", "crowd.ejections", "overload.ejections"),
+        findings.none(
+            "ejected_healthy", "crowd.ejections", "overload.ejections", "surge.ejections"),
         findings.none("endless", endless()),
         findings.atMost("slowest_ms", 1_000, each("slowest_ms", OUTAGES).toArray(String[]::new)),
         findings.none("leaked", "cancel.leaked"),
@@ -95,7 +97,9 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
         findings.none("flap_failed", "flap.failed", "flap.rejected"),
         findings.none("switch_failed", "switch.failed", "switch.rejected"),
         findings.atMost("firewall_s", 15, "firewall.gap_s"),
-        findings.atMost("lossy_tcp_ratio", 1.2, "lossy_tcp.ratio"));
+        findings.atMost("lossy_tcp_ratio", 1.2, "lossy_tcp.ratio"),
+        findings.atLeast("surge_goodput", 0.9, "surge.goodput"),
+        findings.atMost("recover_s", 5, "surge.recover_s"));
   }
 
   @Override
@@ -109,6 +113,7 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
         findings.atMost(
             "quiet_slowest_ms", 2_000, each("slowest_ms", QUIET).toArray(String[]::new)),
         findings.atMost("lossy_p99_ratio", 2, "lossy.p99_ratio"),
+        findings.none("surge_dropped", "surge.dropped"),
         findings.reported("reject_p99_ms", "overload.reject_p99_ms"),
         findings.reported("reject_max_ms", "overload.reject_max_ms"),
         findings.reported("interactive_p99_ms", "overload.interactive_p99_ms"),
@@ -129,7 +134,7 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
     return Stream.of(
             each("failed", OUTAGES),
             each("rejected", OUTAGES),
-            Stream.of("lossy.failed", "lossy.rejected", "crowd.failed"))
+            Stream.of("lossy.failed", "lossy.rejected", "crowd.failed", "surge.failed"))
         .flatMap(readings -> readings)
         .toArray(String[]::new);
   }
@@ -138,7 +143,9 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
     return ROWS.stream()
         .map(FaultsRow::name)
         .filter(
-            row -> !List.of("cancel", "lossy_tcp").contains(row) && !List.of(QUIET).contains(row))
+            row ->
+                !List.of("cancel", "lossy_tcp", "surge").contains(row)
+                    && !List.of(QUIET).contains(row))
         .map(row -> row + ".endless")
         .toArray(String[]::new);
   }

@@ -16,7 +16,9 @@ enum MeshEnvironment {
   /** Like {@link #LINKS}, with only one holder, which listens on all its addresses. */
   PAIR(4, 10),
   /** Loopback, 16 workers per holder, 20 ms per execution. */
-  WIDE(16, 20);
+  WIDE(16, 20),
+  /** Loopback, 8 workers per holder, 100 ms per execution. A full queue takes over 2 s. */
+  SLOW(8, 100);
 
   private final int workers;
   private final int serviceMillis;
