@@ -171,7 +171,7 @@ public final class Admission<W> {
     QueueShedder shedder = shedders.of(nowNanos, ticket);
     if (shedder.isTooLong(nowNanos, wait) && hasOthersQueued(ticket)) {
       shedder.onShed(nowNanos);
-      refuse(nowNanos, ticket, "the queue is full: " + describeWait(wait), wait, change);
+      refuse(ticket, "the queue is full: " + describeWait(wait), wait, change);
       return change;
     }
     String full = makeRoom(nowNanos, ticket, wait, change);
@@ -182,7 +182,7 @@ public final class Admission<W> {
       fillSlots(nowNanos, change);
     } else {
       shedder.onOverflow(nowNanos, wait);
-      refuse(nowNanos, ticket, full, wait, change);
+      refuse(ticket, full, wait, change);
     }
     return change;
   }
@@ -353,7 +353,7 @@ public final class Admission<W> {
       } else if (isHopeless(nowNanos, next, shedder) && hasOthersQueued(next)) {
         shedder.onShed(nowNanos);
         String why = "the queue is full: it has waited " + waited / 1_000_000 + " ms";
-        refuse(nowNanos, next, why, 0, change);
+        refuse(next, why, 0, change);
       } else {
         shedder.onStart(nowNanos, waited);
         startCall(nowNanos, next, change);
@@ -450,7 +450,7 @@ public final class Admission<W> {
         onDequeued(last.get());
         String who = order > 0 ? "more urgent request" : "request of a tenant with fewer waiting";
         long wait = waitNanos(nowNanos, other, last.get().tenant());
-        refuse(nowNanos, last.get(), "a " + who + " took its place", wait, change);
+        refuse(last.get(), "a " + who + " took its place", wait, change);
         return true;
       }
     }
@@ -461,14 +461,10 @@ public final class Admission<W> {
     return Objects.requireNonNull(queues.get(priority));
   }
 
-  /** Rejects a request. The retry delay allows for the retries of the last second's rejections. */
-  private void refuse(
-      long nowNanos, Ticket<W> ticket, String why, long waitNanos, Change<W> change) {
+  /** Rejects a request. The entry node spreads the retries, with {@link RetryHints}. */
+  private void refuse(Ticket<W> ticket, String why, long waitNanos, Change<W> change) {
     ticket.state = Ticket.State.ENDED;
-    rates.onRefusal(nowNanos);
-    double others = rates.refusals(nowNanos) * runTimes.nanos(nowNanos) / limit.now();
-    long retry = Math.round(Math.min(MAX_RETRY_NANOS, waitNanos + others));
-    retry = Math.max(MIN_RETRY_NANOS, retry);
+    long retry = Math.max(MIN_RETRY_NANOS, Math.min(MAX_RETRY_NANOS, waitNanos));
     change.refused().add(new Refused<>(ticket, why, retry));
   }
 

@@ -7,14 +7,14 @@ import java.util.random.RandomGenerator;
  * Adds jitter to the retry hints that a node gives its clients, so that those rejected together do
  * not return together. The jitter grows with the rate of rejections, which keeps a crowd of
  * retrying clients from taking the node's processor. At 2,000 rejections a second, a hint of 100 ms
- * becomes one of 100 to 1,150 ms. Thread-safe.
+ * becomes one of 100 to 650 ms. Thread-safe.
  */
 public final class RetryHints {
   /** The hint for a rejection whose cause tells no time. */
   private static final long DEFAULT_NANOS = 100_000_000L;
 
   /** The jitter for each rejection a second. */
-  private static final long NANOS_PER_REJECTION = 500_000L;
+  private static final long NANOS_PER_REJECTION = 250_000L;
 
   private static final long MAX_JITTER_NANOS = 5_000_000_000L;
 

@@ -269,8 +269,7 @@ class AdmissionTest {
 
     assertThat(refused.ticket()).isSameAs(sixth);
     assertThat(refused.why()).isEqualTo("it would wait about 600 ms");
-    // The queue time, plus two rejections per second (one in half a second) at 100 ms each.
-    assertThat(refused.retryNanos()).isEqualTo(800 * MILLI);
+    assertThat(refused.retryNanos()).isEqualTo(600 * MILLI);
     queue(one, ticket("patient", "", Priority.INTERACTIVE, 2 * SECOND));
   }
 

@@ -33,7 +33,7 @@ class RetryHintsTest {
     LongSummaryStatistics found = hintsEvery(MILLI / 2, 0);
 
     assertThat(found.getMin()).isGreaterThanOrEqualTo(100 * MILLI);
-    assertThat(found.getMax()).isBetween(1_100 * MILLI, 1_150 * MILLI);
+    assertThat(found.getMax()).isBetween(600 * MILLI, 650 * MILLI);
   }
 
   @Test

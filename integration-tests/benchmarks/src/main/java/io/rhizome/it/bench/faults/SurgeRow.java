@@ -114,14 +114,16 @@ final class SurgeRow implements FaultsRow {
 
   private static List<Call> send(FaultMesh mesh, long[] dueNanos) throws InterruptedException {
     String path = "/v2/models/" + FaultMesh.MODEL + "/infer";
-    try (RetryingClients clients = new RetryingClients(mesh.node(FaultMesh.ENTRY).httpPort(), path, BODY)) {
+    try (RetryingClients clients =
+        new RetryingClients(mesh.node(FaultMesh.ENTRY).httpPort(), path, BODY)) {
       return clients.run(dueNanos);
     }
   }
 
   private long[] ramp(Random random) {
     return IntStream.range(0, RAMP.size())
-        .mapToObj(i -> arrivals(random, RAMP.get(i), i * RAMP_STEP_SECONDS, (i + 1) * RAMP_STEP_SECONDS))
+        .mapToObj(
+            i -> arrivals(random, RAMP.get(i), i * RAMP_STEP_SECONDS, (i + 1) * RAMP_STEP_SECONDS))
         .flatMapToLong(step -> step)
         .toArray();
   }

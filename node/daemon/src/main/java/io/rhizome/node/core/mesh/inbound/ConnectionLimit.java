@@ -4,6 +4,7 @@ package io.rhizome.node.core.mesh.inbound;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.util.AttributeKey;
 import java.time.Duration;
 import java.util.concurrent.Future;
@@ -22,6 +23,9 @@ public final class ConnectionLimit {
 
   /** The time after which a connection that is not kept is closed, unless it is in use. */
   public static final Duration SHORT_LIFE = Duration.ofSeconds(10);
+
+  /** Linux's number for the state of a connection that neither side has closed. */
+  private static final int TCP_ESTABLISHED = 1;
 
   private static final AttributeKey<Standing> STANDING =
       AttributeKey.valueOf(ConnectionLimit.class, "STANDING");
@@ -80,12 +84,26 @@ public final class ConnectionLimit {
             new ChannelInboundHandlerAdapter() {
               @Override
               public void channelRead(ChannelHandlerContext context, Object accepted) {
+                if (isCrowded() && hasClientLeft((Channel) accepted)) {
+                  ((Channel) accepted).unsafe().closeForcibly();
+                  return;
+                }
                 prepare.accept((Channel) accepted);
                 track(socket, (Channel) accepted);
                 context.fireChannelRead(accepted);
               }
             });
     return socket;
+  }
+
+  private synchronized boolean isCrowded() {
+    return kept == maxKept || shortLived > 0;
+  }
+
+  /** A backlog of abandoned requests would keep the port from reaching those that still wait. */
+  private static boolean hasClientLeft(Channel connection) {
+    return connection instanceof EpollSocketChannel socket
+        && socket.tcpInfo().state() != TCP_ESTABLISHED;
   }
 
   private void track(Channel socket, Channel connection) {
