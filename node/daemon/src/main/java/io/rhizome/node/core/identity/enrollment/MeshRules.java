@@ -5,6 +5,7 @@ import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.core.identity.CertifiedHosts;
 import io.rhizome.node.core.identity.Delegation;
+import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.resources.Kind;
 import io.rhizome.node.keys.PublicKeys;
 import io.rhizome.node.policy.Change;
@@ -167,7 +168,7 @@ public final class MeshRules implements ProposalGuard {
   /**
    * Refuses what a sign-in may not do. A delegate that could add an operator would outlast it. One
    * that could write the Upgrade could bring back any release that was ever signed, and one that
-   * could record hosts could have the CA sign them.
+   * could write hosts, in a record or in a certificate, could have the CA sign them at a renewal.
    */
   public static void requireDelegable(Proposal proposal) throws PolicyException {
     for (Change change : proposal.changes()) {
@@ -178,6 +179,7 @@ public final class MeshRules implements ProposalGuard {
           || kind.equals(CertifiedHosts.KIND)
           || change.key().equals(Origin.ENDORSEMENT)
           || (kind.equals(EnrollmentKind.REVOKED.text()) && !revokesNodeOrSigner(proposal, change))
+          || (kind.equals(NodeCertificate.KIND) && change.body() != null)
           || (kind.equals(EnrollmentKind.NODE.text()) && change.body() != null)) {
         throw denied(
             "a sign-in to the console cannot change %s; use the operator's key"

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Status;
 import io.rhizome.gossip.Bytes;
+import io.rhizome.node.core.identity.CertifiedHosts;
 import io.rhizome.node.core.identity.Delegation;
+import io.rhizome.node.core.identity.NodeCertificate;
 import io.rhizome.node.core.identity.OperatorProofs;
 import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.ProofFormat;
@@ -140,6 +142,19 @@ final class DelegationTest {
 
     assertRefused(browser, Status.Code.PERMISSION_DENIED, "the sign-in was revoked");
     mesh.propose(mesh.operator, Proof.By.OPERATOR, TENANT);
+  }
+
+  @Test
+  void writesNoHostsThatARenewalWouldSignButDeletesACertificate() throws Exception {
+    ResourceKey certificate = NodeCertificate.key(mesh.first.nodeId());
+    for (ResourceKey key : List.of(certificate, CertifiedHosts.key(mesh.first.nodeId()))) {
+      assertThatThrownBy(() -> propose(browser, List.of(Change.put(key, "{}", Change.ANY))))
+          .hasMessageContaining("cannot change " + key);
+    }
+
+    mesh.propose(mesh.operator, Proof.By.OPERATOR, Change.put(certificate, "{}", Change.ANY));
+    propose(browser, List.of(Change.delete(certificate, mesh.version(certificate))));
+    assertThat(mesh.store.snapshot().resources()).doesNotContainKey(certificate);
   }
 
   @Test
