@@ -147,6 +147,12 @@ public final class MeshAuthority {
     return signChain(key, limit).signedBy(key);
   }
 
+  /** Returns the text for {@link #withChain} under this CA's own root; empty for a bare key. */
+  public Optional<String> signedChain() {
+    return Optional.ofNullable(root)
+        .map(trusted -> new AuthorityChain(key.certificate(), trusted).signedBy(key));
+  }
+
   /**
    * Returns this CA under the root of {@link #newChain}; empty if this key did not make the text.
    */

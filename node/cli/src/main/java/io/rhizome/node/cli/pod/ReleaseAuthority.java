@@ -67,6 +67,8 @@ record ReleaseAuthority(MeshAuthority key, Path keys, PodDirectory directory) {
    */
   MeshAuthority resolve(boolean joined, Mesh mesh) throws IOException, InterruptedException {
     if (key.scope().isPresent()) {
+      // `node certify` recognizes a pod by its chain, and then leaves the pod's certificate alone.
+      directory.writeChain(key.signedChain().orElseThrow());
       return key;
     }
     Optional<MeshAuthority> stored = directory.readChain().flatMap(key::withChain);

@@ -91,6 +91,18 @@ final class ReleaseAuthorityTest {
   }
 
   @Test
+  void aPodKeepsTheChainOfAKeyFromMeshInitInPlaceOfTheFormerOne() throws Exception {
+    found();
+    MeshAuthority replacement = MeshAuthority.create(dir, NameScope.of(List.of()));
+    for (ReleaseAuthority pod : List.of(pod(0), pod(1))) {
+      assertThat(pod.resolve(false, NOT_ASKED).certificate()).isEqualTo(replacement.certificate());
+      assertThat(pod.directory().readChain().flatMap(replacement::withChain))
+          .map(MeshAuthority::certificate)
+          .contains(replacement.certificate());
+    }
+  }
+
+  @Test
   void aMalformedNameIsReportedWithItsValue() throws Exception {
     Files.writeString(dir.resolve("ca.names"), "10.0.0.0/99");
     assertThatThrownBy(this::found).hasMessageContainingAll("tls.caNames", "'10.0.0.0/99'");
