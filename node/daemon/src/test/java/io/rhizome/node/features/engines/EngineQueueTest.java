@@ -6,8 +6,6 @@ import static io.rhizome.scheduler.Priority.INTERACTIVE;
 import static io.rhizome.scheduler.Priority.STANDARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import io.rhizome.node.core.engines.EngineFailure;
 import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.EngineModel;
@@ -25,6 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class EngineQueueTest {
   private static final long SECOND = 1_000_000_000L;
@@ -146,7 +146,10 @@ class EngineQueueTest {
       clients.add(offer("a", STANDARD));
     }
 
-    assertThat(clients.stream().flatMap(client -> client.reply.events.stream()).anyMatch(event -> event.startsWith("OVERLOADED")))
+    assertThat(
+            clients.stream()
+                .flatMap(client -> client.reply.events.stream())
+                .anyMatch(event -> event.startsWith("OVERLOADED")))
         .isEqualTo(sheds);
   }
 
