@@ -15,6 +15,7 @@ import io.rhizome.node.policy.Resource;
 import io.rhizome.scheduler.upgrade.Stage;
 import io.rhizome.scheduler.upgrade.Turns;
 import io.rhizome.store.Digest;
+import io.rhizome.store.release.Release;
 import io.rhizome.text.Printable;
 import io.rhizome.v1.UpgradeStatus;
 import java.io.IOException;
@@ -367,15 +368,20 @@ final class UpgradeDriver implements AutoCloseable {
       current.settle(Stage.EXCLUDED, Cause.NOT_ALLOWED);
     } else if (release == null) {
       current.settle(Stage.EXCLUDED, Cause.NO_PACKAGE);
-    } else if (stored.cause() == Cause.NEWER
-        || (stored.stage() == Stage.DONE
-            && Program.versionIn(program.running()).equals(document.version())
-            && !directory.overrides(program.installation()))) {
+    } else if (stillHolds(stored, program, document.version())) {
       // The installed program is this release or a newer one. No peer may have the manifest by now.
       current.settle(stored.stage(), stored.cause());
     } else {
       current.begin(new Switch(parts, program, document, release));
     }
+  }
+
+  /** True if the last run had no reason to switch, and its owner has installed nothing older. */
+  private boolean stillHolds(UpgradeLabel stored, Program own, String wanted) throws IOException {
+    int order = Release.compareVersions(Program.versionIn(own.running()), wanted);
+    return stored.cause() == Cause.NEWER
+        ? order > 0
+        : stored.stage() == Stage.DONE && order == 0 && !directory.overrides(own.installation());
   }
 
   /** Puts the loader's evidence into the log, which an operator can read from afar. */
