@@ -29,13 +29,22 @@ public final class Terminal {
     return answer != null && answer.strip().matches("(?i)y|yes");
   }
 
-  /** Returns whether standard error goes to the terminal too. Only Linux tells if it does not. */
+  /**
+   * Returns whether standard output and standard error both reach a terminal, also through the
+   * pipes of {@code bin/loader.sh}. Only Linux tells if they differ.
+   */
   public static boolean showsErrors() {
+    String loader = System.getenv("RHIZOME_LOADER");
     try {
+      if (loader != null) {
+        Path output = Files.readSymbolicLink(Path.of("/proc", loader, "fd/1"));
+        return output.toString().matches("/dev/(pts/|tty).*")
+            && output.equals(Files.readSymbolicLink(Path.of("/proc", loader, "fd/2")));
+      }
       return isAttached()
           && Files.isSameFile(Path.of("/proc/self/fd/1"), Path.of("/proc/self/fd/2"));
     } catch (IOException otherSystem) {
-      return true;
+      return loader == null;
     }
   }
 }
