@@ -12,6 +12,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
@@ -41,46 +42,66 @@ public final class LaterReleases implements AutoCloseable {
     this.version = version;
   }
 
-  /** Runs {@code deploy/package --local}, and unpacks its archive. */
+  /** Runs {@code deploy/package --local}, unless there is a {@link #givenArchive}, and unpacks. */
   public static LaterReleases install(Checkout checkout) throws IOException, InterruptedException {
-    Path directory = Files.createTempDirectory("rhizome-releases-").toRealPath();
+    Optional<Path> given = givenArchive();
+    if (given.isPresent()) {
+      return unpack(given.get());
+    }
+    Path packages = Files.createTempDirectory("rhizome-packages-");
     try {
       run(
-          directory,
+          packages,
           checkout.root().resolve("deploy/package").toString(),
           "--local",
           "--from",
           checkout.distribution().toString(),
           "--out",
-          "packages");
-      String archive;
-      try (Stream<Path> files = Files.list(directory.resolve("packages"))) {
-        archive =
-            files
-                .map(file -> String.valueOf(file.getFileName()))
-                .filter(name -> name.matches("rhizome-[0-9].*\\.tar\\.gz"))
-                .findFirst()
-                .orElseThrow();
-      }
-      Files.createDirectory(directory.resolve("installed"));
-      run(
-          directory,
-          "tar",
-          "-C",
-          "installed",
-          "--strip-components=1",
-          "-xzf",
-          "packages/" + archive);
-      return new LaterReleases(directory, archive.replaceAll("rhizome-(.*)-linux.*", "$1"));
+          ".");
+      return unpack(archiveIn(packages));
+    } finally {
+      Directories.delete(packages);
+    }
+  }
+
+  /** This platform's archive in the directory that {@code RHIZOME_PACKAGES} names, if it is set. */
+  public static Optional<Path> givenArchive() throws IOException {
+    String packages = System.getenv("RHIZOME_PACKAGES");
+    return packages == null
+        ? Optional.empty()
+        : Optional.of(archiveIn(Path.of(packages).toAbsolutePath()));
+  }
+
+  private static Path archiveIn(Path packages) throws IOException {
+    String platform = System.getProperty("os.arch").replace("amd64", "x86_64");
+    try (var found =
+        Files.newDirectoryStream(packages, "rhizome-[0-9]*-linux-" + platform + ".tar.gz")) {
+      return found.iterator().next();
+    }
+  }
+
+  /** Installs an archive. */
+  public static LaterReleases unpack(Path archive) throws IOException, InterruptedException {
+    Path directory = Files.createTempDirectory("rhizome-releases-").toRealPath();
+    try {
+      Path home = Files.createDirectory(directory.resolve("installed"));
+      run(home, "tar", "--strip-components=1", "-xzf", archive.toString());
+      String name = String.valueOf(archive.getFileName());
+      return new LaterReleases(directory, name.replaceAll("rhizome-(.*)-linux.*", "$1"));
     } catch (Throwable e) {
       Directories.delete(directory);
       throw e;
     }
   }
 
+  /** The directory of the installed release. */
+  public Path installation() {
+    return directory.resolve("installed");
+  }
+
   /** The launcher of the installed release. */
   public Path launcher() {
-    return directory.resolve("installed/bin/rhizome");
+    return installation().resolve("bin/rhizome");
   }
 
   /** Returns the next release. No chunk of Rhizome's own jars is the same as in an earlier one. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rhizome.it.Checkout;
 import io.rhizome.it.Command;
+import io.rhizome.it.LaterReleases;
 import io.rhizome.it.wan.WanBed;
 import io.rhizome.it.wan.WanLink;
 import io.rhizome.it.wan.WanSite;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -54,7 +56,7 @@ final class HomeIT {
   @TempDir Path dir;
   private Path engines;
   private String python;
-  private Path installation;
+  private LaterReleases releases;
   private WanBed bed;
   private WanSite network;
   private HomeMachine desktop;
@@ -72,31 +74,16 @@ final class HomeIT {
       System.out.println("SKIPPED HomeIT: " + why);
       Assumptions.abort(why);
     }
-    Path archive = archive();
+    Optional<Path> given = LaterReleases.givenArchive();
+    Path archive = given.isPresent() ? given.get() : installFromCheckout();
     assertThat(archive.getFileName().toString()).matches("rhizome-[0-9.]+-linux-\\w+\\.tar\\.gz");
-    installation = Files.createDirectory(dir.resolve("installation"));
-    Command.run(
-            installation, LIMIT, List.of("tar", "--strip-components=1", "-xf", archive.toString()))
-        .orThrow();
+    releases = LaterReleases.unpack(archive);
     bed = WanBed.open();
     network = bed.addNatSite("home", WanLink.UNSHAPED);
     network.cut();
     desktop = addMachine("desktop");
     laptop = addMachine("laptop");
     third = addMachine("third");
-  }
-
-  private Path archive() throws IOException, InterruptedException {
-    String built = System.getenv("RHIZOME_PACKAGES");
-    if (built == null) {
-      return installFromCheckout();
-    }
-    Path packages = Path.of(built).toAbsolutePath();
-    String platform = System.getProperty("os.arch").replace("amd64", "x86_64");
-    try (var found =
-        Files.newDirectoryStream(packages, "rhizome-[0-9]*-linux-" + platform + ".tar.gz")) {
-      return found.iterator().next();
-    }
   }
 
   /** Returns the archive for other machines, which is the last line that the command prints. */
@@ -126,6 +113,9 @@ final class HomeIT {
     if (bed != null) {
       bed.close();
     }
+    if (releases != null) {
+      releases.close();
+    }
     machines.forEach(machine -> System.out.println(machine.screens()));
   }
 
@@ -143,8 +133,30 @@ final class HomeIT {
     }
   }
 
+  /** Only the desktop votes, and neither node has a model of the other. */
+  @Test
+  void oneCommandUpgradesBothNodes() throws Exception {
+    desktop.startOllama(engines, "smol");
+    laptop.startOllama(engines, "tiny");
+    var unused = threeCommandsLeadToAnAnswer();
+    LaterReleases.Tree release = releases.next();
+
+    String upgraded = desktop.type("rhizome upgrade " + releases.pack(release, ".tar")).finish();
+
+    assertThat(upgraded).contains("completed", "2 of 2 nodes run it");
+    for (HomeMachine machine : List.of(desktop, laptop)) {
+      assertThat(machine.type("rhizome version").finish()).contains(release.version());
+      assertThat(machine.screens()).doesNotContain(" INFO ");
+    }
+    awaitModels(third, DESKTOP_MODEL, LAPTOP_MODEL);
+    awaitChat(third, DESKTOP_MODEL);
+    awaitChat(third, LAPTOP_MODEL);
+    assertThat(laptop.type("rhizome status").finish()).contains("Ollama at", "2 usable of 2");
+  }
+
   private HomeMachine addMachine(String name) throws IOException, InterruptedException {
-    HomeMachine machine = new HomeMachine(network.addHost(), dir.resolve(name), installation);
+    HomeMachine machine =
+        new HomeMachine(network.addHost(), dir.resolve(name), releases.installation());
     machines.add(machine);
     return machine;
   }
