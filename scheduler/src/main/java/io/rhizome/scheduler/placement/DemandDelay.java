@@ -2,6 +2,7 @@
 package io.rhizome.scheduler.placement;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 
@@ -20,6 +21,9 @@ final class DemandDelay {
 
   /** The cost of a request without capacity; larger than any distance. */
   private static final double UNSERVED_SECONDS = 30;
+
+  /** A copy counts as faster from this ratio of run times on. A lower one may be noise. */
+  private static final double MIN_SPEED_RATIO = 1.5;
 
   private final VersionLedger version;
   private final SiteLedger[] origins;
@@ -43,6 +47,36 @@ final class DemandDelay {
 
   double requestsPerSecond() {
     return totalRate;
+  }
+
+  /** True if the copies on these nodes cannot run all requests. */
+  boolean exceedsCapacityOf(List<NodeLedger> nodes) {
+    return totalRate > nodes.stream().mapToDouble(this::capacity).sum();
+  }
+
+  /** True if requests from every site reach the node without a price or a cap. */
+  boolean reachesForFree(NodeLedger node) {
+    return Arrays.stream(origins).noneMatch(origin -> origin.link(node.site).isMetered());
+  }
+
+  /**
+   * The run time that a copy saves its present requests, in seconds for each second, over the
+   * fastest of the others. It is 0 unless the copy is clearly faster.
+   */
+  double savedBySpeed(NodeLedger node, List<NodeLedger> others) {
+    Replica own = version.replicas.get(node);
+    if (own == null || own.serviceSeconds() == 0) {
+      return 0;
+    }
+    double nextSeconds =
+        others.stream()
+            .map(version.replicas::get)
+            .filter(other -> other != null && other.serviceSeconds() > 0)
+            .mapToDouble(Replica::serviceSeconds)
+            .min()
+            .orElse(0);
+    double ratio = nextSeconds / own.serviceSeconds();
+    return ratio < MIN_SPEED_RATIO ? 0 : own.busyCores() * (ratio - 1);
   }
 
   /** The delay with copies on these nodes if demand is multiplied by {@code growth}. */

@@ -337,14 +337,25 @@ final class ReplicaSearch {
       return false;
     }
     double moveGain = Math.max(ADD_GAIN, MOVE_GAIN_SHARE * before);
-    return addBest(
-        Reason.DEMAND,
-        node -> node.utilization() < DemandDelay.TARGET_UTILIZATION,
+    Predicate<NodeLedger> idle = node -> node.utilization() < DemandDelay.TARGET_UTILIZATION;
+    Predicate<Layout> improves =
         layout ->
             before - layout.delay()
                     > (layout.holders().size() > holders.size() ? ADD_GAIN : moveGain)
-                && isAsSafe(layout),
-        moves);
+                && isAsSafe(layout);
+    return (demand.exceedsCapacityOf(holders)
+            && addBest(Reason.DEMAND, idle.and(this::canHelpAtOnce), improves, moves))
+        || addBest(Reason.DEMAND, idle, improves, moves);
+  }
+
+  /**
+   * True if the node needs no download, and costs no more than the holders. Queues grow for as long
+   * as a download takes, so such a node comes before a nearer one while capacity is short.
+   */
+  private boolean canHelpAtOnce(NodeLedger node) {
+    return fit.hasFiles(node)
+        && demand.reachesForFree(node)
+        && holders.stream().anyMatch(holder -> holder.site.expense >= node.site.expense);
   }
 
   /**
@@ -381,6 +392,7 @@ final class ReplicaSearch {
         removals(holders)
             .filter(layout -> layout.delay() - now < KEEP_GAIN && isAsSafe(layout))
             .filter(layout -> demand.of(layout.holders(), HEADROOM) - grown < KEEP_GAIN)
+            .filter(layout -> demand.savedBySpeed(layout.changed(), layout.holders()) < ADD_GAIN)
             .filter(layout -> canSpare(layout.changed(), layout.holders()))
             .min(BEST_REMOVAL);
     smaller.ifPresent(layout -> adopt(layout.holders(), Reason.SURPLUS));

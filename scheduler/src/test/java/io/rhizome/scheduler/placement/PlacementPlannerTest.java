@@ -178,6 +178,51 @@ class PlacementPlannerTest {
     assertThat(mesh.step(replicas(1, 9))).containsExactly("UNLOAD a2 SURPLUS");
   }
 
+  /**
+   * Returns the first move for an overloaded node, its empty neighbour, and a far node with the
+   * files.
+   */
+  private String firstMoveUnderOverload() {
+    mesh.node("a1")
+        .has(new Replica(MODEL, READY, true, PROFILE, 0.1, 3, ""))
+        .demand
+        .put(MODEL, 40.0);
+    mesh.node("a2");
+    mesh.node("b1").has(STORED);
+    return mesh.step(replicas(1, 9)).get(0);
+  }
+
+  @Test
+  void aShortageIsFirstMetByANodeThatHasTheFiles() {
+    assertThat(firstMoveUnderOverload()).isEqualTo("LOAD b1 DEMAND");
+    assertThat(mesh.node("a2").replicas).containsKey(MODEL);
+  }
+
+  @Test
+  void aShortageWaitsForADownloadIfTheFilesAreBehindAPricedLink() {
+    mesh.sites.put(
+        "a", new SiteFacts(0, 1_000, Map.of("b", new SiteFacts.Link(8, Long.MAX_VALUE, false))));
+    assertThat(firstMoveUnderOverload()).isEqualTo("LOAD a2 DEMAND");
+  }
+
+  @Test
+  void aShortageWaitsForADownloadIfTheFilesAreAtADearerSite() {
+    mesh.sites.put("b", new SiteFacts(3, 1_000, Map.of()));
+    assertThat(firstMoveUnderOverload()).isEqualTo("LOAD a2 DEMAND");
+  }
+
+  @Test
+  void keepsAFarCopyWhileItsSpeedSavesTime() {
+    mesh.node("a1")
+        .has(new Replica(MODEL, READY, true, PROFILE, 0.15, 0.3, ""))
+        .demand
+        .put(MODEL, 10.0);
+    mesh.node("b1").has(new Replica(MODEL, READY, false, PROFILE, 0.015, 0.12, ""));
+    assertThat(mesh.step(replicas(1, 9))).isEmpty();
+    mesh.node("b1").has(new Replica(MODEL, READY, false, PROFILE, 0.12, 0.96, ""));
+    assertThat(mesh.step(replicas(1, 9))).containsExactly("UNLOAD b1 SURPLUS");
+  }
+
   @Test
   void copiesAModelToItsUsersBeforeAnExpectedOutage() {
     mesh.node("a1").has(READY);
