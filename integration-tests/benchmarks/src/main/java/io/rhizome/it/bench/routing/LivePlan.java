@@ -9,12 +9,13 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The parameters shared by the real and simulated runs.
+ * The parameters shared by the real and simulated runs. Runs are long and workers few, so that the
+ * nodes are nearly full at a request rate that two cores carry.
  *
  * @param nodes the number of nodes, each a holder and an entry node
  * @param workers the number of workers per node
  * @param serviceMillis the mean of the exponential execution time, which each request carries
- * @param heatSeconds the initial warm-up, at the first load level
+ * @param heatSeconds the initial warm-up, in which the nodes connect and compile their code
  * @param warmUpSeconds the warm-up at each load level
  * @param countedSeconds the measured time at each load level
  * @param simulations the number of simulation seeds, all with the same requests
@@ -33,15 +34,18 @@ record LivePlan(
   /** The maximum number of queued requests per node. */
   static final int QUEUE_CAPACITY = 256;
 
+  /** The initial warm-up has a low load, because handshakes and compilers need the cores. */
+  private static final int HEAT_PERCENT = 40;
+
   static final long SECOND = 1_000_000_000L;
-  static final long DEADLINE_NANOS = 10 * SECOND;
+  static final long DEADLINE_NANOS = 20 * SECOND;
 
   private static final double MILLIS_PER_SECOND = 1e3;
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
   /** Returns the plan of a full or quick run. */
   static LivePlan of(Scale scale) {
-    return new LivePlan(24, 4, 400, 20, 10, scale.of(40, 30), 10);
+    return new LivePlan(24, 2, 800, 25, 5, scale.of(35, 25), 10);
   }
 
   /** Returns the request rate at a load level. */
@@ -60,7 +64,7 @@ record LivePlan(
 
   /** Returns the initial warm-up trial. */
   Trial heat() {
-    return trial(PERCENTS.get(0), 0, heatSeconds, 0);
+    return trial(HEAT_PERCENT, 0, heatSeconds, 0);
   }
 
   private Trial trial(int percent, long hopNanos, int warmUp, int counted) {
@@ -95,7 +99,9 @@ record LivePlan(
         hop, measured beforehand with sequential requests of zero execution time. Simulated values
         are the mean of %d seeds; +- gives the 95%% confidence interval.
         live_err: the largest relative error of live against simulated p50 and p99, at either
-        load.
+        load. live_random_err: the same against a simulation of the router random, which shows how
+        large the error of a wrong model is. live_cpu_share: the nodes' CPU time over that of all
+        cores, at the busier load. Near 1, the latencies measure the machine.
         """
         .formatted(
             nodes,

@@ -18,6 +18,10 @@ import java.util.Map;
 final class LiveRow {
   private static final String NAME = "live";
   private static final String ROUTER = "hot_cold";
+
+  /** The router of a simulation that must differ from the real nodes. */
+  private static final String WRONG_ROUTER = "random";
+
   private static final double P50 = 0.5;
   private static final double P99 = 0.99;
   private static final double NANOS_PER_MILLI = 1e6;
@@ -29,7 +33,10 @@ final class LiveRow {
   private final ReportTable table =
       new ReportTable(
           "load", "requests", "failed", "p50 live", "sim", "p99 live", "sim", "cores busy");
+  private final long beganNanos = System.nanoTime();
   private double worst;
+  private double worstOfWrongRouter;
+  private double mostCores;
 
   private LiveRow(LivePlan plan, long seed) {
     this.plan = plan;
@@ -43,11 +50,10 @@ final class LiveRow {
    */
   static Map<String, Double> run(Checkout checkout, LivePlan plan, long seed)
       throws InterruptedException {
-    long began = System.nanoTime();
     LiveRow row = new LiveRow(plan, seed);
     try {
       row.measure(checkout);
-      System.out.printf("%s ended after %.0f s%n", NAME, (System.nanoTime() - began) / 1e9);
+      row.printProgress("ended");
       System.out.print(row.table);
       return row.readings;
     } catch (IOException | RuntimeException e) {
@@ -56,17 +62,25 @@ final class LiveRow {
     }
   }
 
+  private void printProgress(String what) {
+    System.out.printf("%s %s after %.0f s%n", NAME, what, (System.nanoTime() - beganNanos) / 1e9);
+  }
+
   private void measure(Checkout checkout) throws IOException, InterruptedException {
     try (LiveMesh mesh = LiveMesh.start(checkout, plan);
         LiveLoad load = LiveLoad.connect(mesh.ports())) {
+      printProgress("had its mesh");
+      RequestStatistics unused = load.run(plan.heat(), HEAT_SEED + seed);
       long hopNanos = mesh.hopNanos();
       readings.put("live_nodes", (double) plan.nodes());
       readings.put("live_hop_ms", hopNanos / NANOS_PER_MILLI);
-      RequestStatistics unused = load.run(plan.heat(), HEAT_SEED + seed);
+      printProgress("was warm");
       for (int percent : LivePlan.PERCENTS) {
         compare(mesh, load, plan.trial(percent, hopNanos), percent);
       }
       readings.put("live_err", worst);
+      readings.put("live_random_err", worstOfWrongRouter);
+      readings.put("live_cpu_share", mostCores / Runtime.getRuntime().availableProcessors());
     }
   }
 
@@ -75,6 +89,7 @@ final class LiveRow {
     long demandSeed = seed + percent;
     double cpuBefore = mesh.cpuSeconds();
     RequestStatistics live = load.run(trial, demandSeed);
+    // Few requests are left after the last arrival, so that time does not count.
     double seconds = (trial.warmUpNanos() + trial.countedNanos()) / (double) LivePlan.SECOND;
     double cores = (mesh.cpuSeconds() - cpuBefore) / seconds;
     if (live.failed() > 0) {
@@ -85,6 +100,13 @@ final class LiveRow {
       simulated.add(
           trial.run(demandSeed, seed + i, RoutingPolicy.of(ROUTER), new RequestObserver() {}));
     }
+    RequestStatistics wrong =
+        trial.run(demandSeed, seed, RoutingPolicy.of(WRONG_ROUTER), new RequestObserver() {});
+    for (double share : List.of(P50, P99)) {
+      double error = Math.abs(millis(live, share) / millis(wrong, share) - 1);
+      worstOfWrongRouter = Math.max(worstOfWrongRouter, error);
+    }
+    mostCores = Math.max(mostCores, cores);
     put("requests", percent, (double) live.requests());
     put("failed", percent, (double) live.failed());
     put("cores", percent, cores);
@@ -99,6 +121,9 @@ final class LiveRow {
         tails.get(0),
         tails.get(1),
         "%.2f".formatted(cores));
+    printProgress(
+        "had a median of %s (simulated: %s) on %.2f cores"
+            .formatted(medians.get(0), medians.get(1), cores));
   }
 
   private static double millis(RequestStatistics statistics, double share) {

@@ -147,7 +147,8 @@ public final class RoutingBench extends SimulatedBenchmark {
       }
       report(findings, figures, "live_failed" + load);
     }
-    report(findings, figures, "live_nodes");
+    report(findings, figures, "live_nodes", "live_cpu_share");
+    figures.add(findings.atLeast("live_random_err", 0.3, "live_random_err"));
     return figures;
   }
 
