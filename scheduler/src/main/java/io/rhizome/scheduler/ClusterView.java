@@ -53,6 +53,11 @@ public interface ClusterView {
     return List.of();
   }
 
+  /** True if the link to a node has a price or a cap, or is thin. */
+  default boolean isMetered(NodeId id) {
+    return node(id).filter(there -> there.place().pricePerGb() > 0).isPresent();
+  }
+
   /**
    * Returns no nodes. Routers of release 0.4 may still call it.
    *

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * state    event                                       next     steps
  * NEW      start: router picks a node                  PENDING  RunHere or Forward
+ * NEW      start: and offers a backup that may win     PENDING  RunHere or Forward for both
  * NEW      start: deadline passed or router refuses    ENDED    Fail
  * PENDING  response                                    ENDED    GiveUp of the other attempt
  * PENDING  streamed response begins                    STREAMS  GiveUp of the other attempt
@@ -69,6 +70,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A request that ends as overloaded adds nothing to the budgets. Extra attempts thus stay in
  * proportion to the requests that the mesh can serve, however many arrive.
+ *
+ * <p>A backup is a hedge without a delay, and has the same conditions. It starts only if it is
+ * expected to take less than the hedge delay, so that it would have won for at least one in twenty
+ * recent requests. If run times do not vary, that is never so. A batch request gets no backup.
  *
  * <p>An attempt whose path has stalled goes on, because the node may find it another path. It does
  * not count as "another attempt" at a time-out or a suspicion, so the first path that works wins.
@@ -177,7 +182,31 @@ public final class Dispatch {
     state = State.PENDING;
     List<Step> steps = new ArrayList<>();
     attemptOrFail(view, null, steps);
+    startBackup(view, steps);
     return steps;
+  }
+
+  private void startBackup(ClusterView view, List<Step> steps) {
+    Action backup = decided == null ? null : decided.decision().backup();
+    if (backup == null
+        || hedgeNanos == NEVER
+        || attemptCount >= maxAttempts
+        || request.priority() == Priority.BATCH) {
+      return;
+    }
+    RouterContract.require(router, backup, withExclusions(), view);
+    long now = view.nowNanos();
+    NodeId holder = backup instanceof Action.Forward forward ? forward.holder() : view.self();
+    long expectedNanos =
+        view.node(holder).map(node -> node.estimate(request.bytes()).totalNanos()).orElse(NEVER);
+    RouteDecision decision = new RouteDecision(backup, List.of(), List.of());
+    if (leadsToWarmHolder(view, decision)
+        && leadsToHealthyNode(view, decision)
+        && expectedNanos < resilience.latencies().hedgeNanos(now, request.model())
+        && resilience.backups().tryTake(now)) {
+      startAttempt(view, decision, steps);
+      pending.get(1).backup = true;
+    }
   }
 
   /** The time at which {@link #onTimer} is due; {@link Long#MAX_VALUE} after the request ended. */
@@ -368,6 +397,9 @@ public final class Dispatch {
     long now = view.nowNanos();
     pending.remove(answered);
     reportOutcome(now, answered, null, load);
+    if (answered.backup) {
+      resilience.onBackupWon();
+    }
     if (request.isEntering() && !answered.cold && !answered.stalled && state == State.PENDING) {
       resilience.latencies().add(now, request.model(), now - answered.sentNanos);
     }
@@ -487,10 +519,7 @@ public final class Dispatch {
    * relays with a pending attempt.
    */
   private Decided decide(ClusterView view) {
-    Request asked =
-        tried.isEmpty() && pending.isEmpty()
-            ? request
-            : request.withPath(request.path().withTried(excluded()));
+    Request asked = withExclusions();
     RouteDecision decision =
         inquiry == null
             ? router.route(asked, view, random)
@@ -500,6 +529,12 @@ public final class Dispatch {
     Decided last = new Decided(asked, decision);
     decided = last;
     return last;
+  }
+
+  private Request withExclusions() {
+    return tried.isEmpty() && pending.isEmpty()
+        ? request
+        : request.withPath(request.path().withTried(excluded()));
   }
 
   private SortedSet<NodeId> excluded() {

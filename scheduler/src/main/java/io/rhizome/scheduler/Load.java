@@ -8,8 +8,11 @@ package io.rhizome.scheduler;
  * @param limit the concurrency limit, at least 1
  * @param queueNanos the expected queue time of a new request
  * @param serviceNanos the typical execution time of a request
+ * @param steadyServiceNanos the mean execution time over many runs, which does not decay while the
+ *     node is idle; 0 if unknown
  */
-public record Load(int inFlight, int limit, long queueNanos, long serviceNanos) {
+public record Load(
+    int inFlight, int limit, long queueNanos, long serviceNanos, long steadyServiceNanos) {
   /** The load assumed before a node's first report: idle, with zero service time. */
   public static final Load UNKNOWN = new Load(0, 1, 0, 0);
 
@@ -18,6 +21,19 @@ public record Load(int inFlight, int limit, long queueNanos, long serviceNanos) 
     limit = Math.max(1, limit);
     queueNanos = Math.max(0, queueNanos);
     serviceNanos = Math.max(0, serviceNanos);
+    steadyServiceNanos = Math.max(0, steadyServiceNanos);
+  }
+
+  /** Creates a load without a steady service time. */
+  public Load(int inFlight, int limit, long queueNanos, long serviceNanos) {
+    this(inFlight, limit, queueNanos, serviceNanos, 0);
+  }
+
+  /** Returns this load with another steady service time. */
+  Load withSteadyService(long nanos) {
+    return nanos == steadyServiceNanos
+        ? this
+        : new Load(inFlight, limit, queueNanos, serviceNanos, nanos);
   }
 
   /** Requests in flight divided by the concurrency limit. Above 1, requests are queued. */
@@ -40,6 +56,7 @@ public record Load(int inFlight, int limit, long queueNanos, long serviceNanos) 
     // Conversion from double saturates, which matters because a peer may report any value.
     long queue =
         waiting == 0 ? queueNanos : (long) (queueNanos + (double) waiting * serviceNanos / limit);
-    return new Load((int) Math.min(Integer.MAX_VALUE, now), limit, queue, serviceNanos);
+    return new Load(
+        (int) Math.min(Integer.MAX_VALUE, now), limit, queue, serviceNanos, steadyServiceNanos);
   }
 }

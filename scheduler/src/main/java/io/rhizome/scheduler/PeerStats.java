@@ -21,6 +21,9 @@ final class PeerStats {
   private static final double KIB = 1024;
   private static final double SMOOTHING = 0.2;
 
+  /** The weight of the service time in one response, which is itself a mean of 20 runs. */
+  private static final double STEADY_SMOOTHING = 0.02;
+
   /** Has a lock of its own. */
   final RecentRejections refusals = new RecentRejections();
 
@@ -30,6 +33,7 @@ final class PeerStats {
   private Load load = Load.UNKNOWN;
   private long loadAtNanos;
   private boolean hasLoad;
+  private long steadyServiceNanos;
   private long directReportAtNanos;
   private boolean hasDirectReport;
   private int outstanding;
@@ -72,9 +76,20 @@ final class PeerStats {
     }
   }
 
-  /** Records the round-trip time of a load probe. */
-  synchronized void onProbeReply(long nowNanos, long elapsed) {
+  /** Records the round-trip time of a load probe, and the steady service time in its reply. */
+  synchronized void onProbeReply(long nowNanos, long elapsed, long steadyNanos) {
     roundTrip.onProbe(nowNanos, elapsed);
+    steadyServiceNanos = steadyNanos;
+  }
+
+  /**
+   * Corrects a known steady service time by the ordinary one in a response. Only the replies to
+   * probes carry the steady one, and a peer that responds often is not probed.
+   */
+  synchronized void onResponseServiceTime(long nanos) {
+    if (steadyServiceNanos > 0) {
+      steadyServiceNanos += (long) (STEADY_SMOOTHING * (nanos - steadyServiceNanos));
+    }
   }
 
   private static double smoothed(boolean fresh, double mean, double sample) {
@@ -98,7 +113,7 @@ final class PeerStats {
   }
 
   private void recordLoad(long reportedAtNanos, Load reported) {
-    load = reported;
+    load = reported.withSteadyService(steadyServiceNanos);
     loadAtNanos = reportedAtNanos;
     hasLoad = true;
     outstandingAtReport = outstanding;
@@ -130,7 +145,7 @@ final class PeerStats {
 
   /**
    * Returns the reported load plus the requests sent since. A stale report keeps only its service
-   * time, which decays so that a formerly slow peer is tried again.
+   * times. The ordinary one decays so that a formerly slow peer is tried again.
    */
   synchronized Load load(long nowNanos) {
     if (isFresh(hasLoad, loadAtNanos, nowNanos)) {
@@ -139,7 +154,7 @@ final class PeerStats {
     long decayed = load.serviceNanos() >> halvings(nowNanos, loadAtNanos);
     // Zero stands for a peer that was never measured.
     long service = Math.max(Math.min(1, load.serviceNanos()), decayed);
-    return new Load(0, load.limit(), 0, service).plus(outstanding);
+    return new Load(0, load.limit(), 0, service, steadyServiceNanos).plus(outstanding);
   }
 
   /** Returns the transfer time per KiB, which decays with the age of the sample. */

@@ -81,6 +81,7 @@ public final class Peers {
   public void onReport(
       long nowNanos, NodeId peer, String model, long networkNanos, long bytes, Load load) {
     of(peer).onNetwork(nowNanos, networkNanos, bytes);
+    of(peer).onResponseServiceTime(load.serviceNanos());
     recordLoad(nowNanos, peer, model, load);
     outliers.onAnswer(peer);
   }
@@ -106,7 +107,7 @@ public final class Peers {
 
   /** Records the reply to a load probe. {@code model} is empty if the probe named none. */
   public void onLoad(long nowNanos, long askedAtNanos, NodeId peer, String model, Load load) {
-    of(peer).onProbeReply(nowNanos, nowNanos - askedAtNanos);
+    of(peer).onProbeReply(nowNanos, nowNanos - askedAtNanos, load.steadyServiceNanos());
     recordLoad(nowNanos, peer, model, load);
     outliers.onLoad(peer);
   }

@@ -30,6 +30,9 @@ final class PendingAttempt {
   /** True once its path has stalled. It may still be answered, on that path or another. */
   boolean stalled;
 
+  /** True if it began together with the first attempt, as the router's backup. */
+  boolean backup;
+
   PendingAttempt(
       int number, Action action, NodeId self, boolean cold, long sentNanos, long allowedNanos) {
     Action.Forward forward = action instanceof Action.Forward there ? there : null;

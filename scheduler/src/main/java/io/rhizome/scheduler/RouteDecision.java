@@ -11,16 +11,29 @@ import org.jspecify.annotations.Nullable;
  * @param action the action to take
  * @param considered the inspected nodes, each with a verdict
  * @param ask a few nodes whose load to probe for future decisions
+ * @param backup an attempt at another holder that may run beside the first from the start, or null;
+ *     {@link Dispatch} decides whether it does
  */
-public record RouteDecision(Action action, List<Considered> considered, List<NodeId> ask) {
+public record RouteDecision(
+    Action action, List<Considered> considered, List<NodeId> ask, @Nullable Action backup) {
   public RouteDecision {
     considered = List.copyOf(considered);
     ask = List.copyOf(ask);
   }
 
+  /** Creates a decision without a backup. */
+  public RouteDecision(Action action, List<Considered> considered, List<NodeId> ask) {
+    this(action, considered, ask, null);
+  }
+
+  /** Returns a copy that offers the action of another decision as the backup. */
+  public RouteDecision backedBy(RouteDecision other) {
+    return new RouteDecision(action, considered, ask, other.action);
+  }
+
   /** Returns a copy that also probes the load of the given nodes. */
   public RouteDecision asking(List<NodeId> nodes) {
-    return new RouteDecision(action, considered, nodes);
+    return new RouteDecision(action, considered, nodes, backup);
   }
 
   /** The action to take for a request. */

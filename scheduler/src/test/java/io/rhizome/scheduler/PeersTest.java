@@ -57,6 +57,21 @@ class PeersTest {
     }
   }
 
+  @Test
+  void aSteadyServiceTimeComesFromAProbeNeverDecaysAndFollowsResponses() {
+    peers.onLoad(0, 0, A, "m", new Load(0, 8, 0, MILLI, 100 * MILLI));
+    long later = 60_000 * MILLI;
+    assertThat(view(later, A, false, Reachability.DIRECT).load().steadyServiceNanos())
+        .isEqualTo(100 * MILLI);
+
+    for (int i = 0; i < 200; i++) {
+      peers.onReport(later, A, "m", MILLI, SMALL, new Load(0, 8, 0, 10 * MILLI));
+    }
+
+    assertThat(view(later, A, false, Reachability.DIRECT).load().steadyServiceNanos())
+        .isBetween(10 * MILLI, 12 * MILLI);
+  }
+
   private NodeView view(long now, NodeId id, boolean suspect, Reachability told) {
     return peers.learnt(now, NodeView.unheard(id, suspect, told, 5 * MILLI, Place.UNKNOWN));
   }

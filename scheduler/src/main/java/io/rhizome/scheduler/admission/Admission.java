@@ -278,7 +278,11 @@ public final class Admission<W> {
         isSlotFree(nowNanos, Priority.STANDARD) ? 0 : waitNanos(nowNanos, Priority.STANDARD, "");
     int yielding = expectsLive(nowNanos) ? queue(Priority.BATCH).size() : 0;
     return new Load(
-        running + waiting - yielding, limit.now(), wait, Math.round(runTimes.nanos(nowNanos)));
+        running + waiting - yielding,
+        limit.now(),
+        wait,
+        Math.round(runTimes.nanos(nowNanos)),
+        ofExecutor ? runTimes.steadyNanos() : 0);
   }
 
   /** The number of queued requests. */

@@ -65,6 +65,11 @@ record PromptView(
   }
 
   @Override
+  public boolean isMetered(NodeId id) {
+    return view.isMetered(id);
+  }
+
+  @Override
   public RouteRules rules(Request request) {
     return view.rules(request);
   }

@@ -40,6 +40,11 @@ public final class Budget {
     tokens = Math.min(burst, tokens + perRequest);
   }
 
+  /** Adds tokens, as far as the bucket holds them. */
+  public synchronized void add(double more) {
+    tokens = Math.min(burst, tokens + more);
+  }
+
   /** Takes the token for one extra attempt; false if none is left. */
   public synchronized boolean tryTake(long nowNanos) {
     long passed = started ? nowNanos - filledNanos : 0;

@@ -51,6 +51,9 @@ import java.util.random.RandomGenerator;
  * every sender. The busier a node was, the more likely it is full when the request arrives. Compare
  * the cubic term of C3 (L. Suresh et al., NSDI 2015).
  *
+ * <p><b>Backup.</b> If the winner is a slow machine nearby, the decision offers a clearly faster
+ * one as a backup, which bounds the latency of a long run. See {@link BackupChoice}.
+ *
  * <p><b>Example.</b> Seven holders each have a service time of 1 ms. A is 2 ms away with a 10 ms
  * queue. B is 5 ms away and idle. C is 1 ms away with a 2 ms queue, and is the only one with
  * requests in flight: 9, for a limit of 4. The others are 20 ms away. C would respond in 4 ms but
@@ -127,7 +130,12 @@ public final class HotCold implements Router {
       }
     }
     NodeView winner = shortlist.get(best);
-    return candidates.choose(winner, others).asking(toAsk(candidates, winner, random));
+    RouteDecision decision =
+        candidates.choose(winner, others).asking(toAsk(candidates, winner, random));
+    int backup = BackupChoice.among(shortlist, estimates, best, view);
+    return backup == BackupChoice.NONE
+        ? decision
+        : decision.backedBy(candidates.choose(shortlist.get(backup)));
   }
 
   private static boolean hasFreeSlot(List<NodeView> shortlist, NodeId self) {

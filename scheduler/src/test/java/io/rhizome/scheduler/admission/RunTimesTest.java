@@ -32,6 +32,17 @@ class RunTimesTest {
   }
 
   @Test
+  void theSteadyAverageNeedsTwentyRunsAndOutlastsIdleTime() {
+    for (int i = 0; i < 20; i++) {
+      assertThat(times.steadyNanos()).isZero();
+      run(0, 800);
+    }
+    run(400 * SECOND, 2_900);
+
+    assertThat(times.steadyNanos()).isEqualTo(900);
+  }
+
+  @Test
   void theEstimateDoesNotDecayWhileBusy() {
     run(0, 800);
     times.onBusy(900);

@@ -100,6 +100,11 @@ public record Figure(
     return Double.isNaN(value) ? this : new Figure(name, value, atMost, atLeast, Form.COUNT, rival);
   }
 
+  /** Returns this figure with an upper threshold, unless it was skipped. */
+  public Figure limitedTo(double threshold) {
+    return form == Form.SKIPPED ? this : new Figure(name, value, threshold, atLeast, form, rival);
+  }
+
   /**
    * Returns this figure as a ratio to a rival. A loss is listed even if it meets the thresholds.
    */

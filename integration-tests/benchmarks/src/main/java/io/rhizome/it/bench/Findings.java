@@ -86,13 +86,18 @@ public final class Findings {
    * @param other replaces {@code own} in the name of a counterpart
    */
   public Figure highestRatio(String figure, String row, String own, String other) {
+    return highestRatio(figure, row, own, other, "");
+  }
+
+  /** Returns the same for the readings whose names end in {@code measure}. */
+  public Figure highestRatio(String figure, String row, String own, String other, String measure) {
     if (skipped.containsKey(row)) {
       return Figure.skipped(figure);
     }
     return Figure.reported(
         figure,
         readings.getOrDefault(row, Map.of()).keySet().stream()
-            .filter(name -> name.contains(own) && !name.endsWith("_half"))
+            .filter(name -> name.contains(own) && name.endsWith(measure) && !name.endsWith("_half"))
             .mapToDouble(
                 name -> value(row + "." + name) / value(row + "." + name.replace(own, other)))
             .max()

@@ -296,6 +296,11 @@ public final class ResearchBench extends RowBenchmark {
             .against("a hierarchy", Figure.Better.LOWER),
         findings
             .highestRatio("line_hub_ratio", "line", "mesh ", "hub ")
+            .limitedTo(1.1)
+            .against("a hub", Figure.Better.LOWER),
+        findings
+            .highestRatio("line_mean_ratio", "line", "mesh ", "hub ", "mean_ms")
+            .limitedTo(0.86)
             .against("a hub", Figure.Better.LOWER),
         findings
             .highestRatio("proxy_ratio", "proxy", "via=''", "via=virginia-1")

@@ -3,6 +3,7 @@ package io.rhizome.node.cli.simulation;
 
 import io.rhizome.gossip.Member;
 import io.rhizome.node.core.mesh.PathTable;
+import io.rhizome.node.core.mesh.link.LinkProfile;
 import io.rhizome.node.features.placement.LivePlacementPolicy;
 import io.rhizome.node.jobs.site.SiteJobs.Limits;
 import io.rhizome.node.policy.PolicyStore;
@@ -45,7 +46,7 @@ final class DaemonRules implements NodePolicy {
             now -> Load.UNKNOWN,
             routing,
             new Peers(List::of),
-            PathTable.withoutEvidence(),
+            new PathTable(peer -> new LinkProfile(host.isMetered(peer), false, 0)),
             host.nowNanos());
     views.setFailover(placement);
   }

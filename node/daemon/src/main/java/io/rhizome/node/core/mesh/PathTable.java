@@ -537,7 +537,8 @@ public final class PathTable {
             && fails.fault() == PathFault.STALLED);
   }
 
-  boolean isMetered(NodeId peer) {
+  /** True if the link to a peer has a price or a cap, or is thin. */
+  public boolean isMetered(NodeId peer) {
     return links.apply(peer).isMetered();
   }
 

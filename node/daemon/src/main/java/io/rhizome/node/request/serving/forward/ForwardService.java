@@ -109,7 +109,8 @@ public final class ForwardService {
             .setInFlight(load.inFlight())
             .setLimit(load.limit())
             .setQueueNanos(load.queueNanos())
-            .setServiceNanos(load.serviceNanos());
+            .setServiceNanos(load.serviceNanos())
+            .setSteadyServiceNanos(load.steadyServiceNanos());
     HopReport.Payload payload = serving.routerPayload(request.getRouter(), request.getModel());
     if (payload != null) {
       answer.setWord(payload.bytes());

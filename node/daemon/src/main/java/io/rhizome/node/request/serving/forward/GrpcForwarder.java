@@ -200,7 +200,12 @@ public final class GrpcForwarder implements Forwarder {
     answer.onGpus(GpuMessages.fromMessages(load.getGpusList()));
     answer.onEngineNames(load.getEngineNamesList());
     Load reported =
-        new Load(load.getInFlight(), load.getLimit(), load.getQueueNanos(), load.getServiceNanos());
+        new Load(
+            load.getInFlight(),
+            load.getLimit(),
+            load.getQueueNanos(),
+            load.getServiceNanos(),
+            load.getSteadyServiceNanos());
     answer.onForecast(load.hasForecast() ? ForecastMessages.fromMessage(load.getForecast()) : null);
     if (load.hasCache()) {
       PromptCache cache = load.getCache();

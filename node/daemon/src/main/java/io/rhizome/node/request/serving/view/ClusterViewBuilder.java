@@ -262,6 +262,11 @@ public final class ClusterViewBuilder {
               .computeIfAbsent(id, first -> paths.relays(nowNanos, index.members, member));
     }
 
+    @Override
+    public boolean isMetered(NodeId id) {
+      return !id.equals(self()) && paths.isMetered(id);
+    }
+
     private Map<NodeId, List<NodeId>> knownRelays() {
       Map<NodeId, List<NodeId>> known = relays;
       if (known == null) {
