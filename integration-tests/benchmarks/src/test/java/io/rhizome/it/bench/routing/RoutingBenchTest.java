@@ -8,6 +8,8 @@ import io.rhizome.it.bench.Findings;
 import io.rhizome.it.bench.RowBenchmark;
 import io.rhizome.it.bench.Scale;
 import io.rhizome.it.bench.gossip.GossipBench;
+import io.rhizome.simulator.routing.RoutingPolicy;
+import io.rhizome.simulator.routing.Trial;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -22,6 +24,15 @@ class RoutingBenchTest {
     findings.add("disturbed_90", Map.of("omniscient_ratio_90", 1.1));
 
     assertThat(new RoutingBench(FULL).closingFigures(findings).get(1).value()).isEqualTo(1.2);
+  }
+
+  @Test
+  void theLiveLoadTellsAGoodRouterFromABadOne() {
+    Trial trial = LivePlan.of(FULL).trial(90, 5_000_000);
+    double good = trial.run(91, RoutingPolicy.of("hot_cold")).quantileNanos(0.5);
+    double bad = trial.run(91, RoutingPolicy.of("random")).quantileNanos(0.5);
+
+    assertThat(1 - good / bad).isGreaterThan(0.35);
   }
 
   @Test
