@@ -102,6 +102,14 @@ class DispatchBackupTest extends DispatchFixture {
   }
 
   @Test
+  void sendsNoBackupToANeighbour() {
+    slowAnswersTake(450);
+
+    assertThat(start(at(HUB, MILLI, new Load(0, 8, 0, 200 * MILLI, 15 * MILLI))))
+        .containsExactly(HERE);
+  }
+
+  @Test
   void sendsNoBackupToABusyMachineOrOverAPricedOrRelayedLink() {
     slowAnswersTake(450);
     ClusterView behindNat =

@@ -34,6 +34,9 @@ final class BackupChoice {
   /** Leaves a quarter of a machine to the requests that have no other attempt. */
   private static final double MAX_PRESSURE = 0.75;
 
+  /** A backup's round trip exceeds that of the chosen holder by a fifth, plus this time. */
+  private static final long MIN_FARTHER_NANOS = 5_000_000L;
+
   private BackupChoice() {}
 
   /** Returns the index of the qualifying holder with the lowest estimate, or {@link #NONE}. */
@@ -49,12 +52,22 @@ final class BackupChoice {
       NodeView node = holders.get(i);
       if (i != chosen
           && runsWithin(node.load(), maxNanos)
+          && isFarther(estimates[i], estimates[chosen])
           && (best == NONE || estimates[i].totalNanos() < estimates[best].totalNanos())
           && isSpare(node, view)) {
         best = i;
       }
     }
     return best;
+  }
+
+  /**
+   * A faster machine that is no farther away has lost for its load. Besides, hedges repeat the long
+   * runs at the less used of two equal neighbours, which makes that one look slow.
+   */
+  private static boolean isFarther(Estimate backup, Estimate chosen) {
+    return backup.networkNanos() - chosen.networkNanos()
+        > chosen.networkNanos() / 5 + MIN_FARTHER_NANOS;
   }
 
   private static boolean runsWithin(Load load, long nanos) {
