@@ -10,7 +10,8 @@ package io.rhizome.scheduler.resilience;
  * @param backups the budget for the backups that routers offer
  * @param latencies recent attempt latencies
  */
-public record Resilience(Budget retries, Budget hedges, Budget searches, Budget backups, Latencies latencies) {
+public record Resilience(
+    Budget retries, Budget hedges, Budget searches, Budget backups, Latencies latencies) {
   private static final double RETRY_SHARE = 0.2;
   private static final double RETRIES_PER_SECOND = 10;
   private static final double RETRY_BURST = 128;
@@ -38,7 +39,8 @@ public record Resilience(Budget retries, Budget hedges, Budget searches, Budget 
   /**
    * Allows retries for 20% of requests plus 10 per second, with a burst that covers the requests
    * lost with one node. Allows hedges for 2% of requests plus 1 per second. Allows as many searches
-   * as requests, plus 10 per second. Allows backups for 2% of requests, plus 50 for each that answered first.
+   * as requests, plus 10 per second. Allows backups for 2% of requests, plus 50 for each that
+   * answered first.
    */
   public static Resilience defaults() {
     return new Resilience(
