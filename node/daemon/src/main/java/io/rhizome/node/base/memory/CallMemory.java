@@ -30,6 +30,12 @@ public final class CallMemory extends ServerStreamTracer.Factory {
    */
   private static final int READ_BYTES = 16 << 10;
 
+  /**
+   * The buffers that a connection may fill before its event loop writes and polls again. The
+   * default is one, which would cost those system calls for each 16 KiB.
+   */
+  private static final int READS_A_TURN = 4;
+
   private static final Context.Key<Call> CALL = Context.key("rhizome-call-memory");
 
   /** This budget never runs out, so it evicts no stalled call and needs no clock. */
@@ -62,7 +68,8 @@ public final class CallMemory extends ServerStreamTracer.Factory {
     server
         .addStreamTracerFactory(this)
         .withChildOption(
-            ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(READ_BYTES));
+            ChannelOption.RECVBUF_ALLOCATOR,
+            new FixedRecvByteBufAllocator(READ_BYTES).maxMessagesPerRead(READS_A_TURN));
   }
 
   @Override
