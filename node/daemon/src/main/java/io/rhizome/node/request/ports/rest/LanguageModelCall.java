@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest;
 
-import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpResponseWriter;
 import com.linecorp.armeria.common.HttpStatus;
@@ -28,6 +27,7 @@ import io.rhizome.node.request.api.openai.AnswerRelay;
 import io.rhizome.node.request.api.openai.ApiRoute;
 import io.rhizome.node.request.api.openai.TaskRoute;
 import io.rhizome.node.request.ingress.StreamBody;
+import io.rhizome.node.request.ports.rest.connection.AnswerWriter;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.reply.StreamReply;
@@ -68,6 +68,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
   private final String path;
   private final ApiRoute route;
   private final HttpResponseWriter out = HttpResponse.streaming();
+  private final AnswerWriter writer;
   private final SerialContext context = new SerialContext(this::onDefect);
   private final Timers timers;
   private Cancellable timer = () -> {};
@@ -90,6 +91,7 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
     this.parts = parts;
     this.ctx = ctx;
     this.headers = headers;
+    this.writer = new AnswerWriter(out, ctx.log().partial().channel());
     this.timers = parts.threads().loops().timers();
     String asked = EngineEndpoint.path(ctx);
     // llama.cpp has chats at both paths, other engines only at the longer one.
@@ -297,15 +299,15 @@ final class LanguageModelCall implements StreamReply, AnswerRelay.Client {
     ResponseHeadersBuilder head = ResponseHeaders.builder(HttpStatus.valueOf(status));
     answerHeaders.forEach(head::add);
     parts.access().policyAge().ifPresent(age -> head.add(InferEndpoint.POLICY_AGE, age));
-    var unused = out.tryWrite(head.build());
+    writer.writeHead(head.build());
   }
 
   @Override
   public void send(byte[] bytes) {
-    boolean open = bytes.length == 0 || out.tryWrite(HttpData.wrap(bytes));
+    boolean open = bytes.length == 0 || writer.tryWrite(bytes);
     if (open && ++sentChunks == RENEWAL) {
       sentChunks = 0;
-      var unused = out.whenConsumed().thenRun(() -> call.request(RENEWAL));
+      writer.whenConsumed(() -> call.request(RENEWAL));
     }
   }
 

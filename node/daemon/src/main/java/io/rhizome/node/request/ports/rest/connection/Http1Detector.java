@@ -93,7 +93,7 @@ final class Http1Detector {
     if (codec != null) {
       pipeline.addAfter(codec.name(), null, new Http1Handler());
       pipeline.addAfter(codec.name(), null, new RefusedBodyPace());
-      pipeline.addAfter(codec.name(), null, new WriteBatcher());
+      pipeline.addAfter(codec.name(), null, new WriteBatcher(codec));
       // Each token would pass these. The batcher does the work of the first; the second only
       // traces.
       pipeline.remove(FlushConsolidationHandler.class);

@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.request.ports.rest.connection;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends all that an event loop writes to an HTTP/1 connection in one round with one system call: a
@@ -21,14 +27,36 @@ import io.netty.handler.codec.http.LastHttpContent;
 final class WriteBatcher extends ChannelOutboundHandlerAdapter {
   static final int MAX_UNCONFIRMED_BYTES = 16 << 10;
 
+  /** The most bytes around a chunk: its length in hexadecimal, and two line ends. */
+  private static final int FRAME_BYTES = 12;
+
+  private static final int LINE_END = '\r' << 8 | '\n';
+
+  /** What is written to this context has passed the codec. */
+  private final ChannelHandlerContext codec;
+
+  private final Runnable flushTask = this::flushNow;
+
   /** The bytes that were confirmed since the last part that waited for the socket. */
   private int earlyBytes;
 
   private boolean unflushed;
   private boolean flushQueued;
 
+  /** The head of the chunked answer whose body is being sent; null if there is none. */
+  private @Nullable HttpResponse chunkedAnswer;
+
+  WriteBatcher(ChannelHandlerContext codec) {
+    this.codec = codec;
+  }
+
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+    if (message instanceof LastHttpContent) {
+      chunkedAnswer = null;
+    } else if (message instanceof HttpResponse head) {
+      chunkedAnswer = HttpUtil.isTransferEncodingChunked(head) ? head : null;
+    }
     unflushed = true;
     earlyBytes += message instanceof HttpContent part ? part.content().readableBytes() : 0;
     if (message instanceof HttpObject
@@ -42,23 +70,50 @@ final class WriteBatcher extends ChannelOutboundHandlerAdapter {
     }
   }
 
+  @Nullable HttpResponse chunkedAnswer() {
+    return chunkedAnswer;
+  }
+
+  /**
+   * Sends a chunk of the {@link #chunkedAnswer}, in one buffer where the codec would use three.
+   *
+   * @return the write if it must wait for the socket, or null if it is confirmed
+   */
+  @Nullable ChannelFuture writeChunk(byte[] bytes) {
+    ByteBuf chunk = codec.alloc().ioBuffer(bytes.length + FRAME_BYTES);
+    ByteBufUtil.writeAscii(chunk, Integer.toHexString(bytes.length));
+    chunk.writeShort(LINE_END).writeBytes(bytes).writeShort(LINE_END);
+    unflushed = true;
+    earlyBytes += bytes.length;
+    boolean waits = earlyBytes > MAX_UNCONFIRMED_BYTES;
+    earlyBytes = waits ? 0 : earlyBytes;
+    ChannelFuture write = codec.write(chunk, waits ? codec.newPromise() : codec.voidPromise());
+    flushLater();
+    return waits ? write : null;
+  }
+
   @Override
   public void flush(ChannelHandlerContext context) {
+    flushLater();
+  }
+
+  private void flushLater() {
     if (unflushed && !flushQueued) {
       flushQueued = true;
-      context.executor().execute(() -> flushNow(context));
+      codec.executor().execute(flushTask);
     }
   }
 
-  private void flushNow(ChannelHandlerContext context) {
+  private void flushNow() {
     flushQueued = false;
     unflushed = false;
-    context.flush();
+    codec.flush();
   }
 
   @Override
   public void close(ChannelHandlerContext context, ChannelPromise promise) {
-    flushNow(context);
+    chunkedAnswer = null;
+    flushNow();
     var unused = context.close(promise);
   }
 }

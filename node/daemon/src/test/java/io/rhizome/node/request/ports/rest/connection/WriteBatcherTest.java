@@ -28,7 +28,11 @@ class WriteBatcherTest {
               flushes++;
             }
           },
-          new WriteBatcher());
+          new ChannelOutboundHandlerAdapter());
+
+  WriteBatcherTest() {
+    channel.pipeline().addLast(new WriteBatcher(channel.pipeline().lastContext()));
+  }
 
   private ChannelFuture send(int bytes) {
     return channel
