@@ -12,8 +12,10 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpStatusClass;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.AsciiString;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
+import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,15 +29,29 @@ final class EngineConnection extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(EngineConnection.class);
 
   /**
-   * Less than the five seconds after which common engines close an idle connection, so that no
-   * request meets one that is just being closed.
+   * The usual limit of idle time. It is less than the five seconds after which common engines close
+   * a connection, and a connection to another machine may break without notice.
    */
-  private static final long IDLE_SECONDS = 2;
+  private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /**
+   * The limit on loopback, so that the next burst of requests finds its connections open. It does
+   * not apply if the engine announces a limit, as llama.cpp does, which keeps a thread for each
+   * connection. A request that crosses the engine's close is {@linkplain ResendingReceiver sent
+   * again}.
+   */
+  private static final long LOOPBACK_IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private static final AsciiString KEEP_ALIVE = AsciiString.cached("keep-alive");
 
   private final Channel channel;
   private final EngineAddress engine;
   private final IdleConnections idle;
+
+  /** Requests leave the timer alone, so it may fire before {@link #closeAtNanos}. */
   private @Nullable Future<?> idleTimer;
+
+  private long closeAtNanos;
   private @Nullable Receiver receiver;
 
   /** The final head of the current response; null until it has come. */
@@ -79,7 +95,6 @@ final class EngineConnection extends ChannelInboundHandlerAdapter {
 
   /** Sends a request. The caller has taken this connection from the idle ones, or opened it. */
   void send(FullHttpRequest request, Receiver next) {
-    stopIdleTimer();
     if (!next.onConnected(this)) {
       close();
       return;
@@ -126,7 +141,7 @@ final class EngineConnection extends ChannelInboundHandlerAdapter {
           current.onBytes(ByteBufUtil.getBytes(content.content()));
         }
         if (content instanceof LastHttpContent && receiver != null) {
-          finish(HttpUtil.isKeepAlive(head));
+          finish(head);
           current.onEnd();
         }
       }
@@ -138,23 +153,41 @@ final class EngineConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private void finish(boolean keepAlive) {
+  private void finish(HttpResponse response) {
     receiver = null;
     head = null;
     // An engine may refuse a request while its body is still being sent.
-    if (keepAlive && written && isOpen()) {
+    if (HttpUtil.isKeepAlive(response) && written && isOpen()) {
       setReading(true);
       idle.add(engine, this);
-      idleTimer = channel.eventLoop().schedule(this::close, IDLE_SECONDS, TimeUnit.SECONDS);
+      closeAtNanos = channel.eventLoop().ticker().nanoTime() + idleNanos(response);
+      if (idleTimer == null) {
+        closeIfIdleTooLong();
+      }
     } else {
       close();
     }
   }
 
-  private void stopIdleTimer() {
-    if (idleTimer != null) {
-      idleTimer.cancel(false);
-      idleTimer = null;
+  private long idleNanos(HttpResponse response) {
+    return channel.remoteAddress() instanceof InetSocketAddress address
+            && address.getAddress().isLoopbackAddress()
+            && !response.headers().contains(KEEP_ALIVE)
+        ? LOOPBACK_IDLE_NANOS
+        : IDLE_NANOS;
+  }
+
+  private void closeIfIdleTooLong() {
+    idleTimer = null;
+    if (receiver != null) {
+      return;
+    }
+    long leftNanos = closeAtNanos - channel.eventLoop().ticker().nanoTime();
+    if (leftNanos <= 0) {
+      close();
+    } else {
+      idleTimer =
+          channel.eventLoop().schedule(this::closeIfIdleTooLong, leftNanos, TimeUnit.NANOSECONDS);
     }
   }
 
@@ -169,7 +202,9 @@ final class EngineConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelInactive(ChannelHandlerContext context) {
     idle.remove(engine, this);
-    stopIdleTimer();
+    if (idleTimer != null) {
+      idleTimer.cancel(false);
+    }
     fail();
   }
 

@@ -14,7 +14,12 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 final class EngineConnectionTest {
@@ -47,7 +52,52 @@ final class EngineConnectionTest {
     }
   }
 
-  private static final class FailingAtTheEnd implements EngineConnection.Receiver {
+  @ParameterizedTest
+  @CsvSource({"127.0.0.1, false, 30", "127.0.0.1, true, 2", "192.0.2.1, false, 2"})
+  void closesAConnectionThatWasIdleSinceItsLastResponse(
+      String host, boolean announcesLimit, int seconds) {
+    EmbeddedChannel channel =
+        new EmbeddedChannel() {
+          @Override
+          protected SocketAddress remoteAddress0() {
+            return new InetSocketAddress(host, 1);
+          }
+        };
+    channel.freezeTime();
+    EngineConnection connection =
+        new EngineConnection(channel, EngineAddress.parse("http://" + host), new IdleConnections());
+    channel.pipeline().addLast(connection);
+    HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
+    if (announcesLimit) {
+      head.headers().set("Keep-Alive", "timeout=5, max=100");
+    }
+
+    for (int answerSeconds : new int[] {0, 60, 0}) {
+      connection.send(
+          new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, "/"), new Ignoring());
+      pass(channel, answerSeconds);
+      channel.writeInbound(head, LastHttpContent.EMPTY_LAST_CONTENT);
+      pass(channel, seconds - 1);
+      assertThat(connection.isOpen()).isTrue();
+    }
+    pass(channel, 1);
+    assertThat(connection.isOpen()).isFalse();
+    channel.finishAndReleaseAll();
+  }
+
+  private static void pass(EmbeddedChannel channel, int seconds) {
+    channel.advanceTimeBy(seconds, TimeUnit.SECONDS);
+    channel.runPendingTasks();
+  }
+
+  private static final class FailingAtTheEnd extends Ignoring {
+    @Override
+    public void onEnd() {
+      throw new IllegalStateException("a bug");
+    }
+  }
+
+  private static class Ignoring implements EngineConnection.Receiver {
     @Override
     public boolean onConnected(EngineConnection connection) {
       return true;
@@ -60,9 +110,7 @@ final class EngineConnectionTest {
     public void onBytes(byte[] bytes) {}
 
     @Override
-    public void onEnd() {
-      throw new IllegalStateException("a bug");
-    }
+    public void onEnd() {}
 
     @Override
     public void onUnsent(Throwable cause) {}

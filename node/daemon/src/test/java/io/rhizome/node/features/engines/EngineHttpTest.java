@@ -225,7 +225,8 @@ class EngineHttpTest {
         for (String path : List.of("/first", "/second")) {
           assertThat(ScriptedServer.readRequest(connection.getInputStream()))
               .startsWith("GET " + path);
-          write(connection.getOutputStream(), STREAM_HEAD + chunk(path) + chunk(""));
+          String head = STREAM_HEAD.replaceFirst("\r\n", "\r\nKeep-Alive: timeout=5\r\n");
+          write(connection.getOutputStream(), head + chunk(path) + chunk(""));
         }
 
         assertThat(second.get().body()).isEqualTo("/second");
