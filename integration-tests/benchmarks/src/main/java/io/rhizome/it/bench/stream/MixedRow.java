@@ -52,7 +52,7 @@ final class MixedRow implements StreamRow {
             .formatted(SLOTS, STEP_MILLIS, PREFILL_MILLIS),
         "as long. Poisson arrivals at %.0f%% of their capacity, at all nodes in turn; answers of 1 to many"
             .formatted(LOAD * 100),
-        "tokens, %d on average, exponential. %d rounds of %d s each way, the same arrivals and lengths in both."
+        "tokens, %d on average, exponential. %d rounds of %d s; each request also goes to a second set of engines."
             .formatted(MEAN_TOKENS, rounds(scale), ROUND_SECONDS),
         "mixed_ratio: mean time to first token over that by a client that sends each request to the"
             + " engine where",
@@ -65,13 +65,7 @@ final class MixedRow implements StreamRow {
    *
    * @param nanos the send time, relative to the start
    */
-  private record Arrival(long nanos, ChatRequest request) {
-    /** Returns the same work with a prompt that the engines have not cached. */
-    Arrival withOtherPrompt() {
-      return new Arrival(
-          nanos, new ChatRequest(MODEL, request.number() ^ 1, PROMPT_TOKENS, request.tokens()));
-    }
-  }
+  private record Arrival(long nanos, ChatRequest request) {}
 
   private static List<Arrival> arrivals(long seed, int seconds) {
     Random random = new Random(seed);
@@ -91,20 +85,25 @@ final class MixedRow implements StreamRow {
   public Readings run(EngineMesh mesh, Scale scale) throws IOException, InterruptedException {
     List<EngineProcess> engines = new ArrayList<>();
     try {
-      for (int i = 0; i < SLOWNESS.length; i++) {
-        EngineProcess engine =
+      for (int i = 0; i < 2 * SLOWNESS.length; i++) {
+        double slowness = SLOWNESS[i % SLOWNESS.length];
+        engines.add(
             new EngineProcess(
                 "models=" + MODEL,
                 "slots=" + SLOTS,
-                "stepMillis=" + STEP_MILLIS * SLOWNESS[i],
-                "prefillPerSecond=" + PROMPT_TOKENS / (PREFILL_MILLIS * SLOWNESS[i]) * 1e3);
-        engines.add(engine);
+                "stepMillis=" + STEP_MILLIS * slowness,
+                "prefillPerSecond=" + PROMPT_TOKENS / (PREFILL_MILLIS * slowness) * 1e3));
       }
-      mesh.attachAll(engines.stream().map(EngineProcess::url).toList(), MODEL);
+      List<EngineProcess> attached = engines.subList(0, SLOWNESS.length);
+      mesh.attachAll(attached.stream().map(EngineProcess::url).toList(), MODEL);
       EngineMesh.awaitAnswer(mesh.client(), mesh.port(EngineMesh.ENTRY), MODEL);
-      Readings readings = compare(mesh, engines, scale);
+      OmniscientRouter router = new OmniscientRouter(SLOTS, PREFILL_MILLIS, STEP_MILLIS);
       for (int i = 0; i < SLOWNESS.length; i++) {
-        mesh.detach(i + 1, engines.get(i));
+        router.add(engines.get(SLOWNESS.length + i).port(), SLOWNESS[i]);
+      }
+      Readings readings = compare(mesh, router, scale);
+      for (int i = 0; i < SLOWNESS.length; i++) {
+        mesh.detach(i + 1, attached.get(i));
       }
       return readings;
     } finally {
@@ -112,29 +111,25 @@ final class MixedRow implements StreamRow {
     }
   }
 
-  /** A way to send a request. */
-  private interface Way {
-    Chat send(int number, ChatRequest request);
+  /** The mean times to first token through the mesh, and by the omniscient router. */
+  private record Means(double meshMillis, double omniscientMillis) {
+    @Override
+    public String toString() {
+      return "%.0f ms, omniscient %.0f ms".formatted(meshMillis, omniscientMillis);
+    }
   }
 
-  private static Readings compare(EngineMesh mesh, List<EngineProcess> engines, Scale scale)
+  private static Readings compare(EngineMesh mesh, OmniscientRouter router, Scale scale)
       throws InterruptedException {
-    Way meshed = (i, request) -> mesh.client().open(mesh.port(1 + i % EngineMesh.NODES), request);
-    double warmUp = millis(arrivals(scale.seed(), ROUND_SECONDS / 2), meshed);
-    System.out.printf("  warm-up: %.0f ms%n", warmUp);
+    System.out.println(
+        "  warm-up: " + send(arrivals(scale.seed(), ROUND_SECONDS / 2), mesh, router));
     double ours = 0;
     double best = 0;
     for (int i = 1; i <= rounds(scale); i++) {
-      OmniscientRouter router = new OmniscientRouter(SLOTS, PREFILL_MILLIS, STEP_MILLIS);
-      for (int j = 0; j < SLOWNESS.length; j++) {
-        router.add(engines.get(j).port(), SLOWNESS[j]);
-      }
-      List<Arrival> arrivals = arrivals(scale.seed() + i, ROUND_SECONDS);
-      double direct = millis(arrivals, (j, request) -> router.send(mesh.client(), request));
-      double routed = millis(arrivals.stream().map(Arrival::withOtherPrompt).toList(), meshed);
-      System.out.printf("  round %d: %.0f ms, omniscient %.0f ms%n", i, routed, direct);
-      ours += routed / rounds(scale);
-      best += direct / rounds(scale);
+      Means means = send(arrivals(scale.seed() + i, ROUND_SECONDS), mesh, router);
+      System.out.printf("  round %d: %s%n", i, means);
+      ours += means.meshMillis() / rounds(scale);
+      best += means.omniscientMillis() / rounds(scale);
     }
     return new Readings()
         .with("mixed_ttft_ms", ours)
@@ -142,18 +137,27 @@ final class MixedRow implements StreamRow {
         .with("mixed_ratio", ours / best);
   }
 
-  /** Sends the requests on schedule and returns the mean time to first token. */
-  private static double millis(List<Arrival> arrivals, Way way) throws InterruptedException {
-    List<Chat> chats = new ArrayList<>();
+  /** Sends each request on schedule, both ways. */
+  private static Means send(List<Arrival> arrivals, EngineMesh mesh, OmniscientRouter router)
+      throws InterruptedException {
+    List<Chat> meshed = new ArrayList<>();
+    List<Chat> direct = new ArrayList<>();
     Load load = new Load();
     long start = System.nanoTime();
     for (Arrival arrival : arrivals) {
       Runnable ended = load.beginAt(start + arrival.nanos());
-      Chat chat = way.send(chats.size(), arrival.request());
-      var unused = chat.ended().thenRun(ended);
-      chats.add(chat);
+      int entry = 1 + meshed.size() % EngineMesh.NODES;
+      Chat best = router.send(mesh.client(), arrival.request());
+      Chat ours = mesh.client().open(mesh.port(entry), arrival.request());
+      var unused = best.ended().runAfterBoth(ours.ended(), ended);
+      direct.add(best);
+      meshed.add(ours);
     }
     load.close();
+    return new Means(meanMillis(meshed), meanMillis(direct));
+  }
+
+  private static double meanMillis(List<Chat> chats) {
     double sum = 0;
     for (Chat chat : chats) {
       if (chat.ended().join().ending() != Chat.Ending.DONE) {
