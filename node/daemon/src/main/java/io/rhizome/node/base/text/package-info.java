@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Text utilities: escaping, globs and protobuf messages as JSON. Depends on no other package of the
- * node.
+ * Text utilities: escaping, globs, searches and protobuf messages as JSON. Depends on no other
+ * package of the node.
  */
 @NullMarked
 package io.rhizome.node.base.text;

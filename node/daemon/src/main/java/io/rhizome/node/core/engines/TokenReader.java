@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.core.engines;
 
+import io.rhizome.node.base.text.WordSearch;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 
 /**
@@ -32,6 +34,11 @@ public final class TokenReader {
   private static final int MAX_COUNT = 500_000_000;
 
   private static final String EVENT_DATA = "data:";
+  private static final byte[] EVENT_START = EVENT_DATA.getBytes(StandardCharsets.US_ASCII);
+
+  /** Each name that is looked for contains one of these. */
+  private static final WordSearch COUNT_NAMES =
+      new WordSearch("tokens", "eval_count", "background");
 
   private enum State {
     /** Outside JSON, on a line at which an object may still begin. */
@@ -134,20 +141,29 @@ public final class TokenReader {
   }
 
   /**
-   * Returns the length of the chunk's first line if that is a whole event that cannot have a count,
-   * and else 0. Nearly all events of a stream are such, and searching them is far cheaper.
+   * Returns the length of the chunk's first line, with the empty lines after it, if that is a whole
+   * event that cannot have a count, and else 0. Nearly all events of a stream are such, and
+   * searching them is far cheaper.
    */
   private int skipTextEvent(byte[] chunk) {
-    if (state != State.LINE_START || prefixLength > 0) {
+    int prefix = EVENT_START.length;
+    if (state != State.LINE_START
+        || prefixLength > 0
+        || !Arrays.equals(chunk, 0, Math.min(prefix, chunk.length), EVENT_START, 0, prefix)
+        || COUNT_NAMES.isIn(chunk)) {
       return 0;
     }
-    String text = new String(chunk, StandardCharsets.ISO_8859_1);
-    return !text.startsWith(EVENT_DATA)
-            || text.contains("tokens")
-            || text.contains("eval_count")
-            || text.contains("background")
-        ? 0
-        : text.indexOf('\n') + 1;
+    int end = prefix;
+    while (end < chunk.length && chunk[end] != '\n') {
+      end++;
+    }
+    if (end == chunk.length) {
+      return 0;
+    }
+    while (end < chunk.length && chunk[end] == '\n') {
+      end++;
+    }
+    return end;
   }
 
   /**

@@ -6,6 +6,7 @@ import io.rhizome.node.core.engines.EngineListener;
 import io.rhizome.node.core.engines.TokenReader;
 import io.rhizome.scheduler.prompts.EngineCache;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Forwards the response of a local engine, and tells the {@link EngineCache} what it shows. */
 final class CacheObserver implements EngineListener {
@@ -13,11 +14,14 @@ final class CacheObserver implements EngineListener {
 
   private final EngineCache.Turn turn;
   private final EngineListener reply;
-  private final TokenReader tokens = new TokenReader();
+
+  /** Null if the cache would learn nothing from the counts. */
+  private final @Nullable TokenReader tokens;
 
   CacheObserver(EngineCache.Turn turn, EngineListener reply) {
     this.turn = turn;
     this.reply = reply;
+    this.tokens = turn.isInformative() ? new TokenReader() : null;
   }
 
   @Override
@@ -30,7 +34,7 @@ final class CacheObserver implements EngineListener {
 
   @Override
   public void onChunk(byte[] bytes) {
-    if (turn.isInformative()) {
+    if (tokens != null) {
       tokens.read(bytes);
     }
     reply.onChunk(bytes);
@@ -39,7 +43,7 @@ final class CacheObserver implements EngineListener {
   @Override
   public void onCompleted() {
     turn.onEnded();
-    if (tokens.input() > 0 && tokens.cached() >= 0) {
+    if (tokens != null && tokens.input() > 0 && tokens.cached() >= 0) {
       turn.onCachedShare((double) tokens.cached() / tokens.input());
     }
     reply.onCompleted();

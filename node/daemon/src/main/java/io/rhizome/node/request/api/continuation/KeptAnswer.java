@@ -8,6 +8,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.rhizome.node.base.memory.InFlightBytes;
+import io.rhizome.node.base.text.WordSearch;
 import io.rhizome.node.core.engines.EngineRequest;
 import io.rhizome.node.core.engines.JsonRequestBody;
 import io.rhizome.node.protocol.HopReport.Outcome;
@@ -59,6 +60,7 @@ public final class KeptAnswer implements Continuation {
   private static final int STEP_BYTES = 8 << 10;
 
   private static final String NOTE = ": " + StreamReply.WEIGHTS + " ";
+  private static final WordSearch NOTES = new WordSearch(NOTE);
   private static final byte[] NOTHING = {};
   private static final ObjectMapper JSON = new ObjectMapper(JsonRequestBody.JSON.copy());
 
@@ -155,17 +157,16 @@ public final class KeptAnswer implements Continuation {
     if (state == State.UNWATCHED || state == State.COMPLETE) {
       return afterHeld(whole);
     }
-    String text = new String(whole, StandardCharsets.ISO_8859_1);
-    boolean plain = state == State.OPEN && !text.contains(NOTE);
-    if (plain && api.endsWell(text)) {
+    boolean plain = state == State.OPEN && !NOTES.isIn(whole);
+    if (plain && held.isEmpty() && !api.mayEnd(whole)) {
+      keep(whole);
+      return whole;
+    }
+    if (plain && api.endsWell(new String(whole, StandardCharsets.ISO_8859_1))) {
       state = State.COMPLETE;
       return afterHeld(whole);
     }
-    if (!plain || !held.isEmpty() || api.mayEnd(text)) {
-      return inspect(whole);
-    }
-    keep(whole);
-    return whole;
+    return inspect(whole);
   }
 
   /** In Ollama's API, a node sends spaces to keep a connection open. */

@@ -3,7 +3,7 @@ package io.rhizome.node.request.api.continuation;
 
 import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.List;
+import io.rhizome.node.base.text.WordSearch;
 import java.util.Optional;
 
 /** The paths whose streams can be continued, and where their events have the text. */
@@ -15,11 +15,12 @@ public enum TextApi {
   OLLAMA_GENERATE("/api/generate", "", "response");
 
   private static final String DONE = "data: [DONE]\n\n";
-  private static final List<String> OPENAI_ENDS =
-      List.of("\"error\"", "[DONE]", "\"finish_reason\":\"", "\"finish_reason\": \"");
-  private static final List<String> ANTHROPIC_ENDS = List.of("\"error\"", "_stop", "message_delta");
-  private static final List<String> OLLAMA_ENDS =
-      List.of("\"error\"", "\"done\":true", "\"done\": true");
+  private static final WordSearch OPENAI_ENDS =
+      new WordSearch("\"error\"", "[DONE]", "\"finish_reason\":\"", "\"finish_reason\": \"");
+  private static final WordSearch ANTHROPIC_ENDS =
+      new WordSearch("\"error\"", "_stop", "message_delta");
+  private static final WordSearch OLLAMA_ENDS =
+      new WordSearch("\"error\"", "\"done\":true", "\"done\": true");
 
   private final String path;
 
@@ -75,12 +76,8 @@ public enum TextApi {
   }
 
   /** Returns false if these events surely do not end their stream. It parses nothing. */
-  boolean mayEnd(String events) {
-    for (String mark : isOllama() ? OLLAMA_ENDS : this == MESSAGES ? ANTHROPIC_ENDS : OPENAI_ENDS) {
-      if (events.contains(mark)) {
-        return true;
-      }
-    }
-    return false;
+  boolean mayEnd(byte[] events) {
+    return (isOllama() ? OLLAMA_ENDS : this == MESSAGES ? ANTHROPIC_ENDS : OPENAI_ENDS)
+        .isIn(events);
   }
 }

@@ -3,6 +3,7 @@ package io.rhizome.node.request.api.openai;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.rhizome.node.base.text.WordSearch;
 import io.rhizome.node.core.engines.JsonRequestBody;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +14,7 @@ import java.util.regex.Pattern;
 /** Undoes what {@code include_usage} changes in a stream, for a client that did not ask for it. */
 final class AddedUsage {
   private static final String USAGE = "\"usage\"";
+  static final WordSearch NAME = new WordSearch(USAGE);
   private static final String DATA = "data:";
 
   /** Ollama adds this to each event of a completion. */

@@ -4,6 +4,7 @@ package io.rhizome.node.request.api.openai;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.rhizome.node.base.text.WordSearch;
 import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import java.io.ByteArrayOutputStream;
@@ -11,6 +12,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the answer of an engine on to a client, as a state machine:
@@ -38,7 +41,14 @@ public final class AnswerRelay {
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
+  /** The searches for a last event, by the few end marks of routes. */
+  private static final Map<String, WordSearch> ENDS = new ConcurrentHashMap<>();
+
   private final ApiRoute route;
+
+  /** Null if the route has no end mark. */
+  private final @Nullable WordSearch ends;
+
   private final boolean withoutUsage;
   private final Client client;
   private final ByteArrayOutputStream refusal = new ByteArrayOutputStream();
@@ -87,6 +97,10 @@ public final class AnswerRelay {
    */
   public AnswerRelay(ApiRoute route, boolean withoutUsage, Client client) {
     this.route = route;
+    this.ends =
+        route.endMark().isEmpty()
+            ? null
+            : ENDS.computeIfAbsent(route.endMark(), mark -> new WordSearch(mark, ERROR_MARK));
     this.withoutUsage = withoutUsage;
     this.client = client;
   }
@@ -145,8 +159,7 @@ public final class AnswerRelay {
   }
 
   private void send(byte[] bytes) {
-    String text = new String(bytes, StandardCharsets.ISO_8859_1);
-    complete |= text.contains(route.endMark()) || text.contains(ERROR_MARK);
+    complete = complete || ends == null || ends.isIn(bytes);
     eventsMoved = true;
     client.send(bytes);
   }

@@ -55,7 +55,7 @@ public final class EventSplitter {
     }
     heldBytes = length - end;
     byte[] whole = end == bytes.length ? bytes : Arrays.copyOf(bytes, end);
-    return withoutUsage && !inEvent ? dropUsage(whole) : whole;
+    return withoutUsage && !inEvent && AddedUsage.NAME.isIn(whole) ? dropUsage(whole) : whole;
   }
 
   /** The bytes behind the last event, when the stream has ended. */
