@@ -12,6 +12,7 @@ import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.concurrent.FastThreadLocal;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,14 @@ final class WriteBatcher extends ChannelOutboundHandlerAdapter {
   private static final int FRAME_BYTES = 12;
 
   private static final int LINE_END = '\r' << 8 | '\n';
+
+  private static final FastThreadLocal<LastChunk> LAST_CHUNK =
+      new FastThreadLocal<>() {
+        @Override
+        protected LastChunk initialValue() {
+          return new LastChunk();
+        }
+      };
 
   /** What is written to this context has passed the codec. */
   private final ChannelHandlerContext codec;
@@ -88,8 +97,38 @@ final class WriteBatcher extends ChannelOutboundHandlerAdapter {
     boolean waits = earlyBytes > MAX_UNCONFIRMED_BYTES;
     earlyBytes = waits ? 0 : earlyBytes;
     ChannelFuture write = codec.write(chunk, waits ? codec.newPromise() : codec.voidPromise());
-    flushLater();
+    if (!flushQueued) {
+      flushQueued = true;
+      LAST_CHUNK.get().moveTo(this);
+    }
     return waits ? write : null;
+  }
+
+  /**
+   * The connection that got the last chunk of an event loop. It is flushed as soon as another one
+   * gets a chunk, so a token neither waits for those of other streams nor leaves the CPU's cache.
+   */
+  private static final class LastChunk implements Runnable {
+    private @Nullable WriteBatcher owner;
+
+    void moveTo(WriteBatcher next) {
+      WriteBatcher before = owner;
+      owner = next;
+      if (before == null) {
+        next.codec.executor().execute(this);
+      } else {
+        before.flushNow();
+      }
+    }
+
+    @Override
+    public void run() {
+      WriteBatcher last = owner;
+      owner = null;
+      if (last != null) {
+        last.flushNow();
+      }
+    }
   }
 
   @Override

@@ -53,6 +53,22 @@ class WriteBatcherTest {
   }
 
   @Test
+  void flushesChunksAsSoonAsAnotherConnectionGetsOne() {
+    WriteBatcher own = channel.pipeline().get(WriteBatcher.class);
+    EmbeddedChannel other = new EmbeddedChannel(new ChannelOutboundHandlerAdapter());
+    var unused = own.writeChunk(new byte[1]);
+    unused = own.writeChunk(new byte[1]);
+    assertThat(flushes).isZero();
+
+    unused = new WriteBatcher(other.pipeline().lastContext()).writeChunk(new byte[1]);
+    assertThat(flushes).isEqualTo(1);
+
+    channel.runPendingTasks();
+    assertThat(other.outboundMessages()).hasSize(1);
+    other.finishAndReleaseAll();
+  }
+
+  @Test
   void stopsTheAnswerOfAClientThatReadsNothing() {
     assertThat(send(WriteBatcher.MAX_UNCONFIRMED_BYTES).isSuccess()).isTrue();
     assertThat(send(1).isDone()).isFalse();
