@@ -38,6 +38,7 @@ import java.util.random.RandomGenerator;
 public final class FirstToken implements Router {
   static final int MAX_COMPARED = 16;
   private static final double UNMEASURED_NANOS = 1e9;
+  private static final String VERDICT = "later first token";
 
   private final PerHolderState<Load> reported = new PerHolderState<>(Load.UNKNOWN);
 
@@ -49,6 +50,9 @@ public final class FirstToken implements Router {
   @Override
   public RouteDecision route(Request request, ClusterView view, RandomGenerator random) {
     Candidates candidates = Candidates.of(request, view);
+    if (candidates.bound() <= 1) {
+      return LeastCost.of(candidates, candidates.all(), node -> 0, VERDICT, random);
+    }
     Map<NodeId, Prefill> prefills = view.prefills();
     List<NodeView> compared = new ArrayList<>(candidates.draw(MAX_COMPARED, random));
     Optional<NodeView> warmest = warmest(candidates, prefills);
@@ -67,7 +71,7 @@ public final class FirstToken implements Router {
                 ? Double.POSITIVE_INFINITY
                 : expectedNanos(request, node, prefillAt(node, prefills))
                     + warmest.map(warm -> repeatedNanos(request, node, warm, prefills)).orElse(0.0),
-        "later first token",
+        VERDICT,
         random);
   }
 

@@ -147,6 +147,9 @@ public final class EnginePaths {
    * @param added the paths that the engine's operator allows, too
    */
   public static boolean allows(EngineRequest request, List<String> added) {
+    if (TEXT.contains(request.path()) && request.method().equals("POST")) {
+      return true;
+    }
     String[] parts = request.path().split("\\?", 2);
     String path = parts[0];
     if (parts.length > 1

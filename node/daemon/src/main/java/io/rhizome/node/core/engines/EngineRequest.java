@@ -47,6 +47,9 @@ public record EngineRequest(String method, String path, Map<String, String> head
    * Inference Protocol and else in the body; a request without a body has none.
    */
   public EngineRequest withModel(String name) throws MalformedException {
+    if (body.length > 0 && EnginePaths.generatesText(this)) {
+      return new EngineRequest(method, path, headers, bodyWithModel(name));
+    }
     Matcher inPath = MODEL_IN_PATH.matcher(path);
     if (inPath.matches()) {
       return new EngineRequest(method, withName(inPath, name), headers, body);

@@ -12,6 +12,9 @@ public final class PromptSize {
 
   /** Returns the size of a body in which each embedded file counts as a thousand tokens of text. */
   public static int textBytes(byte[] body) {
+    if (body.length <= MIN_DATA_BYTES) {
+      return body.length;
+    }
     int bytes = 0;
     int run = 0;
     for (byte next : body) {

@@ -72,7 +72,7 @@ record EngineAddress(boolean secure, String host, int port, String path) {
   }
 
   boolean isOfThisMachine() {
-    return THIS_MACHINE.matcher(host).matches();
+    return host.equals("127.0.0.1") || THIS_MACHINE.matcher(host).matches();
   }
 
   /** The value of the header {@code Host}. */

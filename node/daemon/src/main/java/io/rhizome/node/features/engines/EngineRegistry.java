@@ -310,10 +310,8 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
 
   @Override
   public Load load(String model) {
-    return offers.of(model).stream()
-        .map(Offer::load)
-        .findFirst()
-        .orElseGet(() -> started.load(model));
+    List<Offer> all = offers.of(model);
+    return all.isEmpty() ? started.load(model) : all.get(0).load();
   }
 
   @Override

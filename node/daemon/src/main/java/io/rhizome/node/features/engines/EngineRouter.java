@@ -137,10 +137,8 @@ final class EngineRouter {
       Requester requester,
       EngineListener reply) {
     onSend.run();
-    List<Offer> open =
-        candidates.stream()
-            .filter(offer -> EnginePaths.allows(request, offer.engine().settings.scope().paths()))
-            .toList();
+    List<Offer> open = new ArrayList<>(candidates);
+    open.removeIf(offer -> !EnginePaths.allows(request, offer.engine().settings.scope().paths()));
     if (open.isEmpty()) {
       String why =
           "engines get only inference requests, not %s; an operator allows a further path with `rhizome engine add --path`"
@@ -168,11 +166,9 @@ final class EngineRouter {
             ? RequestNeeds.of(request.body())
             : RequestNeeds.NONE;
     // The needs are an estimate, and some engines shorten a prompt. So they only set the order.
-    List<Offer> ordered =
-        choice.ordered().stream()
-            .sorted(Comparator.comparing(offer -> offers.yields(offer.engine())))
-            .sorted(Comparator.comparing(offer -> !needs.objection(offer.model()).isEmpty()))
-            .toList();
+    List<Offer> ordered = new ArrayList<>(choice.ordered());
+    ordered.sort(Comparator.comparing(offer -> offers.yields(offer.engine())));
+    ordered.sort(Comparator.comparing(offer -> !needs.objection(offer.model()).isEmpty()));
     Offer first = ordered.get(0);
     String objection =
         offers.yields(first.engine()) ? AttachedEngines.GPU_BUSY : needs.objection(first.model());

@@ -10,6 +10,7 @@ import io.rhizome.node.request.api.openai.TextGeneration;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * The features of a request and an answer in the APIs of OpenAI, Anthropic and Ollama. They have
@@ -25,6 +26,11 @@ public final class EngineFeatures {
   private static final List<String> ANSWER_FIELDS =
       List.of("choices", "output", "message", "delta", "content", "text", "response");
 
+  private static final Pattern EVENT_SYNTAX =
+      Pattern.compile("(?m)^(data: *(\\[DONE])?|event:.*|id:.*|:.*)");
+  private static final Pattern REPEATING_TYPE =
+      Pattern.compile("response\\..*(done|completed|incomplete)");
+
   private EngineFeatures() {}
 
   /** Adds the last message of a conversation, or the prompt. */
@@ -34,9 +40,7 @@ public final class EngineFeatures {
 
   /** Adds the text or the first embedding of an answer, which is JSON, events or lines of JSON. */
   public static void addAnswer(byte[] body, FeatureSums sums) throws IOException {
-    String answer =
-        new String(body, StandardCharsets.UTF_8)
-            .replaceAll("(?m)^(data: *(\\[DONE])?|event:.*|id:.*|:.*)", "");
+    String answer = EVENT_SYNTAX.matcher(new String(body, StandardCharsets.UTF_8)).replaceAll("");
     StringBuilder text = new StringBuilder();
     try (MappingIterator<JsonNode> parts = JSON.readerFor(JsonNode.class).readValues(answer)) {
       while (parts.hasNextValue()) {
@@ -49,7 +53,7 @@ public final class EngineFeatures {
           return;
         }
         // The last events of the Responses API repeat the text of the earlier ones.
-        if (!part.path("type").asText().matches("response\\..*(done|completed|incomplete)")) {
+        if (!REPEATING_TYPE.matcher(part.path("type").asText()).matches()) {
           text.append(textOf(part, ANSWER_FIELDS));
         }
       }

@@ -11,6 +11,7 @@ import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -32,6 +33,15 @@ public final class ContentGuard implements DecoratingHttpServiceFunction {
       Pattern.compile(
           "(^|,)[^;,]*(html|xml|xsl|css|(java|ecma|j|live)script|x-mixed-replace)",
           Pattern.CASE_INSENSITIVE);
+
+  /** Nearly all answers have one of these types, and so need no search. */
+  private static final Set<String> USUAL_TYPES =
+      Set.of(
+          "application/json",
+          "application/json; charset=utf-8",
+          "application/x-ndjson",
+          "text/event-stream",
+          "text/event-stream; charset=utf-8");
 
   private ContentGuard() {}
 
@@ -55,7 +65,7 @@ public final class ContentGuard implements DecoratingHttpServiceFunction {
 
   private static ResponseHeaders withPassiveType(ResponseHeaders headers) {
     for (String type : headers.getAll(HttpHeaderNames.CONTENT_TYPE)) {
-      if (ACTIVE_TYPE.matcher(type).find()) {
+      if (!USUAL_TYPES.contains(type) && ACTIVE_TYPE.matcher(type).find()) {
         return headers.toBuilder().contentType(MediaType.PLAIN_TEXT_UTF_8).build();
       }
     }
