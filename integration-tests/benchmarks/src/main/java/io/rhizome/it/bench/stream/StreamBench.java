@@ -80,7 +80,7 @@ public final class StreamBench extends MeshBenchmark<EngineMesh> {
             .atMost("rival_first_ratio", 0.8, "rival_first.rival_first_ratio")
             .against(GATEWAYS, Figure.Better.LOWER),
         found
-            .atLeast("rival_rps_ratio", 1.25, "rival_rps.rival_rps_ratio")
+            .atLeast("rival_rps_ratio", 1.5, "rival_rps.rival_rps_ratio")
             .against(GATEWAYS, Figure.Better.HIGHER),
         found
             .atMost("rival_token_cpu_ratio", 0.8, "rival_token_cpu.rival_token_cpu_ratio")
