@@ -7,8 +7,11 @@ import io.rhizome.scheduler.Load;
  * Estimates an engine's time to first token for one model. Not thread-safe.
  *
  * <p>The engine is assumed to prefill one request at a time, and to have as many slots as it was
- * ever seen to use. A new request waits for the prefills ahead of it, and for a slot if none is
- * free.
+ * seen to use. A new request waits for the prefills ahead of it, and for a slot if none is free.
+ *
+ * <p>That count can be too high: an answer still runs at a node that is behind, or whose client is
+ * slow, when the engine has begun the next. So it falls to the recent count if requests repeatedly
+ * find the engine at that count, and none of them gets beyond it.
  *
  * <p>Without streaming, the first byte comes at the end, so the whole answer looks like a prefill.
  * For such requests the delay that each one ahead has caused is measured: a whole service time at
@@ -17,6 +20,12 @@ import io.rhizome.scheduler.Load;
 public final class EnginePace {
   /** The estimate of an idle engine decays, so that one long prompt does not exclude it forever. */
   private static final double HALF_LIFE_NANOS = 300e9;
+
+  /** The number of first tokens after which the slots are reviewed. */
+  private static final int REVIEW_ANSWERS = 64;
+
+  /** The fewest waits in a review that lower the slots. A single one may be chance. */
+  private static final int MIN_SLOT_WAITS = 3;
 
   /** The time to first token of requests that did not queue. */
   private final Mean firstToken = new Mean();
@@ -33,6 +42,14 @@ public final class EnginePace {
   private int answering;
   private int slots = 1;
   private long endedNanos;
+
+  /** The first tokens since the last review, and the most answers that ran at once meanwhile. */
+  private int reviewed;
+
+  private int mostInReview;
+
+  /** The requests that met {@link #mostInReview} answers, and began only after one had ended. */
+  private int slotWaits;
 
   /** A moving average of about the last 20 values. */
   private static final class Mean {
@@ -56,8 +73,23 @@ public final class EnginePace {
   public void onBegin(int running, int prefillsAhead, long waitedNanos) {
     answering++;
     slots = Math.max(slots, answering);
+    reviewSlots(running, prefillsAhead);
     if (running <= slots && prefillsAhead == 0) {
       firstToken.add((double) waitedNanos);
+    }
+  }
+
+  private void reviewSlots(int running, int prefillsAhead) {
+    if (answering > mostInReview) {
+      mostInReview = answering;
+      slotWaits = 0;
+    } else if (prefillsAhead == 0 && running > mostInReview) {
+      slotWaits++;
+    }
+    if (++reviewed == REVIEW_ANSWERS) {
+      slots = slotWaits >= MIN_SLOT_WAITS ? mostInReview : slots;
+      reviewed = 0;
+      mostInReview = 0;
     }
   }
 

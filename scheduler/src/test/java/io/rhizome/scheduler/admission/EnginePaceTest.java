@@ -45,6 +45,30 @@ class EnginePaceTest {
   }
 
   @Test
+  void lowersAConcurrencyThatFullBatchesNoLongerReach() {
+    answer(14);
+    for (int i = 1; i <= 8; i++) {
+      pace.onBegin(i, 0, SECOND);
+    }
+    for (int i = 0; i < 128; i++) {
+      pace.onEnd(0, 4 * SECOND);
+      pace.onBegin(9, 0, SECOND);
+    }
+
+    assertThat(pace.load(0, 8, 0)).isEqualTo(new Load(8, 8, SECOND / 2, SECOND));
+  }
+
+  @Test
+  void keepsItsConcurrencyUnderALightLoad() {
+    answer(14);
+    for (int i = 0; i < 128; i++) {
+      answer(3);
+    }
+
+    assertThat(pace.load(0, 0, 0).limit()).isEqualTo(14);
+  }
+
+  @Test
   void excludesQueueTimeFromTheServiceTime() {
     answer(2);
     for (int i = 0; i < 50; i++) {
