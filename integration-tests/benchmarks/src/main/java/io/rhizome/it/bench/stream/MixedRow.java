@@ -5,6 +5,7 @@ import io.rhizome.it.Load;
 import io.rhizome.it.bench.Readings;
 import io.rhizome.it.bench.Scale;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -26,6 +27,8 @@ final class MixedRow implements StreamRow {
   private static final double PREFILL_MILLIS = 50;
   private static final double[] SLOWNESS = {1, 1, 2};
   private static final int ROUND_SECONDS = 40;
+  private static final int WARM_UP_SECONDS = 10;
+  private static final Duration COMPILE_TIME = Duration.ofSeconds(15);
 
   @Override
   public String name() {
@@ -121,8 +124,8 @@ final class MixedRow implements StreamRow {
 
   private static Readings compare(EngineMesh mesh, OmniscientRouter router, Scale scale)
       throws InterruptedException {
-    System.out.println(
-        "  warm-up: " + send(arrivals(scale.seed(), ROUND_SECONDS / 2), mesh, router));
+    compile(mesh);
+    System.out.println("  warm-up: " + send(arrivals(scale.seed(), WARM_UP_SECONDS), mesh, router));
     double ours = 0;
     double best = 0;
     for (int i = 1; i <= rounds(scale); i++) {
@@ -135,6 +138,20 @@ final class MixedRow implements StreamRow {
         .with("mixed_ttft_ms", ours)
         .with("mixed_omniscient_ttft_ms", best)
         .with("mixed_ratio", ours / best);
+  }
+
+  /** Sends many tiny chats. At the row's own rate, new nodes would interpret code for minutes. */
+  private static void compile(EngineMesh mesh) throws InterruptedException {
+    List<ChatLoop> loops = new ArrayList<>();
+    try {
+      for (int i = 1; i <= EngineMesh.NODES; i++) {
+        loops.add(
+            new ChatLoop(mesh.client(), mesh.port(i), SLOTS, new ChatRequest(MODEL, 0, 2, 2)));
+      }
+      Thread.sleep(COMPILE_TIME.toMillis());
+    } finally {
+      loops.forEach(ChatLoop::close);
+    }
   }
 
   /** Sends each request on schedule, both ways. */
