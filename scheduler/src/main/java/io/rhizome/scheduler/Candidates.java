@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  * over to a suspected node or to a version newer than the current one.
  *
  * <p><b>Slow start.</b> A new holder whose {@linkplain SlowStart window} is full is skipped, but
- * only if another candidate has the same version loaded and has no full window.
+ * only if another candidate has the same version loaded and has no full window. Idle engines are no
+ * candidates meanwhile, because a load would outlast the window.
  *
  * <p><b>Fallback.</b> Nodes behind a link that is not open, and after them suspected and ejected
  * nodes, are candidates only if no other node can serve any acceptable version. Unreachable nodes
@@ -191,7 +192,11 @@ public final class Candidates {
         version = served;
         nodes = warm;
         eligibility.applyObjectives(warm);
-        eligibility.applySlowStart(wanted.getOrDefault(served, List.of()));
+        List<NodeId> loaded = wanted.getOrDefault(served, List.of());
+        eligibility.applySlowStart(loaded);
+        if (includesIdle && eligibility.skipsNewHolderAmong(loaded)) {
+          nodes = loaded;
+        }
         return true;
       }
     }

@@ -25,6 +25,8 @@ final class Eligibility {
     UNREACHABLE
   }
 
+  private static final String SLOW_START = "slow start";
+
   private final Request request;
   private final ClusterView view;
   private final RouteRules rules;
@@ -82,6 +84,14 @@ final class Eligibility {
         substitute = node.id();
       }
     }
+  }
+
+  /** True if one of these holders is excluded only for its full window. */
+  boolean skipsNewHolderAmong(List<NodeId> warm) {
+    return substitute != null
+        && warm.stream()
+            .flatMap(id -> view.node(id).stream())
+            .anyMatch(node -> SLOW_START.equals(objection(node)));
   }
 
   private boolean hasFullWindow(NodeView node) {
@@ -158,7 +168,7 @@ final class Eligibility {
     }
     // Other threads may fill the substitute's window during this decision.
     return substitute != null && !substitute.equals(node.id()) && hasFullWindow(node)
-        ? "slow start"
+        ? SLOW_START
         : null;
   }
 

@@ -89,6 +89,18 @@ class SlowStartTest {
   }
 
   @Test
+  void noIdleEngineLoadsTheModelInPlaceOfANewHolder() {
+    Views views = views().holder(busy(1, 3), 1).holder(busy(3, 50), 1).evicted(bare(4), 1);
+    assertThat(Candidates.withIdle(REQUEST, views.from(0)).all())
+        .extracting(NodeView::id)
+        .containsExactly(node(1), node(3), node(4));
+
+    assertThat(Candidates.withIdle(REQUEST, views.holder(busy(1, 4), 1).from(0)).all())
+        .extracting(NodeView::id)
+        .containsExactly(node(3));
+  }
+
+  @Test
   void theDefaultRoutersPassOverANewHolderThatLooksBest() {
     Views views = views().holder(busy(1, 4), 1).holder(3, 50 * MILLI, 0, 1);
 
