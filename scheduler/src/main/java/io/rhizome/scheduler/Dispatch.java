@@ -397,7 +397,8 @@ public final class Dispatch {
     long now = view.nowNanos();
     pending.remove(answered);
     reportOutcome(now, answered, null, load);
-    if (answered.backup) {
+    // A backup whose first attempt has failed did no more than a retry would have done.
+    if (answered.backup && !pending.isEmpty()) {
       resilience.onBackupWon();
     }
     if (request.isEntering() && !answered.cold && !answered.stalled && state == State.PENDING) {

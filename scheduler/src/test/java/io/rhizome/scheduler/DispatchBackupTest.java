@@ -136,6 +136,22 @@ class DispatchBackupTest extends DispatchFixture {
     assertThat(countBackups(1_000, Integer.MAX_VALUE)).isBetween(19, 21);
   }
 
+  @Test
+  void rejectionsOfTheFirstAttemptEarnNoBackups() {
+    slowAnswersTake(450);
+    assertThat(countBackups(1_000, Integer.MAX_VALUE)).isLessThan(1_000);
+
+    int backups = 0;
+    for (int i = 0; i < 1_000; i++) {
+      Dispatch dispatch = dispatchOf(REQUEST);
+      backups += dispatch.start(view(HUB)).size() - 1;
+      var unused = dispatch.onFailure(view(HUB), 1, OVERLOADED, null);
+      assertThat(dispatch.onAnswer(view(HUB), 2, null)).isEmpty();
+    }
+
+    assertThat(backups).isBetween(19, 21);
+  }
+
   private int countBackups(int requests, int backupsPerWin) {
     int backups = 0;
     for (int i = 1; i <= requests; i++) {
