@@ -24,8 +24,11 @@ import java.util.TreeMap;
  * CALM      a congested turn                                        LATE
  * LATE      any other turn                                          CALM
  * LATE      an interval has passed, and the delay has not fallen    SHEDDING
- * SHEDDING  no congested turn and no rejection for an interval      CALM
+ * SHEDDING  quiet turns have outlasted the others by an interval    CALM
  * </pre>
+ *
+ * <p>A turn is <i>quiet</i> if it is not congested and rejects nothing. Rejections alone must not
+ * prolong shedding, or regular bursts would keep a healthy loop in it for ever.
  *
  * <p><b>Shedding.</b> A turn takes as many requests as would have made the last one meet the
  * target. For example, 600 requests and a delay of 220 ms allow 300 standard requests. A request
@@ -53,6 +56,7 @@ public final class LoopShedder {
 
   private int backlog;
   private long lastDelayNanos;
+  private long lastBeatNanos;
 
   private enum State {
     CALM,
@@ -81,12 +85,13 @@ public final class LoopShedder {
     boolean higherRejected = false;
     for (Gate gate : gates) {
       boolean rejected = gate.rejected;
-      gate.judge(nowNanos, delayNanos, backlog > MIN_BACKLOG);
+      gate.judge(nowNanos, nowNanos - lastBeatNanos, delayNanos, backlog > MIN_BACKLOG);
       gate.beginTurn(delayNanos, higherRejected);
       higherRejected |= rejected;
     }
     backlog = 0;
     lastDelayNanos = delayNanos;
+    lastBeatNanos = nowNanos;
   }
 
   /** Returns the delay of the last turn. */
@@ -103,8 +108,11 @@ public final class LoopShedder {
 
     private State state = State.CALM;
 
-    /** If LATE, the end of the first congested turn. If SHEDDING, the latest sign of overload. */
+    /** If LATE, the end of the first congested turn. */
     private long sinceNanos;
+
+    /** If SHEDDING, the time by which the latest quiet turns have outlasted the others. */
+    private long quietNanos;
 
     private long firstDelayNanos;
     private long limit = Long.MAX_VALUE;
@@ -127,9 +135,8 @@ public final class LoopShedder {
       return room;
     }
 
-    void judge(long nowNanos, long delayNanos, boolean crowded) {
+    void judge(long nowNanos, long turnNanos, long delayNanos, boolean crowded) {
       boolean congested = crowded && delayNanos > targetNanos;
-      boolean intervalPassed = nowNanos - sinceNanos >= INTERVAL_NANOS;
       switch (state) {
         case CALM -> {
           if (congested) {
@@ -140,15 +147,14 @@ public final class LoopShedder {
         case LATE -> {
           if (!congested) {
             state = State.CALM;
-          } else if (intervalPassed) {
+          } else if (nowNanos - sinceNanos >= INTERVAL_NANOS) {
             enter(delayNanos >= firstDelayNanos ? State.SHEDDING : State.LATE, nowNanos);
             firstDelayNanos = delayNanos;
           }
         }
         case SHEDDING -> {
-          if (congested || rejected) {
-            sinceNanos = nowNanos;
-          } else if (intervalPassed) {
+          quietNanos = Math.max(0, quietNanos + (congested || rejected ? -turnNanos : turnNanos));
+          if (quietNanos >= INTERVAL_NANOS) {
             state = State.CALM;
           }
         }
@@ -157,6 +163,7 @@ public final class LoopShedder {
 
     private void enter(State next, long nowNanos) {
       state = next;
+      quietNanos = 0;
       sinceNanos = nowNanos;
     }
 
@@ -164,8 +171,12 @@ public final class LoopShedder {
       long fitting = admitted * (BEAT_NANOS + targetNanos) / (BEAT_NANOS + delayNanos);
       if (higherRejected) {
         limit = 0;
+      } else if (state != State.SHEDDING) {
+        limit = Long.MAX_VALUE;
       } else {
-        limit = state == State.SHEDDING ? Math.max(MIN_BACKLOG, fitting) : Long.MAX_VALUE;
+        // A turn that met the target with few requests does not show that fewer fit.
+        long least = delayNanos > targetNanos ? 0 : limit;
+        limit = Math.max(MIN_BACKLOG, Math.max(least, fitting));
       }
       admitted = 0;
       rejected = false;

@@ -9,6 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rhizome.scheduler.Priority;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LoopShedderTest {
   private static final long MILLI = 1_000_000L;
@@ -81,6 +83,24 @@ class LoopShedderTest {
 
     assertThat(rejected).isZero();
     assertThat(shedder.delayNanos()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"100, 1, 0", "400, 40, 380"})
+  void regularBurstsDoNotKeepItSheddingAfterASpike(int burst, int quietTurns, int delayMillis) {
+    run(3, 10 * SECOND);
+
+    for (int round = 0; round < 20; round++) {
+      rejected = 0;
+      for (int turn = 0; turn < quietTurns; turn++) {
+        offer(1, STANDARD, "");
+        endTurn(0);
+      }
+      offer(burst, STANDARD, "");
+      endTurn(delayMillis * MILLI);
+    }
+
+    assertThat(rejected).isZero();
   }
 
   @Test

@@ -37,6 +37,8 @@ final class LoopHeartbeat {
   synchronized long shed(Priority priority, String tenant, boolean onLoop) {
     long nowNanos = clock.getAsLong();
     if (state == State.STOPPED) {
+      // The sleep was one long, quiet turn.
+      shedder.onBeat(nowNanos, 0);
       scheduleBeat(nowNanos);
     }
     state = State.BEATING;

@@ -37,6 +37,15 @@ class LoopHeartbeatTest {
   }
 
   @Test
+  void forgetsAnOverloadWhileItSleeps() {
+    assertThat(lastOfSlowTurns(6, true)).isPositive();
+
+    loop.advance(ofSeconds(60));
+
+    assertThat(lastOfSlowTurns(1, true)).isZero();
+  }
+
+  @Test
   void requestsFromOtherThreadsAreNoEvidenceOfOverload() {
     assertThat(lastOfSlowTurns(10, false)).isZero();
   }
