@@ -259,7 +259,7 @@ public final class Admission<W> {
         ticket.state == Ticket.State.WAITING
             || (ticket.state == Ticket.State.RUNNING
                 && ticket.handedNanos - ticket.queuedNanos > nowNanos - ticket.handedNanos);
-    if (mostlyWaited && ticket.shedder != null) {
+    if (mostlyWaited && ticket.shedder != null && !leavesEarly(nowNanos, ticket)) {
       ticket.shedder.onAbandoned(nowNanos, nowNanos - ticket.queuedNanos);
       ticket.shedder = null;
     }
@@ -270,6 +270,15 @@ public final class Admission<W> {
     onDequeued(ticket);
     ticket.state = Ticket.State.ENDED;
     return true;
+  }
+
+  /**
+   * True if another request of the tenant has waited over twice as long. The client that leaves
+   * then says nothing about the patience of the others: an editor cancels a request at each key.
+   */
+  private boolean leavesEarly(long nowNanos, Ticket<W> ticket) {
+    long longestNanos = queue(ticket.priority()).longestWaitNanos(nowNanos, ticket.tenant());
+    return nowNanos - ticket.queuedNanos < longestNanos / 2;
   }
 
   /** Returns the node's load as seen by a request of standard priority. */
@@ -421,7 +430,10 @@ public final class Admission<W> {
                   rows[0] += own.rows();
                   return true;
                 });
-    sharing.forEach(this::onDequeued);
+    for (Ticket<W> other : sharing) {
+      onDequeued(other);
+      Objects.requireNonNull(other.shedder).onStart(nowNanos, nowNanos - other.queuedNanos);
+    }
     return sharing;
   }
 

@@ -111,6 +111,13 @@ final class ClassQueue<W> {
     return own == null ? 0 : own.waiting.size();
   }
 
+  /** The time for which the oldest queued request of a tenant has waited; 0 if it has none. */
+  long longestWaitNanos(long nowNanos, String tenant) {
+    Tenant<W> own = tenants.get(tenant);
+    Ticket<W> oldest = own == null ? null : own.waiting.peekFirst();
+    return oldest == null ? 0 : nowNanos - oldest.queuedNanos;
+  }
+
   /**
    * Dequeues the newest matching request from the longest tenant queue that has one. Considers only
    * queues longer than {@code moreThan}.

@@ -15,8 +15,8 @@ package io.rhizome.scheduler.admission;
  * <pre>
  * state     event                                               next
  * CALM      an overloaded interval                              LOSING
- * LOSING    another overloaded interval                         SHEDDING
- * LOSING    any other interval                                  CALM
+ * LOSING    another overloaded interval, and the losses go on   SHEDDING
+ * LOSING    an interval that is not overloaded                  CALM
  * SHEDDING  nothing was shed for a period                       CALM
  * SHEDDING  a quarter of a period's requests found a free slot  CALM
  * </pre>
@@ -35,6 +35,9 @@ final class QueueShedder {
   private static final int MIN_EVENTS = 8;
   private static final int MIN_LOSSES = 3;
 
+  /** Losses within this time may have one cause, such as a stopped program, in two intervals. */
+  private static final long ONE_CAUSE_NANOS = INTERVAL_NANOS / 2;
+
   /** A wrong end of shedding costs seconds of goodput, so it takes more evidence than a start. */
   private static final int MIN_EVENTS_TO_END = 32;
 
@@ -48,6 +51,10 @@ final class QueueShedder {
   private long lastShedNanos;
   private boolean clientsLeave;
   private Counts counts;
+  private long losingSinceNanos;
+
+  /** If LOSING, the losses that came over {@value #ONE_CAUSE_NANOS} ns after that state began. */
+  private int laterLosses;
 
   private enum State {
     CALM,
@@ -111,7 +118,7 @@ final class QueueShedder {
   void onOverflow(long nowNanos, long waitNanos) {
     if (waitNanos > MIN_DELAY_NANOS) {
       counts.overflowed++;
-      counts.sumOfLostDelays += (double) waitNanos;
+      onLoss(nowNanos, waitNanos);
     }
     onEvent(nowNanos);
   }
@@ -120,8 +127,8 @@ final class QueueShedder {
   void onAbandoned(long nowNanos, long patienceNanos) {
     if (patienceNanos > MIN_DELAY_NANOS) {
       counts.abandoned++;
-      counts.sumOfLostDelays += (double) patienceNanos;
-      clientsLeave |= state == State.SHEDDING;
+      onLoss(nowNanos, patienceNanos);
+      clientsLeave |= state == State.SHEDDING && counts.abandoned >= MIN_LOSSES;
     }
     onEvent(nowNanos);
   }
@@ -130,6 +137,13 @@ final class QueueShedder {
   void onShed(long nowNanos) {
     lastShedNanos = nowNanos;
     onEvent(nowNanos);
+  }
+
+  private void onLoss(long nowNanos, long delayNanos) {
+    counts.sumOfLostDelays += (double) delayNanos;
+    if (state == State.LOSING && nowNanos - losingSinceNanos > ONE_CAUSE_NANOS) {
+      laterLosses++;
+    }
   }
 
   private void onEvent(long nowNanos) {
@@ -148,6 +162,10 @@ final class QueueShedder {
     if (!counts.isOverloaded()) {
       enter(State.CALM, nowNanos);
     } else if (state == State.CALM) {
+      losingSinceNanos = nowNanos;
+      laterLosses = 0;
+      enter(State.LOSING, nowNanos);
+    } else if (laterLosses < MIN_LOSSES) {
       enter(State.LOSING, nowNanos);
     } else {
       double lostNanos = counts.sumOfLostDelays / (counts.overflowed + counts.abandoned);
