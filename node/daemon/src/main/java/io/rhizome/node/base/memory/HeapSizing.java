@@ -31,6 +31,9 @@ final class HeapSizing {
   /** The memory that holds a heap which has grown in one step, and as much again for the rest. */
   private static final long AMPLE_BYTES = 512L << 20;
 
+  /** At one or two milliseconds each, this many collections take 1 to 2% of a second. */
+  private static final int BUSY_COLLECTIONS = 10;
+
   /** The garbage collector of a JVM. */
   interface Collector {
     /** Sets the least and the most free space that later full collections leave. */
@@ -42,6 +45,7 @@ final class HeapSizing {
 
   private final Collector collector;
   private final boolean scarce;
+  private boolean grown;
 
   /**
    * Creates the sizing of one heap.
@@ -58,9 +62,15 @@ final class HeapSizing {
     collector.keepFree(scarce ? SCARCE_FREE_PERCENT : BUSY_FREE_PERCENT, 100);
   }
 
-  /** Grows the heap now, unless memory is scarce. */
-  void grow() {
-    if (!scarce) {
+  /**
+   * Grows the heap if the node is busy, once after each shrink, unless memory is scarce. Short
+   * requests leave nothing in the old generation, so they never cause a full collection themselves.
+   *
+   * @param collections the garbage collections in the last second
+   */
+  void growIfBusy(long collections) {
+    if (collections >= BUSY_COLLECTIONS && !grown && !scarce) {
+      grown = true;
       collector.collect();
     }
   }
@@ -70,6 +80,7 @@ final class HeapSizing {
    * space, without which the next requests would cause a full collection.
    */
   void shrink() {
+    grown = false;
     collector.keepFree(0, 0);
     collector.collect();
     collector.keepFree(scarce ? SCARCE_FREE_PERCENT : QUIET_FREE_PERCENT, 100);

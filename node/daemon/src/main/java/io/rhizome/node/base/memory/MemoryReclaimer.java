@@ -7,14 +7,16 @@ import io.rhizome.node.base.runtime.PeriodicTask;
 import io.rhizome.node.base.runtime.ProcessMemory;
 import io.rhizome.node.executor.backend.NativeMemory;
 import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the free memory of the Java heap and the C heap back to the operating system, at the times
- * that {@link QuietPeriods} chooses. It acts on the whole process, so a process has only one.
+ * Grows the Java heap within a second of load. Gives its free memory and that of the C heap back to
+ * the operating system, at the times that {@link QuietPeriods} chooses. It acts on the whole
+ * process, so a process has only one.
  */
 public final class MemoryReclaimer {
   private static final Logger log = LoggerFactory.getLogger(MemoryReclaimer.class);
@@ -27,6 +29,8 @@ public final class MemoryReclaimer {
   private final QuietPeriods quiet = new QuietPeriods();
   private final IntSupplier activeRequests;
   private final LongSupplier endedRequests;
+  private long collections = collector.collections();
+  private long seconds;
 
   private MemoryReclaimer(IntSupplier activeRequests, LongSupplier endedRequests) {
     this.activeRequests = activeRequests;
@@ -38,14 +42,21 @@ public final class MemoryReclaimer {
       NodeRuntime runtime, IntSupplier activeRequests, LongSupplier endedRequests) {
     MemoryReclaimer reclaimer = new MemoryReclaimer(activeRequests, endedRequests);
     reclaimer.heap.allowGrowth();
-    return runtime.every(QuietPeriods.SAMPLE_PERIOD, reclaimer::check);
+    return runtime.every(Duration.ofSeconds(1), reclaimer::tick);
+  }
+
+  private void tick() {
+    heap.growIfBusy(collector.collections() - collections);
+    if (++seconds % QuietPeriods.SAMPLE_PERIOD.toSeconds() == 0) {
+      check();
+    }
+    collections = collector.collections();
   }
 
   private void check() {
     QuietPeriods.Sample before = sample();
     switch (quiet.onSample(before)) {
       case WAIT -> {}
-      case GROW -> heap.grow();
       case TRIM -> NativeMemory.trim();
       case SHRINK -> {
         heap.shrink();

@@ -10,9 +10,6 @@ import org.jspecify.annotations.Nullable;
  * idle therefore pauses once. A node that gets a request now and then, as from a monitor, is never
  * quiet for so long. It shrinks after four minutes of such light work, between two requests.
  *
- * <p>Short requests leave nothing in the old generation, so they never cause the full collection
- * that grows the heap. Frequent collections therefore call for one, once after each shrink.
- *
  * <p>Trimming the C heap needs no pause, so it is tried first. It is also repeated at doubling
  * intervals after a shrink, because the JIT compiler frees its memory later. Not thread-safe.
  */
@@ -31,9 +28,6 @@ final class QuietPeriods {
 
   /** An idle node fills its young generation now and then. More collections mean work. */
   private static final int IDLE_COLLECTIONS = 3;
-
-  /** At about a millisecond each, this many collections take 2% of a sample's time. */
-  private static final int BUSY_COLLECTIONS = 200;
 
   /** The growth that is worth a pause. */
   private static final long GROWTH_BYTES = 6 << 20;
@@ -59,8 +53,6 @@ final class QuietPeriods {
   /** The action that a sample calls for. */
   enum Step {
     WAIT,
-    /** Grows the Java heap. */
-    GROW,
     /** Returns the free pages of the C heap. */
     TRIM,
     /** Collects and shrinks the Java heap, and then trims. */
@@ -71,7 +63,6 @@ final class QuietPeriods {
   private long samplesSinceShrink;
   private int surplusSamples;
   private int lightSamples;
-  private boolean grown;
 
   /** The least memory since the last shrink; 0 at first, because a start leaves garbage. */
   private long settledBytes;
@@ -82,8 +73,6 @@ final class QuietPeriods {
   Step onSample(Sample now) {
     boolean quiet = now.activeRequests() == 0 && didAtMost(0, now);
     boolean light = didAtMost(LIGHT_REQUESTS, now);
-    boolean busy =
-        previous != null && now.collections() - previous.collections() >= BUSY_COLLECTIONS;
     if (previous != null && previous.threads() - now.threads() >= ENDED_THREADS) {
       // A subsystem may still be closing. A shrink now would be the last, and miss its garbage.
       surplusSamples = 0;
@@ -98,10 +87,6 @@ final class QuietPeriods {
         || (lightSamples >= LIGHT_SAMPLES && now.activeRequests() == 0)) {
       return Step.SHRINK;
     }
-    if (busy && !grown) {
-      grown = true;
-      return Step.GROW;
-    }
     boolean trimDue = surplusSamples > 0 || Long.bitCount(samplesSinceShrink) == 1;
     return quiet && trimDue ? Step.TRIM : Step.WAIT;
   }
@@ -112,7 +97,6 @@ final class QuietPeriods {
     samplesSinceShrink = 0;
     surplusSamples = 0;
     lightSamples = 0;
-    grown = false;
     settledBytes = after.bytes();
     settledThreads = after.threads();
   }

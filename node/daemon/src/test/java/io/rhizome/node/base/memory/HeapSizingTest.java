@@ -27,14 +27,20 @@ class HeapSizingTest {
   }
 
   @Test
-  void growsOnDemandUnlessMemoryIsScarce() {
-    new HeapSizing(collector, 192L << 20).grow();
+  void growsOnceAfterEachShrinkIfCollectionsAreFrequentUnlessMemoryIsScarce() {
+    new HeapSizing(collector, 192L << 20).growIfBusy(10);
     assertThat(collector.sizes).isEmpty();
 
     HeapSizing ample = new HeapSizing(collector, 512L << 20);
     ample.shrink();
-    ample.grow();
+    ample.growIfBusy(9);
+    assertThat(collector.sizes).containsExactly(20, 50);
+    ample.growIfBusy(10);
+    ample.growIfBusy(10);
     assertThat(collector.sizes).containsExactly(20, 50, 200);
+    ample.shrink();
+    ample.growIfBusy(10);
+    assertThat(collector.sizes).containsExactly(20, 50, 200, 20, 50, 200);
   }
 
   @Test

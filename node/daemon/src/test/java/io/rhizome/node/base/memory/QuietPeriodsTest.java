@@ -43,18 +43,6 @@ class QuietPeriodsTest {
   }
 
   @Test
-  void growsOnceAfterEachShrinkIfCollectionsAreFrequent() {
-    settle();
-    assertThat(stepAfter(199)).isEqualTo(Step.WAIT);
-    assertThat(stepAfter(200)).isEqualTo(Step.GROW);
-    assertThat(stepAfter(200)).isEqualTo(Step.WAIT);
-
-    mib += 50;
-    assertThat(pausesIn(3, () -> {})).containsExactly(3);
-    assertThat(stepAfter(200)).isEqualTo(Step.GROW);
-  }
-
-  @Test
   void neverPausesALongStream() {
     active = 1;
 
@@ -122,11 +110,6 @@ class QuietPeriodsTest {
     assertThat(quiet.onSample(sample())).isEqualTo(Step.TRIM);
     mib = SETTLED_MIB;
     assertThat(pausesIn(100, () -> {})).isEmpty();
-  }
-
-  private Step stepAfter(int moreCollections) {
-    collections += moreCollections;
-    return quiet.onSample(sample());
   }
 
   private void settle() {
