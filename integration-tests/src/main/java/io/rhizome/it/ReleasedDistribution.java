@@ -15,12 +15,12 @@ import java.util.List;
  * @param commit names the release, and its folder
  */
 public record ReleasedDistribution(Checkout checkout, String commit) {
-  /** The last release, 0.4. The benchmark {@code regression} and real storms run it. */
+  /** The last release, 0.4. Benchmarks compare the build with it, and real storms run it. */
   public static final String LAST = "1813775";
 
   /**
-   * Release 0.3, to which the aims of the benchmark {@code idle} refer. Each published result names
-   * it, so changing it outdates them all.
+   * Release 0.3, after which all published results were measured. Each of them names it, so
+   * changing it outdates them all.
    */
   public static final String BASELINE = "bc837b1";
 

@@ -30,9 +30,7 @@ public final class Installation implements AutoCloseable {
     /** The present build. */
     BUILD,
     /** {@link ReleasedDistribution#LAST}. */
-    LAST_RELEASE,
-    /** {@link ReleasedDistribution#BASELINE}. */
-    BASELINE
+    LAST_RELEASE
   }
 
   private static final String HOME = "home";
@@ -65,10 +63,11 @@ public final class Installation implements AutoCloseable {
       Path home = directory.resolve(HOME);
       switch (version) {
         case BUILD -> copyWithoutClassArchives(checkout.distribution(), home);
-        case LAST_RELEASE ->
-            new ReleasedDistribution(checkout, ReleasedDistribution.LAST).unpackInto(home);
-        case BASELINE ->
-            new ReleasedDistribution(checkout, ReleasedDistribution.BASELINE).unpackInto(home);
+        case LAST_RELEASE -> {
+          ReleasedDistribution last = new ReleasedDistribution(checkout, ReleasedDistribution.LAST);
+          last.unpackInto(home);
+          Directories.unpack(last.file("classes.tar.xz"), home);
+        }
       }
       Path launcher = writeLauncher(directory, home);
       PortPlan ports = PortPlan.free(nodes, new Random());

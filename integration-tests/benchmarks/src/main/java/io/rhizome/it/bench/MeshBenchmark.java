@@ -25,9 +25,10 @@ public abstract class MeshBenchmark<M extends MeshRow.Mesh> extends RowBenchmark
   private final Map<String, MeshRow<M>> rows = new LinkedHashMap<>();
 
   /** Creates a benchmark that runs the rows in the given order. */
-  protected MeshBenchmark(Scale scale, List<? extends MeshRow<M>> rows) {
+  @SuppressWarnings("unchecked") // A row gets only the mesh of a row of its own kind.
+  protected MeshBenchmark(Scale scale, List<? extends MeshRow<? extends M>> rows) {
     super(scale);
-    rows.forEach(row -> this.rows.put(row.name(), row));
+    rows.forEach(row -> this.rows.put(row.name(), (MeshRow<M>) row));
   }
 
   /** The method that all rows share, in a few lines. */

@@ -4,16 +4,18 @@ package io.rhizome.it.bench.faults;
 import io.rhizome.it.bench.Figure;
 import io.rhizome.it.bench.Findings;
 import io.rhizome.it.bench.MeshBenchmark;
+import io.rhizome.it.bench.MeshRow;
 import io.rhizome.it.bench.Scale;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** Measures errors and delays at clients while holders fail or are overloaded. */
-public final class FaultsBench extends MeshBenchmark<FaultMesh> {
+public final class FaultsBench extends MeshBenchmark<MeshRow.Mesh> {
   /** The rows, grouped by environment. Those that mostly wait run last, at the same time. */
-  private static final List<FaultsRow> ROWS =
+  private static final List<MeshRow<?>> ROWS =
       List.of(
+          new ColdRow(),
           new OutageRow(Fault.KILL),
           new OutageRow(Fault.HANG),
           new OutageRow(Fault.SLOW),
@@ -96,6 +98,7 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
         findings.none("quiet_failed", each("failed", QUIET).toArray(String[]::new)),
         findings.none("flap_failed", "flap.failed", "flap.rejected"),
         findings.none("switch_failed", "switch.failed", "switch.rejected"),
+        findings.atLeast("cold_share", 0.99, "cold.share"),
         findings.atMost("firewall_s", 15, "firewall.gap_s"),
         findings.atMost("lossy_tcp_ratio", 1.2, "lossy_tcp.ratio"),
         findings.atLeast("surge_goodput", 0.9, "surge.goodput"),
@@ -105,6 +108,8 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
   @Override
   public List<Figure> furtherFigures(Findings findings) {
     return List.of(
+        findings.atMost("ready_ratio", 1.5, "cold.ready_ratio"),
+        findings.reported("cold_capacity", "cold.capacity"),
         findings.atMost("gap_one_way_ms", 500, "one_way.gap_ms"),
         findings.atMost("flap_slowest_ms", 1_000, "flap.slowest_ms"),
         findings.atMost("switch_back_s", 30, "switch.back_s"),
@@ -141,10 +146,10 @@ public final class FaultsBench extends MeshBenchmark<FaultMesh> {
 
   private static String[] endless() {
     return ROWS.stream()
-        .map(FaultsRow::name)
+        .map(MeshRow::name)
         .filter(
             row ->
-                !List.of("cancel", "lossy_tcp", "surge").contains(row)
+                !List.of("cancel", "lossy_tcp", "surge", "cold").contains(row)
                     && !List.of(QUIET).contains(row))
         .map(row -> row + ".endless")
         .toArray(String[]::new);

@@ -30,7 +30,7 @@ final class CommandRow extends TimedRow {
 
   @Override
   public void setUp(IdleMeshes meshes) throws IOException, InterruptedException {
-    meshes.install(Version.BASELINE, 1).startAll();
+    meshes.install(Version.LAST_RELEASE, 1).startAll();
     meshes.install(Version.BUILD, 1).startAll();
     Thread.sleep(SETTLE.toMillis());
   }

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Compares an idle mesh with one of release 0.3, which runs at the same time. */
+/** Compares an idle mesh with one of release 0.4, which runs at the same time. */
 final class FootprintRow implements IdleRow {
   @Override
   public String name() {
@@ -32,14 +32,14 @@ final class FootprintRow implements IdleRow {
   /** Starts the build last, so that it never has more time to settle than the release. */
   @Override
   public void setUp(IdleMeshes meshes) throws IOException, InterruptedException {
-    meshes.serveDigits(meshes.install(Version.BASELINE, NODES));
+    meshes.serveDigits(meshes.install(Version.LAST_RELEASE, NODES));
     meshes.serveDigits(meshes.install(Version.BUILD, NODES));
   }
 
   @Override
   public Readings run(IdleMeshes meshes, Scale scale) throws IOException, InterruptedException {
     List<NodeProcess> nodes = new ArrayList<>(meshes.of(Version.BUILD).nodes());
-    nodes.addAll(meshes.of(Version.BASELINE).nodes());
+    nodes.addAll(meshes.of(Version.LAST_RELEASE).nodes());
     Thread.sleep(SETTLE.toMillis());
     List<Footprint> all = Footprint.watch(nodes, IdleRow.watch(scale));
     Footprint build = Footprint.worst(all.subList(0, NODES));

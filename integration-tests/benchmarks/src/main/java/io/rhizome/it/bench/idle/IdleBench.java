@@ -30,7 +30,7 @@ public final class IdleBench extends MeshBenchmark<IdleMeshes> {
   @Override
   protected List<String> introduction() {
     return """
-        Each row installs the build afresh, and some also release 0.3 (%s). Nobody runs
+        Each row installs the build afresh, and some also release 0.4 (%s). Nobody runs
         `prepare`, and all flags and policies have their defaults. The model is digits.onnx.
         Except in `start`, nodes start once the class archive that `init` began is complete.
         A node's figures include its child processes. Memory is VmRSS at the end of a watch. CPU
@@ -39,7 +39,7 @@ public final class IdleBench extends MeshBenchmark<IdleMeshes> {
         The last three rows run at the same time, and their loads begin after all first watches.
         A quick run shortens the waits, so it gives no verdict. Rows:
         """
-        .formatted(ReleasedDistribution.BASELINE, Footprint.SAMPLE_PERIOD.toMillis())
+        .formatted(ReleasedDistribution.LAST, Footprint.SAMPLE_PERIOD.toMillis())
         .lines()
         .toList();
   }
@@ -47,14 +47,14 @@ public final class IdleBench extends MeshBenchmark<IdleMeshes> {
   @Override
   public List<Figure> closingFigures(Findings found) {
     return List.of(
-        found.atMost("rss_ratio", 0.5, "footprint.rss_ratio"),
-        found.atMost("cpu_ratio", 0.15, "footprint.cpu_ratio"),
+        found.atMost("rss_ratio", 1.1, "footprint.rss_ratio"),
+        found.atMost("cpu_ratio", 1.1, "footprint.cpu_ratio"),
         found.atMost("wakes_per_s", 20, "footprint.wakes_per_s"),
         found.atMost("threads", 25, "footprint.threads").counted(),
         found.atMost("after_rss_ratio", 1.2, "job.rss_ratio", "streams.rss_ratio"),
         found.atMost("after_wakes_ratio", 1.2, "job.wakes_ratio", "streams.wakes_ratio"),
-        found.atMost("command_ratio", 0.4, "command.ratio"),
-        found.atMost("start_ratio", 0.5, "start.ratio"));
+        found.atMost("command_ratio", 1.2, "command.ratio"),
+        found.atMost("start_ratio", 1.5, "start.ratio"));
   }
 
   @Override

@@ -33,7 +33,7 @@ final class StartRow extends TimedRow {
 
   @Override
   public void setUp(IdleMeshes meshes) throws IOException, InterruptedException {
-    meshes.install(Version.BASELINE, 1);
+    meshes.install(Version.LAST_RELEASE, 1);
     meshes.unpack(Version.BUILD, 1);
   }
 

@@ -33,10 +33,10 @@ abstract class TimedRow implements IdleRow {
     build[0] = seconds(meshes.of(Version.BUILD));
     meshes.installation(Version.BUILD).awaitClassArchive();
     double archiveSeconds = (System.nanoTime() - startNanos) / 1e9;
-    release[0] = seconds(meshes.of(Version.BASELINE));
+    release[0] = seconds(meshes.of(Version.LAST_RELEASE));
     for (int turn = 1; turn < release.length; turn++) {
       build[turn] = seconds(meshes.of(Version.BUILD));
-      release[turn] = seconds(meshes.of(Version.BASELINE));
+      release[turn] = seconds(meshes.of(Version.LAST_RELEASE));
     }
     return new Readings()
         .with("first_build_s", build[0])

@@ -3,6 +3,9 @@ package io.rhizome.it.bench.stream;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * A mock engine and the chat loads of this package, for other benchmarks. Each load closes its
@@ -67,12 +70,45 @@ public final class ChatLoads implements AutoCloseable {
         ChatLoop loop = new ChatLoop(client, port, clients, request)) {
       Thread.sleep(duration.toMillis());
       int unfinished = loop.drain(DRAIN_LIMIT);
-      long answered =
-          loop.ended().stream()
-              .filter(chat -> chat.ending() == Chat.Ending.DONE && chat.tokens() == tokens)
-              .count();
+      long answered = loop.ended().stream().filter(chat -> isComplete(chat, tokens)).count();
       return new Outcome(answered, loop.ended().size() - answered + unfinished);
     }
+  }
+
+  /**
+   * Sends a request at each of these times from now, whether or not earlier ones were answered. An
+   * answer counts if it is complete by the deadline, at which its client leaves.
+   */
+  public Outcome arrive(int port, long[] nanos, int tokens, Duration deadline) {
+    List<Chat> chats = new ArrayList<>(nanos.length);
+    long startNanos = System.nanoTime();
+    long allowedNanos = deadline.toNanos();
+    int judged = 0;
+    long timely = 0;
+    try (ChatClient client = new ChatClient()) {
+      while (judged < nanos.length) {
+        long sendNanos = chats.size() < nanos.length ? nanos[chats.size()] : Long.MAX_VALUE;
+        long leaveNanos = nanos[judged] + allowedNanos;
+        long waitNanos = startNanos + Math.min(sendNanos, leaveNanos) - System.nanoTime();
+        if (waitNanos > 0) {
+          LockSupport.parkNanos(waitNanos);
+        } else if (sendNanos < leaveNanos) {
+          chats.add(client.open(port, new ChatRequest(RivalRow.MODEL, chats.size(), 20, tokens)));
+        } else {
+          Chat chat = chats.get(judged++);
+          if (!chat.ended().isDone()) {
+            client.leave(chat);
+          } else if (isComplete(chat, tokens) && chat.endNanos() - startNanos <= leaveNanos) {
+            timely++;
+          }
+        }
+      }
+    }
+    return new Outcome(timely, nanos.length - timely);
+  }
+
+  private static boolean isComplete(Chat chat, int tokens) {
+    return chat.ending() == Chat.Ending.DONE && chat.tokens() == tokens;
   }
 
   @Override

@@ -25,14 +25,14 @@ final class IdleBenchTest {
     assertThat(new IdleBench(new Scale(false, 1)).closingFigures(findings))
         .map(figure -> figure.name() + "=" + figure.text() + ", " + figure.thresholdText())
         .containsExactly(
-            "rss_ratio=0.400, at most 0.500",
-            "cpu_ratio=0.100, at most 0.150",
+            "rss_ratio=0.400, at most 1.100",
+            "cpu_ratio=0.100, at most 1.100",
             "wakes_per_s=12.0, at most 20.0",
             "threads=21, at most 25",
             "after_rss_ratio=1.300, at most 1.200",
             "after_wakes_ratio=1.400, at most 1.200",
-            "command_ratio=0.300, at most 0.400",
-            "start_ratio=0.600, at most 0.500");
+            "command_ratio=0.300, at most 1.200",
+            "start_ratio=0.600, at most 1.500");
   }
 
   @Test
