@@ -43,8 +43,8 @@ set "CUDA_DEVICE_ORDER=PCI_BUS_ID"
 set /a "direct=2*%heap:~0,-1%"
 set "flags=-Xms32m -Xmx%heap% -XX:MaxDirectMemorySize=%direct%%heap:~-1% -XX:NewSize=8m -XX:NewRatio=8"
 set "flags=%flags% -XX:-ShrinkHeapInSteps -XX:MarkSweepDeadRatio=0 -XX:SoftRefLRUPolicyMSPerMB=50"
-set "flags=%flags% -XX:MetaspaceSize=96m -XX:CompileThresholdScaling=4 -XX:-UsePerfData"
-set "flags=%flags% -XX:+ExitOnOutOfMemoryError -Dai.djl.offline=true"
+set "flags=%flags% -XX:MetaspaceSize=96m -XX:-UsePerfData"
+set "flags=%flags% -XX:+ExitOnOutOfMemoryError -Drhizome.warmUp=true -Dai.djl.offline=true"
 set "flags=%flags% -Dio.grpc.netty.useCustomAllocator=true"
 for %%p in (java.base/java.io java.base/java.lang java.base/java.lang.invoke java.base/java.lang.reflect) do call :open %%p
 for %%p in (java.base/java.math java.base/java.net java.base/java.nio java.base/java.text) do call :open %%p

@@ -25,9 +25,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe, except for {@link #kill}.
  */
 public final class NodeProcess {
+  /** Spares a test's node the second that the warm-up of its request path takes. */
+  public static final String NO_WARM_UP = "-Drhizome.warmUp=false";
+
+  private static final String JAVA_OPTS = "RHIZOME_JAVA_OPTS";
+
   /** The environment for {@link LocalMesh#useQuickJit}. */
   static final Map<String, String> QUICK_JIT =
-      Map.of("RHIZOME_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+      Map.of(JAVA_OPTS, "-XX:TieredStopAtLevel=1 " + NO_WARM_UP);
 
   private static final Duration SIGNAL_LIMIT = Duration.ofSeconds(5);
   private static final int TAIL_LINES = 40;
@@ -42,6 +47,10 @@ public final class NodeProcess {
   private CompletableFuture<String> readyLine = new CompletableFuture<>();
   private long startedNanos;
   private boolean quickJit;
+
+  /** {@code deploy/bench} sets the property, so that benchmarks run nodes as they are shipped. */
+  private boolean warmUp = Boolean.getBoolean("rhizome.warmUp");
+
   private List<String> within = List.of();
   private final SortedMap<String, String> environment = new TreeMap<>();
 
@@ -128,6 +137,11 @@ public final class NodeProcess {
     quickJit = false;
   }
 
+  /** Lets the node warm up its request path from its next start, as a user's node does. */
+  public void useWarmUp() {
+    warmUp = true;
+  }
+
   /** Starts the process with further arguments of {@code up}; does not wait. */
   public void start(String... arguments) throws IOException {
     launch("up", List.of(directory.toString()), arguments);
@@ -158,6 +172,8 @@ public final class NodeProcess {
     builder.environment().putAll(environment);
     if (quickJit) {
       builder.environment().putAll(QUICK_JIT);
+    } else if (!warmUp) {
+      builder.environment().merge(JAVA_OPTS, NO_WARM_UP, (given, off) -> given + " " + off);
     }
     Process started = builder.start();
     process = started;

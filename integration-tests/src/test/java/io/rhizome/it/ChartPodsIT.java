@@ -37,7 +37,7 @@ final class ChartPodsIT {
       """
       image: {repository: %s, tag: latest}
       stopDelaySeconds: 1
-      env: [{name: RHIZOME_JAVA_OPTS, value: "-XX:TieredStopAtLevel=1"}]
+      env: [{name: RHIZOME_JAVA_OPTS, value: "-XX:TieredStopAtLevel=1 -Drhizome.warmUp=false"}]
       settings: {executor.queue: 128}
       """;
 

@@ -150,7 +150,7 @@ public final class Household implements AutoCloseable {
                 "XDG_DATA_HOME=" + home.resolve("data"),
                 "XDG_STATE_HOME=" + home.resolve("state"),
                 // Without -Xshare, the making of a class archive could outlast the household.
-                "RHIZOME_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Xshare:auto"));
+                "RHIZOME_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Xshare:auto -Drhizome.warmUp=false"));
     if (engines.containsKey(computer)) {
       words.add("RHIZOME_ENGINES=" + engines.get(computer));
     }

@@ -94,7 +94,7 @@ final class HomeMachine {
     // run for too short a time to gain from the optimizing compiler.
     // Without -Xshare, the making of a class archive could outlast the test.
     words.add(
-        "RHIZOME_JAVA_OPTS=-Duser.home=%s -Djava.io.tmpdir=%s -XX:TieredStopAtLevel=1 -Xshare:auto"
+        "RHIZOME_JAVA_OPTS=-Duser.home=%s -Djava.io.tmpdir=%s -XX:TieredStopAtLevel=1 -Xshare:auto -Drhizome.warmUp=false"
             .formatted(home, home.resolve("tmp")));
     words.addAll(List.of(command));
     return words;

@@ -74,6 +74,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -145,6 +146,7 @@ public final class Node implements AutoCloseable {
     Housekeeping.attempt(() -> PrivateDirectory.create(config.data().resolve("models")));
     Housekeeping.attempt(() -> PrivateDirectory.create(config.data().resolve("jobs")));
     NodeRuntime runtime = NodeRuntime.system();
+    long startNanos = runtime.nanos();
     LocalExecutor executor =
         shutdown.add(LocalExecutor.start(config.executorConfig(), runtime::atNormalPriority));
     gpuLoss = executor.gpuLoss();
@@ -185,6 +187,7 @@ public final class Node implements AutoCloseable {
     cluster.enrolled.onChange(now -> relays.closeRevoked());
     api = ports.startGrpc();
     rest = ports.startHttp();
+    CountDownLatch warm = WarmUpWiring.start(cluster, startNanos);
     shutdown.add(cluster.certificates.startRenewal(policy.store()));
     policy.followEnrollments(gossip, mesh, revocation);
     for (Feature feature : features) {
@@ -195,6 +198,7 @@ public final class Node implements AutoCloseable {
     revocation.whenReported(text -> stopWork(), cluster.blocking);
     requests.startStatsd(cluster);
     policy.first.await(FIRST_POLICY_LIMIT);
+    warm.await();
     ready = true;
     policy.first.onArrival(this::publishReadiness);
     publishReadiness();

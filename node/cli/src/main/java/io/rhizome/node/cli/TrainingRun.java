@@ -33,7 +33,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A short life of two temporary nodes on loopback, with the common commands. The build records the
- * classes that it loads, and the launcher makes the class archive of them.
+ * classes that it loads, and the launcher makes the class archive of them. The nodes' warm-up adds
+ * the classes of the request path.
  */
 final class TrainingRun {
   private static final Duration DRAIN_LIMIT = Duration.ofSeconds(5);
@@ -146,7 +147,7 @@ final class TrainingRun {
     return out.toString();
   }
 
-  /** Loads the classes of the REST path with a request for a missing model. */
+  /** Loads the classes of the REST path's errors with a request for a missing model. */
   private static void useHttp(Node node) throws IOException, InterruptedException {
     URI infer = URI.create("http://" + node.httpEndpoint() + "/v2/models/none/infer");
     String body =

@@ -252,7 +252,10 @@ final class SettingsPage {
         "nodes, `sim`",
         "the maximum Java heap; default 256m for nodes and 4g for `sim`. Messages in transit"
             + " use up to twice as much off-heap memory, and tensors use more");
-    page.row("`RHIZOME_JAVA_OPTS`", "all", "further flags for the JVM");
+    page.row(
+        "`RHIZOME_JAVA_OPTS`",
+        "all",
+        "further flags for the JVM; `-Drhizome.warmUp=false` skips a node's [warm-up](operating.md#the-first-seconds)");
     page.row("`JAVA_HOME`", "all", "which Java to use; else the one on the `PATH`");
     page.row(
         "`XDG_DATA_HOME`",

@@ -42,6 +42,7 @@ final class CappedNodeIT {
     LocalMesh mesh = meshes.install(Version.BUILD, 1);
     meshes.installation(Version.BUILD).evictClassArchive();
     mesh.node(1).runWithin(limit.command());
+    mesh.node(1).useWarmUp();
     meshes.serveDigits(mesh);
     meshes.attachEngine(1);
     meshes.chats().awaitAnswer(mesh.node(1).httpPort());

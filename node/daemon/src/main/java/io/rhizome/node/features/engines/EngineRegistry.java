@@ -358,6 +358,11 @@ public final class EngineRegistry implements AttachedEngines, AutoCloseable {
   @Override
   public void close() {
     saveSpeeds();
+    closeWithoutSaving();
+  }
+
+  /** Closes the connections, and forgets what was learned of the engines. */
+  public void closeWithoutSaving() {
     http.close();
   }
 }

@@ -185,6 +185,11 @@ public final class ApiServer implements AutoCloseable {
     return builder;
   }
 
+  /** Returns the port that was opened first. */
+  public int port() {
+    return servers.get(0).getPort();
+  }
+
   /** Sets the health status of the server and all its services. */
   public void setReady(boolean ready) {
     ServingStatus status = ready ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
