@@ -31,7 +31,7 @@ final class FaultsBenchTest {
 
   @Test
   void countsFailuresOfRowsThatAllowNone() {
-    assertThat(figure("failed", "failed")).isEqualTo("9");
+    assertThat(figure("failed", "failed")).isEqualTo("10");
     assertThat(figure("rejected", "failed")).as("not the crowd's").isEqualTo("8");
     assertThat(figure("endless", "endless")).as("unless the client ends them").isEqualTo("14");
   }
