@@ -88,6 +88,9 @@ public final class Node implements AutoCloseable {
   /** The time that a start waits for the first policy, which takes about 6 s through a relay. */
   private static final Duration FIRST_POLICY_LIMIT = Duration.ofSeconds(10);
 
+  /** Each step of a stalled warm-up may take a minute, which an upgrade's trial may not have. */
+  private static final Duration WARM_UP_LIMIT = Duration.ofSeconds(10);
+
   private final NodeConfig config;
   private final ShutdownSequence shutdown;
   private final ClusterWiring cluster;
@@ -198,7 +201,7 @@ public final class Node implements AutoCloseable {
     revocation.whenReported(text -> stopWork(), cluster.blocking);
     requests.startStatsd(cluster);
     policy.first.await(FIRST_POLICY_LIMIT);
-    warm.await();
+    WarmUpWiring.awaitEnd(warm, WARM_UP_LIMIT);
     ready = true;
     policy.first.onArrival(this::publishReadiness);
     publishReadiness();

@@ -142,6 +142,15 @@ final class WarmUpWiring {
     return ended;
   }
 
+  /** Waits for a warm-up, but lets the node become ready without one that has stalled. */
+  static void awaitEnd(CountDownLatch ended, Duration limit) throws InterruptedException {
+    if (!ended.await(limit.toNanos(), TimeUnit.NANOSECONDS)) {
+      log.warn(
+          "the warm-up has not ended after {} s, so the first requests will be slow",
+          limit.toSeconds());
+    }
+  }
+
   private WarmUpClient wire() throws IOException, InterruptedException {
     StandIn entry = new StandIn("entry");
     StandIn holder = new StandIn("holder");
