@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.keys;
 
+import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.store.Digest;
 import io.rhizome.text.ConfigException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -37,6 +39,11 @@ public final class PublicKeys {
    */
   private static volatile @Nullable ECPublicKeyParameters lastKey;
 
+  /** The last valid signature. A voter checks a proposal's when it arrives, and when it decides. */
+  private static volatile @Nullable Signed lastValid;
+
+  private record Signed(PublicKey key, Digest message, Bytes signature) {}
+
   private PublicKeys() {}
 
   /**
@@ -68,10 +75,18 @@ public final class PublicKeys {
    * the JDK's provider 1.4 ms.
    */
   public static boolean verify(PublicKey key, byte[] message, byte[] signature) {
+    Signed signed = new Signed(key, Digest.sha256(message), Bytes.of(signature));
+    if (signed.equals(lastValid)) {
+      return true;
+    }
     DSADigestSigner verifier = new DSADigestSigner(new ECDSASigner(), new SHA256Digest());
     verifier.init(false, parameters((ECPublicKey) key));
     verifier.update(message, 0, message.length);
-    return verifier.verifySignature(signature);
+    boolean valid = verifier.verifySignature(signature);
+    if (valid) {
+      lastValid = signed;
+    }
+    return valid;
   }
 
   private static ECPublicKeyParameters parameters(ECPublicKey key) {
