@@ -8,7 +8,13 @@ import io.rhizome.it.Command;
 import io.rhizome.it.LaterReleases;
 import io.rhizome.it.LocalMesh;
 import io.rhizome.it.NodeProcess;
+import io.rhizome.it.RealMesh;
 import io.rhizome.it.SmallDisk;
+import io.rhizome.it.wan.WanBed;
+import io.rhizome.it.wan.WanLink;
+import io.rhizome.it.wan.WanMesh;
+import io.rhizome.it.wan.WanNode;
+import io.rhizome.it.wan.WanSite;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * Upgrades two computers at home with real packages. {@code deploy/bench upkeep} does it for a
- * fleet.
+ * Upgrades small meshes with real packages. {@code deploy/bench upkeep} does it under load, {@code
+ * HomeIT} at home, and {@code .ci/packages/service} under systemd.
  */
 @EnabledIfSystemProperty(
     named = "rhizome.nightly",
@@ -29,6 +35,9 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
     disabledReason = "takes minutes: .ci/nightly upgrades")
 final class SelfUpgradeIT {
   private static final Duration LIMIT = Duration.ofMinutes(3);
+
+  /** Fewer than four priced sites are no leaves. */
+  private static final List<String> SHIPS = List.of("b", "c", "d", "e");
 
   @Test
   void upgradesTheMachinesWhoseOwnersAllowItAndYieldsToAPackageInstalledByHand() throws Exception {
@@ -54,13 +63,7 @@ final class SelfUpgradeIT {
     desktop.setEnvironment("RHIZOME_UPGRADES_ALLOW", "true");
     mesh.startAll();
     mesh.awaitMembers();
-    mesh.operate(
-        1,
-        "model",
-        "push",
-        releases.launcher().resolveSibling("../examples/digits.onnx").toString(),
-        "--name",
-        "digits");
+    mesh.operate(1, "model", "push", example(releases), "--name", "digits");
     LaterReleases.Tree release = releases.next();
     long pid = desktop.pid();
 
@@ -123,6 +126,103 @@ final class SelfUpgradeIT {
     await(() -> Files.exists(releases.resolve("current")));
     assertThat(LaterReleases.versionOf(laptop)).isEqualTo(version);
     disk.free();
+  }
+
+  @Test
+  void upgradesOneLeafOverItsLinkAndAnotherByABundle() throws Exception {
+    WanBed.missing().ifPresent(Assumptions::abort);
+    Checkout checkout = Checkout.find();
+    try (LaterReleases releases = LaterReleases.install(checkout);
+        WanMesh mesh =
+            WanMesh.create(
+                checkout, bed -> List.of(bed.addSite("a", WanLink.ofMillis(5)).addHost()))) {
+      try {
+        upgradeLeaves(releases, mesh);
+      } catch (Exception | AssertionError e) {
+        System.out.println(mesh.logTails());
+        throw e;
+      }
+    }
+  }
+
+  private static void upgradeLeaves(LaterReleases releases, WanMesh mesh) throws Exception {
+    WanNode office = mesh.node(1);
+    install(releases, office.process());
+    office.process().start();
+    LaterReleases.Tree release = releases.next();
+    String archive = releases.pack(release, ".tar").toString();
+    office.awaitReady();
+    for (String ship : SHIPS) {
+      Path site =
+          Files.writeString(
+              mesh.directory().resolve("site.yaml"),
+              "{kind: Site, name: %s, spec: {tier: edge, region: sea, policyExcerpt: true, uplink: {pricePerGb: 1}}}"
+                  .formatted(ship));
+      RealMesh.repeatUntilDone(() -> office.tryToOperateInProcess("apply", "-f", site.toString()));
+    }
+    WanNode linked = join(releases, mesh, mesh.bed().addNatSite("b", WanLink.ofMillis(40)));
+    WanSite atSea = mesh.bed().addNatSite("c", WanLink.ofMillis(40));
+    List<WanNode> aboard = List.of(join(releases, mesh, atSea), join(releases, mesh, atSea));
+    mesh.awaitReady();
+    // A leaf looks for the other holders of its models before it switches.
+    for (WanNode holder : List.of(linked, aboard.get(0))) {
+      RealMesh.repeatUntilDone(
+          () ->
+              holder.tryToOperateInProcess(
+                  "model", "push", example(releases), "--name", holder.host().site().name()));
+    }
+    RealMesh.repeatUntilDone(() -> aboard.get(1).tryToOperateInProcess("model", "load", "c"));
+    atSea.cut();
+
+    operate(office, "upgrade", archive, "--wave", "b", "--trial", "1m", "--no-wait");
+    awaitConfirmed(linked, release);
+    assertThat(operate(linked, "upgrade", "status")).contains("other leaves are left out");
+    awaitConfirmed(office, release);
+
+    String bundle = mesh.directory().resolve("c.bundle").toString();
+    operate(office, "upgrade", "complete");
+    operate(office, "bundle", "write", bundle, "--site", "c", "--release");
+    // A node that still counts on the head office would wait for it to confirm the release.
+    for (WanNode node : aboard) {
+      await(() -> node.tryToOperateInProcess("status").out().contains(" 2 usable of "));
+    }
+    assertThat(mesh.rhizome(aboard.get(0).host(), "bundle", "import", bundle).orThrow().out())
+        .contains("the site will switch to it");
+    for (WanNode node : aboard) {
+      awaitConfirmed(node, release);
+    }
+
+    atSea.restore();
+    await(() -> operate(office, "upgrade", "status").contains("4 of 4 nodes run it"));
+  }
+
+  private static void install(LaterReleases releases, NodeProcess node) {
+    node.useLauncher(releases.launcher());
+    node.useShippedJit();
+    node.setEnvironment("RHIZOME_JAVA_OPTS", LaterReleases.JAVA_OPTS);
+    node.setEnvironment("RHIZOME_UPGRADES_ALLOW", "true");
+  }
+
+  private static WanNode join(LaterReleases releases, WanMesh mesh, WanSite site) throws Exception {
+    String token =
+        operate(mesh.node(1), "token", "create", "--label", "site=" + site.name(), "--no-vote");
+    WanNode node = mesh.add(site.addHost());
+    install(releases, node.process());
+    node.process().join(token.strip());
+    return node;
+  }
+
+  private static String operate(WanNode node, String... arguments) throws Exception {
+    return node.tryToOperateInProcess(arguments).orThrow().out();
+  }
+
+  private static void awaitConfirmed(WanNode node, LaterReleases.Tree release) throws Exception {
+    await(() -> Files.exists(node.process().directory().resolve("releases/current")));
+    assertThat(LaterReleases.versionOf(node.process())).isEqualTo(release.version());
+  }
+
+  private static String example(LaterReleases releases) {
+    return releases.installation().resolve("examples/digits.onnx").toString();
   }
 
   private static void await(Callable<Boolean> condition) {
