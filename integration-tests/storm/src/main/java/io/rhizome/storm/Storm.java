@@ -2,6 +2,7 @@
 package io.rhizome.storm;
 
 import io.rhizome.storm.activities.Alerts;
+import io.rhizome.storm.activities.Bundles;
 import io.rhizome.storm.activities.Certificates;
 import io.rhizome.storm.activities.Chats;
 import io.rhizome.storm.activities.Downloads;
@@ -50,7 +51,7 @@ public final class Storm implements Scenario {
   private static final Duration END_LIMIT = Duration.ofMinutes(20);
   private static final Duration CHECK_PAUSE = Duration.ofSeconds(10);
 
-  /** The activities by name. They are set up in this order. */
+  /** The activities by name. They are set up in this order. Bundles run only if named. */
   private static Map<String, Function<Stage, Activity>> activities() {
     Map<String, Function<Stage, Activity>> all = new LinkedHashMap<>();
     all.put("members", Members::new);
@@ -69,6 +70,7 @@ public final class Storm implements Scenario {
     all.put("operator", Operators::new);
     all.put("pairing", Pairing::new);
     all.put("dishonesty", Dishonesty::new);
+    all.put("bundles", Bundles::new);
     return all;
   }
 
@@ -89,7 +91,7 @@ public final class Storm implements Scenario {
     Map<String, Function<Stage, Activity>> chosen = activities();
     world
         .choice("activities", chosen.keySet(), "check the spelling")
-        .ifPresent(chosen.keySet()::retainAll);
+        .ifPresentOrElse(chosen.keySet()::retainAll, () -> chosen.remove("bundles"));
     Stage stage = new Stage(world, new Mesh(world, SITES));
     Map<String, Activity> activities = new LinkedHashMap<>();
     chosen.forEach((name, create) -> activities.put(name, create.apply(stage)));
