@@ -15,6 +15,7 @@ import io.rhizome.it.wan.WanLink;
 import io.rhizome.it.wan.WanMesh;
 import io.rhizome.it.wan.WanNode;
 import io.rhizome.it.wan.WanSite;
+import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
     disabledReason = "takes minutes: .ci/nightly upgrades")
 final class SelfUpgradeIT {
   private static final Duration LIMIT = Duration.ofMinutes(3);
+  private static final int JOB_ITEMS = 200;
 
   /** Fewer than four priced sites are no leaves. */
   private static final List<String> SHIPS = List.of("b", "c", "d", "e");
@@ -219,6 +221,54 @@ final class SelfUpgradeIT {
   private static void awaitConfirmed(WanNode node, LaterReleases.Tree release) throws Exception {
     await(() -> Files.exists(node.process().directory().resolve("releases/current")));
     assertThat(LaterReleases.versionOf(node.process())).isEqualTo(release.version());
+  }
+
+  @Test
+  void aVoterThatGoesBackKeepsTheJobsAndPolicyOfBothReleases() throws Exception {
+    Checkout checkout = Checkout.find();
+    try (LaterReleases releases = LaterReleases.install(checkout);
+        LocalMesh mesh = LocalMesh.create(checkout, 1)) {
+      try {
+        goBackDuringJobs(releases, mesh);
+      } catch (Exception | AssertionError e) {
+        System.out.println(mesh.logTails());
+        throw e;
+      }
+    }
+  }
+
+  private static void goBackDuringJobs(LaterReleases releases, LocalMesh mesh) throws Exception {
+    NodeProcess voter = mesh.node(1);
+    RestClient rest = new RestClient(HttpClient.newHttpClient(), voter);
+    String items =
+        "{\"inputs\": [{\"name\": \"x\", \"datatype\": \"FP32\", \"shape\": [1], \"data\": [1]}]}\n"
+            .repeat(JOB_ITEMS);
+    Path broken = mesh.directory().resolve("broken");
+    LaterReleases.Tree release = releases.nextThatRuns("[ ! -e '%s' ] || exit 1".formatted(broken));
+    install(releases, voter);
+    mesh.startAll();
+    mesh.pushBuiltIn(1, "timer", "service_millis=100");
+    StoredMeshIT.await("a job").until(() -> rest.submit("early", "timer", items));
+    mesh.operate(
+        1, "upgrade", releases.pack(release, ".tar").toString(), "--trial", "1h", "--no-wait");
+
+    await(() -> Files.exists(voter.directory().resolve("releases/serving")));
+    StoredMeshIT.await("a job").until(() -> rest.submit("late", "timer", items));
+    StoredMeshIT.await("a result").until(() -> rest.done("late") > 0);
+    RealMesh.repeatUntilDone(() -> mesh.tryToOperate(1, "key", "create", "on-trial"));
+    Files.createFile(broken);
+    ProcessHandle.of(voter.pid())
+        .orElseThrow()
+        .descendants()
+        .filter(process -> process.info().command().orElse("").endsWith("/java"))
+        .forEach(ProcessHandle::destroyForcibly);
+
+    await(() -> mesh.tryToOperate(1, "upgrade", "status").out().contains("exited three times"));
+    assertThat(mesh.operate(1, "key", "ls").out()).contains("on-trial");
+    for (String job : List.of("early", "late")) {
+      StoredMeshIT.await(job).until(() -> rest.done(job) == JOB_ITEMS);
+      StoredMeshIT.assertEachItemHasOneResult(rest, job, JOB_ITEMS);
+    }
   }
 
   private static String example(LaterReleases releases) {
