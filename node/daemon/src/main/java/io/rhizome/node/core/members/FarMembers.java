@@ -163,11 +163,12 @@ public final class FarMembers {
   }
 
   /** True if lists of the mesh's nodes omit a node. A few fetched members would distort them. */
-  boolean isUnlisted(NodeId node) {
+  public boolean isUnlisted(NodeId node) {
     return isUnfollowed(node) && !fetched.complete();
   }
 
-  private boolean isUnfollowed(NodeId node) {
+  /** True if gossip tells this node nothing of a node. A fetched one may show only some models. */
+  public boolean isUnfollowed(NodeId node) {
     Directory source = directory;
     return source != null && source.isFar(node) && !gossiped.get().members().containsKey(node);
   }

@@ -60,7 +60,9 @@ public final class NodeStatus {
     Load load = serving.load();
     MembershipView view = membership.get();
     long usable =
-        view.members().values().stream().filter(member -> member.status().usable()).count();
+        view.members().values().stream()
+            .filter(member -> member.status().usable() && !members.far().isUnlisted(member.id()))
+            .count();
     return StatusResponse.newBuilder()
         .setNodeId(id.toString())
         .setName(advertisement.labels().getOrDefault("name", id.shortName()))

@@ -12,6 +12,7 @@ import io.rhizome.node.base.problem.Problem;
 import io.rhizome.node.base.problem.ProblemKind;
 import io.rhizome.node.base.text.Names;
 import io.rhizome.node.core.engines.EngineResidency;
+import io.rhizome.node.core.members.FarMembers;
 import io.rhizome.scheduler.Holders;
 import io.rhizome.scheduler.placement.PlacementRule;
 import java.util.Collections;
@@ -27,7 +28,9 @@ import java.util.stream.Collectors;
 
 /**
  * Compares the copies that nodes advertise with those that policy wants, for gauges and problems.
- * Every node counts for itself, so any of them can tell. Only the placement thread updates it.
+ * Every node counts for itself, so any of them can tell. A leaf does not know the copies of other
+ * leaves, so it reports only the quotas of the sites that it follows. Only the placement thread
+ * updates it.
  */
 final class CopyCounts {
   /** The most models that get gauges. Models that are short of copies come first. */
@@ -43,6 +46,7 @@ final class CopyCounts {
 
   private final LivePlacementPolicy policy;
   private final Supplier<MembershipView> membership;
+  private final FarMembers far;
   private final Function<String, Holders> holders;
   private Map<String, Integer> shortFor = Map.of();
   private long round;
@@ -84,9 +88,11 @@ final class CopyCounts {
   CopyCounts(
       LivePlacementPolicy policy,
       Supplier<MembershipView> membership,
+      FarMembers far,
       Function<String, Holders> holders) {
     this.policy = policy;
     this.membership = membership;
+    this.far = far;
     this.holders = holders;
   }
 
@@ -186,6 +192,7 @@ final class CopyCounts {
       PlacementRule rule, MembershipView members) {
     return members.members().values().stream()
         .filter(member -> member.status().usable() && policy.obstacleToCount(rule, member) == null)
+        .filter(member -> !far.isUnfollowed(member.id()))
         .filter(
             member ->
                 Collections.disjoint(policy.labels(member).keySet(), Set.of("paused", "drained")))
@@ -204,7 +211,7 @@ final class CopyCounts {
     Map<String, Integer> before = shortFor;
     shortFor =
         counts.stream()
-            .filter(Count::isShort)
+            .filter(count -> far.mayExist() ? !count.shortSites().isEmpty() : count.isShort())
             .collect(
                 Collectors.toMap(Count::model, count -> before.getOrDefault(count.model(), 0) + 1));
     problems =

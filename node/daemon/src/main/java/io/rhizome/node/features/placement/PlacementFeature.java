@@ -61,7 +61,7 @@ public final class PlacementFeature implements Feature {
     withdrawal =
         new CopyWithdrawal(
             node.models(), rules, marks, missed, node.membership(), peers, node.blocking());
-    counts = new CopyCounts(rules, node.membership(), holders);
+    counts = new CopyCounts(rules, node.membership(), node.members().far(), holders);
     pushWarnings = new PushWarnings(rules, node.membership(), holders);
     replicas =
         new LocalReplicas(

@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.rhizome.gossip.Member;
+import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.core.members.FarMembers;
 import io.rhizome.scheduler.Holders;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -23,12 +27,18 @@ class CopyCountsTest {
   private final PlacedPair mesh = new PlacedPair();
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  private final FarMembers far =
+      new FarMembers(
+          () ->
+              new MembershipView(
+                  A, 1, new TreeMap<>(Map.of(A, mesh.membership().members().get(A)))),
+          () -> 0);
   private Holders holders = Holders.NONE;
   private CopyCounts counts;
 
   @BeforeEach
   void bindGauges() {
-    counts = new CopyCounts(mesh.rules, mesh::membership, model -> holders);
+    counts = new CopyCounts(mesh.rules, mesh::membership, far, model -> holders);
     counts.bindTo(registry);
   }
 
@@ -67,6 +77,58 @@ class CopyCountsTest {
 
     counts.clear();
     assertThat(registry.scrape()).doesNotContain("model=\"m\"");
+  }
+
+  @Test
+  void aLeafReportsNoShortageThatOtherLeavesMayMeet() {
+    becomeLeafThatHasFetchedB();
+    mesh.place("{\"model\":\"m\",\"mode\":\"enforce\",\"replicas\":{\"min\":2}}");
+    holders = new Holders(on(A));
+
+    runRounds(15);
+
+    assertThat(counts.problems()).isEmpty();
+  }
+
+  @Test
+  void aLeafHoldsOnlyTheNodesThatItFollowsToAQuotaOfSites() {
+    mesh.place("{\"model\":\"m\",\"mode\":\"enforce\",\"replicas\":{\"min\":2,\"per\":\"site\"}}");
+    holders = new Holders(on(A));
+    runRounds(15);
+    assertThat(counts.problems()).hasSize(1);
+
+    becomeLeafThatHasFetchedB();
+    runRounds(5);
+    assertThat(counts.problems()).isEmpty();
+
+    holders = new Holders(on(B));
+    runRounds(15);
+    assertThat(counts.problems()).hasSize(1);
+  }
+
+  private void becomeLeafThatHasFetchedB() {
+    far.attach(
+        new FarMembers.Directory() {
+          @Override
+          public boolean isLeaf() {
+            return true;
+          }
+
+          @Override
+          public boolean isFar(NodeId node) {
+            return node.equals(B);
+          }
+
+          @Override
+          public CompletableFuture<List<Member>> ask(FarMembers.Question question) {
+            return new CompletableFuture<>();
+          }
+
+          @Override
+          public boolean isInUse(NodeId node) {
+            return false;
+          }
+        });
   }
 
   private void runRounds(int rounds) {
