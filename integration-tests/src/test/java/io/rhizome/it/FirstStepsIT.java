@@ -199,6 +199,16 @@ final class FirstStepsIT {
         .until(
             () ->
                 https.send(describe(OTHER_HOST, key), BodyHandlers.ofString()).statusCode() == 200);
+
+    Files.delete(mesh.resolve("ca.key"));
+    Command replaced =
+        run(
+            List.of(
+                "certify",
+                "--new-authority",
+                "--node=" + HOST + ":" + ports.api(),
+                "--operator-key=" + mesh.resolve("operator.key")));
+    assertThat(replaced.out()).containsPattern("certified node-1 for .*" + OTHER_HOST);
   }
 
   private HttpRequest describe(String host, String key) {

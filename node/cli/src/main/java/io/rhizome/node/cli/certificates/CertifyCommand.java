@@ -173,7 +173,8 @@ public final class CertifyCommand implements Callable<Integer> {
         Roster.Entry node = EntryBody.parse(admission.key(), admission.body());
         requests.add(
             new CertificateBatches.Request(
-                node, due || keepHosts ? records.hostsToKeep(node.id()) : Set.of()));
+                node,
+                due || keepHosts || newAuthority ? records.hostsToKeep(node.id()) : Set.of()));
       }
       CertificateSigner signer =
           new CertificateSigner(
