@@ -33,6 +33,7 @@ final class PeerStats {
   private Load load = Load.UNKNOWN;
   private long loadAtNanos;
   private boolean hasLoad;
+  private long decayFromNanos;
   private long steadyServiceNanos;
   private long directReportAtNanos;
   private boolean hasDirectReport;
@@ -76,6 +77,14 @@ final class PeerStats {
     }
   }
 
+  /**
+   * Records an attempt or a probe that broke or timed out. The service time decays anew, since only
+   * a few peers can be ejected, and the others would otherwise look faster the longer they fail.
+   */
+  synchronized void onFailure(long nowNanos) {
+    decayFromNanos = nowNanos;
+  }
+
   /** Records the round-trip time of a load probe, and the steady service time in its reply. */
   synchronized void onProbeReply(long nowNanos, long elapsed, long steadyNanos) {
     roundTrip.onProbe(nowNanos, elapsed);
@@ -115,6 +124,7 @@ final class PeerStats {
   private void recordLoad(long reportedAtNanos, Load reported) {
     load = reported.withSteadyService(steadyServiceNanos);
     loadAtNanos = reportedAtNanos;
+    decayFromNanos = reportedAtNanos;
     hasLoad = true;
     outstandingAtReport = outstanding;
   }
@@ -151,7 +161,7 @@ final class PeerStats {
     if (isFresh(hasLoad, loadAtNanos, nowNanos)) {
       return load.plus(outstanding - outstandingAtReport);
     }
-    long decayed = load.serviceNanos() >> halvings(nowNanos, loadAtNanos);
+    long decayed = load.serviceNanos() >> halvings(nowNanos, decayFromNanos);
     // Zero stands for a peer that was never measured.
     long service = Math.max(Math.min(1, load.serviceNanos()), decayed);
     return new Load(0, load.limit(), 0, service, steadyServiceNanos).plus(outstanding);

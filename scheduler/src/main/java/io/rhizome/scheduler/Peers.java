@@ -151,7 +151,12 @@ public final class Peers {
    * @return true if this failure ejected the peer
    */
   public boolean onFailure(long nowNanos, NodeId peer, boolean connection) {
-    return stats.containsKey(peer) && outliers.onFailure(nowNanos, peer, connection, count);
+    PeerStats known = stats.get(peer);
+    if (known == null) {
+      return false;
+    }
+    known.onFailure(nowNanos);
+    return outliers.onFailure(nowNanos, peer, connection, count);
   }
 
   /** Returns the wanted peers that were not probed recently. The caller must probe their load. */

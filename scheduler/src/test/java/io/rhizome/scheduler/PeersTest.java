@@ -58,6 +58,21 @@ class PeersTest {
   }
 
   @Test
+  void aPeerThatKeepsFailingLooksNoFasterThanItWas() {
+    long second = 1_000_000_000L;
+    peers.onLoad(0, 0, A, "", new Load(0, 2, 0, 40_000));
+    assertThat(view(3 * second, A, false, Reachability.DIRECT).load().serviceNanos())
+        .isEqualTo(5_000);
+
+    var unused = peers.onFailure(3 * second, A, false);
+
+    assertThat(view(3 * second, A, false, Reachability.DIRECT).load().serviceNanos())
+        .isEqualTo(40_000);
+    assertThat(view(4 * second, A, false, Reachability.DIRECT).load().serviceNanos())
+        .isEqualTo(20_000);
+  }
+
+  @Test
   void aSteadyServiceTimeComesFromAProbeNeverDecaysAndFollowsResponses() {
     peers.onLoad(0, 0, A, "m", new Load(0, 8, 0, MILLI, 100 * MILLI));
     long later = 60_000 * MILLI;
