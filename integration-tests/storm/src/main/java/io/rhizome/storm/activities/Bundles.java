@@ -266,14 +266,14 @@ public final class Bundles implements Activity {
     return mesh.operate(node, "bundle", "import", file.toString());
   }
 
-  /** Whether no fault but one of a link has touched a node from a time until now. */
+  /** True if only faults of links have touched a node since a time. */
   private boolean wasWell(MeshNode node, Duration since) {
     return stage.members().contains(node)
         && stage.outagesSince(since).stream()
             .noneMatch(outage -> !outage.kind().equals("link") && outage.victims().contains(node));
   }
 
-  /** Whether one fault has cut a node's site off from all others, from a time until now. */
+  /** True if one fault has kept a node's site cut off from all others since a time. */
   private boolean isCutOff(MeshNode node, Duration since) {
     List<MeshNode> others =
         mesh.nodes().stream().filter(other -> !other.site().equals(node.site())).toList();

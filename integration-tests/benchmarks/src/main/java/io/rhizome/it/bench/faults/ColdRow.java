@@ -28,7 +28,7 @@ final class ColdRow implements MeshRow<ColdRow.Nodes> {
   private static final Duration CAPACITY_RUN = Duration.ofSeconds(5);
   private static final Duration START_LIMIT = Duration.ofMinutes(2);
 
-  /** One node of each version, of which at most one runs, and their engine. */
+  /** The nodes of both versions, of which at most one runs, and their engine. */
   record Nodes(Installation build, Installation release, ChatLoads chats) implements MeshRow.Mesh {
     @Override
     public String logTails() {

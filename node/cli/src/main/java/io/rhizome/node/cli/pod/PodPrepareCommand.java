@@ -59,7 +59,7 @@ final class PodPrepareCommand implements Callable<Integer> {
   /** The number of first pods that serve as seeds, and as renewers if no mesh answers. */
   private static final int FIRST_PODS = 3;
 
-  /** What this start has done with the volume of a founding release. */
+  /** The action that this start has taken on the volume of a founding release. */
   private enum Volume {
     KEPT,
     FOUNDED,

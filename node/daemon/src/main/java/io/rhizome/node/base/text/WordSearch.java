@@ -23,7 +23,7 @@ public final class WordSearch {
   /** The number of trigrams in the shortest word. */
   private final int stride;
 
-  /** One bit for the hash of each of the first {@link #stride} trigrams of each word. */
+  /** The filter: a bit for the hash of each word's first {@link #stride} trigrams. */
   private final long[] grams = new long[(1 << HASH_BITS) / Long.SIZE];
 
   /** Creates the search for words of at least three characters. */

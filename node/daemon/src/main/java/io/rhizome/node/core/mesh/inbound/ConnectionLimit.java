@@ -37,7 +37,7 @@ public final class ConnectionLimit {
   private int kept;
   private int shortLived;
 
-  /** What a port does with a connection. */
+  /** The treatment that a port gives a connection. */
   public enum Standing {
     /** It stays open while it is idle. */
     KEPT,

@@ -41,7 +41,7 @@ final class WriteBatcher extends ChannelOutboundHandlerAdapter {
         }
       };
 
-  /** What is written to this context has passed the codec. */
+  /** The context behind the codec, which takes encoded bytes. */
   private final ChannelHandlerContext codec;
 
   private final Runnable flushTask = this::flushNow;
