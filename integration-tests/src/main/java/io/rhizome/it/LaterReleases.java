@@ -64,7 +64,7 @@ public final class LaterReleases implements AutoCloseable {
     }
   }
 
-  /** This platform's archive in the directory that {@code RHIZOME_PACKAGES} names, if it is set. */
+  /** Finds this platform's archive in {@code RHIZOME_PACKAGES}, if that variable is set. */
   public static Optional<Path> givenArchive() throws IOException {
     String packages = System.getenv("RHIZOME_PACKAGES");
     return packages == null

@@ -39,11 +39,11 @@ public final class ConnectionLimit {
 
   /** The treatment that a port gives a connection. */
   public enum Standing {
-    /** It stays open while it is idle. */
+    /** The connection stays open while it is idle. */
     KEPT,
-    /** It is served, and then closed. */
+    /** The connection is served, and then closed. */
     SPARE,
-    /** It is closed after a rejection, so that the port can answer further connections. */
+    /** The connection is closed after a rejection, so that the port can answer others. */
     EXCESS
   }
 
