@@ -2,6 +2,7 @@
 package io.rhizome.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.rhizome.it.engine.MockEngine;
 import java.nio.file.Files;
@@ -32,6 +33,25 @@ final class WarmUpIT {
       try (var files = Files.walk(node.directory())) {
         assertThat(files).noneMatch(file -> file.endsWith("warm-up"));
       }
+    }
+  }
+
+  @Test
+  void aSignalDuringTheWarmUpDrainsTheNode() throws Exception {
+    try (LocalMesh mesh = LocalMesh.create(Checkout.find(), 1)) {
+      NodeProcess node = mesh.node(1);
+      node.useWarmUp();
+      node.setEnvironment("RHIZOME_LOG", "debug");
+      node.start();
+      await()
+          .atMost(Duration.ofMinutes(2))
+          .pollInterval(Duration.ofMillis(10))
+          .until(() -> Files.readString(node.log()).contains("waiting for the warm-up"));
+
+      node.terminate();
+
+      assertThat(node.awaitExit(Duration.ofMinutes(1))).isZero();
+      assertThat(node.log()).content().contains("draining").doesNotContain("did not stop cleanly");
     }
   }
 }

@@ -75,6 +75,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -110,7 +111,14 @@ public final class Node implements AutoCloseable {
   private final RevocationNotice revocation;
   private final CompletionStage<String> gpuLoss;
   private final CompletableFuture<Integer> restart = new CompletableFuture<>();
-  private volatile boolean ready;
+  private final CountDownLatch warm;
+  private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.STARTING);
+
+  private enum Phase {
+    STARTING,
+    READY,
+    STOPPING
+  }
 
   /**
    * Starts a node. On return, the node serves the models that it served before it last stopped. A
@@ -119,11 +127,21 @@ public final class Node implements AutoCloseable {
    * @throws IOException if a file, directory or port is unusable; the message names it
    */
   public static Node start(NodeConfig config) throws IOException, InterruptedException {
-    return start(config, OwnProcess.NONE);
+    Node node = open(config, OwnProcess.NONE);
+    try {
+      node.finishStart();
+    } catch (InterruptedException e) {
+      node.close();
+      throw e;
+    }
+    return node;
   }
 
-  /** Like {@link #start(NodeConfig)}, for a node that has the process to itself. */
-  public static Node start(NodeConfig config, OwnProcess process)
+  /**
+   * Starts a node that has the process to itself. It is not ready before {@link #finishStart}. It
+   * may answer requests already, so it must be {@linkplain #drain drained} if it is stopped.
+   */
+  public static Node open(NodeConfig config, OwnProcess process)
       throws IOException, InterruptedException {
     ShutdownSequence shutdown = new ShutdownSequence();
     try {
@@ -190,7 +208,7 @@ public final class Node implements AutoCloseable {
     cluster.enrolled.onChange(now -> relays.closeRevoked());
     api = ports.startGrpc();
     rest = ports.startHttp();
-    CountDownLatch warm = WarmUpWiring.start(cluster, startNanos);
+    warm = WarmUpWiring.start(cluster, startNanos);
     shutdown.add(cluster.certificates.startRenewal(policy.store()));
     policy.followEnrollments(gossip, mesh, revocation);
     for (Feature feature : features) {
@@ -200,11 +218,16 @@ public final class Node implements AutoCloseable {
     }
     revocation.whenReported(text -> stopWork(), cluster.blocking);
     requests.startStatsd(cluster);
+    policy.first.onArrival(this::publishReadiness);
+  }
+
+  /** Waits for policy and the warm-up. Returns false if the node was stopped meanwhile. */
+  public boolean finishStart() throws InterruptedException {
     policy.first.await(FIRST_POLICY_LIMIT);
     WarmUpWiring.awaitEnd(warm, WARM_UP_LIMIT);
-    ready = true;
-    policy.first.onArrival(this::publishReadiness);
+    boolean ready = phase.compareAndSet(Phase.STARTING, Phase.READY);
     publishReadiness();
+    return ready;
   }
 
   /**
@@ -366,7 +389,7 @@ public final class Node implements AutoCloseable {
 
   /** True if clients should use this node. */
   private boolean isReady() {
-    return ready && !policy.first.isAwaited() && !revocation.isReported();
+    return phase.get() == Phase.READY && !policy.first.isAwaited() && !revocation.isReported();
   }
 
   private void stopWork() {
@@ -460,8 +483,8 @@ public final class Node implements AutoCloseable {
    * afterwards.
    */
   public void drain(Duration limit) throws InterruptedException {
-    ready = false;
-    api.setReady(false);
+    phase.set(Phase.STOPPING);
+    publishReadiness();
     features.forEach(Feature::drain);
     policy.handOver();
     ClusterWiring.leave(gossip);
@@ -477,7 +500,7 @@ public final class Node implements AutoCloseable {
 
   @Override
   public void close() {
-    ready = false;
+    phase.set(Phase.STOPPING);
     shutdown.close();
   }
 }

@@ -10,6 +10,7 @@ import io.rhizome.node.cli.options.UserMesh;
 import io.rhizome.node.cli.output.ExitStatus;
 import io.rhizome.node.features.support.OwnProcess;
 import io.rhizome.text.ConfigException;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -25,11 +26,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,11 +45,6 @@ import picocli.CommandLine.Spec;
     })
 public final class UpCommand implements Callable<Integer> {
   private static final Logger log = LoggerFactory.getLogger(UpCommand.class);
-  private static final Duration DRAIN_LIMIT = Duration.ofSeconds(10);
-  private static final Duration STOP_GRACE = Duration.ofSeconds(5);
-
-  /** The wait for another thread to write a line of the log. A stalled disk may never take it. */
-  private static final Duration LAST_LINE_TIME = Duration.ofMillis(200);
 
   private static final int MAX_PORT = 65535;
 
@@ -198,10 +189,15 @@ public final class UpCommand implements Callable<Integer> {
     if (process.log() != null) {
       first.quietLog();
     }
-    Node node = Node.start(report.config(), process);
-    KeptFiles.keep(first.mesh().settings(), report.config());
-    first.welcome(node, report.config());
-    return serve(node, loader, first.out());
+    Node node = Node.open(report.config(), process);
+    return serve(
+        node,
+        loader,
+        first.out(),
+        () -> {
+          KeptFiles.keep(first.mesh().settings(), report.config());
+          first.welcome(node, report.config());
+        });
   }
 
   /** Runs the node whose settings were read from that file, until a signal ends the process. */
@@ -213,9 +209,8 @@ public final class UpCommand implements Callable<Integer> {
       return loader.run();
     }
     OwnProcess process = claimProcess(report, loader);
-    Node node = Node.start(report.config(), process);
-    KeptFiles.keep(file, report.config());
-    return serve(node, loader, out);
+    Node node = Node.open(report.config(), process);
+    return serve(node, loader, out, () -> KeptFiles.keep(file, report.config()));
   }
 
   /** Gives the node this process's log, which begins with the warnings about its settings. */
@@ -225,11 +220,27 @@ public final class UpCommand implements Callable<Integer> {
     return new OwnProcess(kept, () -> Checkup.ofThisProcess(report), loader.program());
   }
 
-  private static int serve(Node node, Loader loader, PrintWriter out) throws Exception {
+  /** The work of a command between its node's warm-up and the ready line. */
+  @FunctionalInterface
+  private interface LastStep {
+    void run() throws IOException;
+  }
+
+  private static int serve(Node node, Loader loader, PrintWriter out, LastStep lastStep)
+      throws Exception {
+    // Requests may arrive during the warm-up, so the heap may grow from here on.
     node.reclaimMemoryWhenQuiet();
-    FutureTask<Integer> stop = new FutureTask<>(() -> stop(node));
-    Thread hook = new Thread(() -> haltAfter(stop), "rhizome-stop");
-    Runtime.getRuntime().addShutdownHook(hook);
+    NodeStop stop = NodeStop.atSignal(node);
+    try {
+      if (!node.finishStart()) {
+        return 0;
+      }
+      lastStep.run();
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      // The stop would end the process with the status of success.
+      stop.removeHook();
+      throw e;
+    }
     out.println(readyLine(node));
     // The node runs on its own threads. Block until a signal ends the process, a GPU is lost, or
     // another release must start.
@@ -239,18 +250,8 @@ public final class UpCommand implements Callable<Integer> {
       log.error("stopping, because the GPU is unusable until the node is started again: {}", cause);
       return ExitStatus.FAILED;
     }
-    new Thread(stop, "rhizome-switch").start();
-    try {
-      var unused = stop.get(DRAIN_LIMIT.plus(STOP_GRACE).toSeconds(), TimeUnit.SECONDS);
-    } catch (TimeoutException e) {
-      log.error("shutdown timed out; starting the other release anyway");
-    }
-    try {
-      Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException signalled) {
-      return 0;
-    }
-    return loader.startAgain(restart.get());
+    stop.stopForRestart();
+    return stop.removeHook() ? loader.startAgain(restart.get()) : 0;
   }
 
   private Path file() {
@@ -307,49 +308,5 @@ public final class UpCommand implements Callable<Integer> {
         node.httpEndpoint(),
         node.meshEndpoint(),
         seconds);
-  }
-
-  /** Halts the process if shutdown hangs, for example in a model call that never returns. */
-  private static void haltLater() {
-    Thread watchdog =
-        new Thread(
-            () -> {
-              LockSupport.parkNanos(DRAIN_LIMIT.plus(STOP_GRACE).toNanos());
-              log.error("shutdown timed out; halting the process");
-              LockSupport.parkNanos(LAST_LINE_TIME.toNanos());
-              Runtime.getRuntime().halt(ExitStatus.FAILED);
-            },
-            "rhizome-watchdog");
-    watchdog.setDaemon(true);
-    watchdog.start();
-  }
-
-  /** Runs as the shutdown hook; a signal would otherwise end the process with 128 + its number. */
-  private static void haltAfter(FutureTask<Integer> stop) {
-    haltLater();
-    stop.run();
-    int status;
-    try {
-      status = stop.get();
-    } catch (InterruptedException | ExecutionException e) {
-      status = ExitStatus.FAILED;
-    }
-    // The kernel releases the directory's lock with the process.
-    Runtime.getRuntime().halt(status);
-  }
-
-  /** Stops the node, and returns the exit status. */
-  private static int stop(Node node) {
-    int status = node.gpuLoss().toCompletableFuture().isDone() ? ExitStatus.FAILED : 0;
-    try {
-      log.info("draining, for at most {} s", DRAIN_LIMIT.toSeconds());
-      node.drain(DRAIN_LIMIT);
-      node.close();
-      log.info("stopped");
-    } catch (Exception e) {
-      log.error("did not stop cleanly", e);
-      status = ExitStatus.FAILED;
-    }
-    return status;
   }
 }
