@@ -63,6 +63,11 @@ public final class EventLoops implements AutoCloseable {
     return runtime;
   }
 
+  /** The number of loops. */
+  public int count() {
+    return loops.size();
+  }
+
   /** The group of all loops. */
   public EventLoopGroup group() {
     return group;

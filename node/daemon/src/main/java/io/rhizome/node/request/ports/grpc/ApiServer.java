@@ -163,7 +163,7 @@ public final class ApiServer implements AutoCloseable {
 
   private NettyServerBuilder builder(InetSocketAddress address) {
     ConnectionLimit connections =
-        new ConnectionLimit(ConnectionLimit.MAX_KEPT, ConnectionLimit.SHORT_LIFE);
+        new ConnectionLimit(ConnectionLimit.MAX_KEPT, ConnectionLimit.SHORT_LIFE, loops);
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
             .channelFactory(() -> connections.onGrpc(loops.newServerChannel(), HANDSHAKE_SILENCE))

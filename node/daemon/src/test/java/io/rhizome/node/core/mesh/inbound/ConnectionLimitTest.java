@@ -54,7 +54,7 @@ class ConnectionLimitTest {
             .channelFactory(
                 () ->
                     observed(
-                        new ConnectionLimit(2, Duration.ofSeconds(1))
+                        new ConnectionLimit(2, Duration.ofSeconds(1), loops)
                             .onGrpc(loops.newServerChannel(), silence)))
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
@@ -98,7 +98,8 @@ class ConnectionLimitTest {
 
   @Test
   void stopsAcceptingAtTheLimitUntilAConnectionEnds() {
-    EmbeddedChannel port = new ConnectionLimit(4, Duration.ofSeconds(10)).on(new EmbeddedChannel());
+    EmbeddedChannel port =
+        new ConnectionLimit(4, Duration.ofSeconds(10), loops).on(new EmbeddedChannel());
     List<EmbeddedChannel> open = Stream.generate(EmbeddedChannel::new).limit(6).toList();
     open.forEach(port::writeInbound);
 
@@ -109,9 +110,34 @@ class ConnectionLimitTest {
     ConnectionLimit.takeOver(open.get(4));
     port.advanceTimeBy(10, TimeUnit.SECONDS);
     port.runScheduledPendingTasks();
+    port.runPendingTasks();
 
     assertThat(open.stream().map(Channel::isOpen).skip(3)).containsExactly(true, true, false);
     assertThat(port.config().isAutoRead()).isTrue();
+  }
+
+  @Test
+  void givesABusyLoopNoFurtherConnectionsAndClosesThoseThatWaitWithThePort() {
+    EmbeddedChannel port =
+        new ConnectionLimit(100, Patience.LIMIT, loops).on(new EmbeddedChannel());
+    List<EmbeddedChannel> open = Stream.generate(EmbeddedChannel::new).limit(60).toList();
+    port.freezeTime();
+    open.forEach(port::writeInbound);
+    assertThat(port.inboundMessages()).hasSize(ConnectionLimit.SET_UPS_A_TURN);
+
+    open.get(0).runPendingTasks();
+    port.runPendingTasks();
+    assertThat(port.inboundMessages()).hasSizeGreaterThan(ConnectionLimit.SET_UPS_A_TURN);
+
+    port.advanceTimeBy(1, TimeUnit.SECONDS);
+    port.runPendingTasks();
+    int taken = port.inboundMessages().size();
+    assertThat(taken)
+        .as("a stalled loop loses its turns")
+        .isBetween(2 * ConnectionLimit.SET_UPS_A_TURN, open.size() - 1);
+
+    port.close().syncUninterruptibly();
+    assertThat(open).filteredOn(Channel::isOpen).hasSize(taken);
   }
 
   @Test

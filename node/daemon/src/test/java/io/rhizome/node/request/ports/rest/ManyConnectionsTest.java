@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class ManyConnectionsTest {
   private static final String INFER = "/v2/models/echo/infer";
+  private static final String LIVE = "GET /v2/health/live HTTP/1.1\r\nHost: localhost\r\n\r\n";
   private static final String BODY =
       "{\"inputs\":[{\"name\":\"x\",\"shape\":[1],\"datatype\":\"FP32\",\"data\":[1]}]}";
 
@@ -47,16 +48,27 @@ class ManyConnectionsTest {
 
   private void takeKeptConnections() throws IOException {
     for (int i = 0; i < ConnectionLimit.MAX_KEPT; i++) {
-      connect();
+      awaitTurn(connect());
+    }
+  }
+
+  /** Waits for the node now and then, or a slow machine would shed the connections as overload. */
+  private void awaitTurn(Socket socket) throws IOException {
+    if (sockets.size() % 100 == 0) {
+      socket.getOutputStream().write(LIVE.getBytes(US_ASCII));
+      assertThat(socket.getInputStream().read()).isEqualTo('H');
     }
   }
 
   /** Sends the head of a request on a new connection. */
-  private Socket begin(String key) throws IOException {
+  private Socket begin(String key, String... headers) throws IOException {
     Socket socket = connect();
     String head =
-        "POST %s HTTP/1.1\r\nHost: localhost\r\nx-api-key: %s\r\nContent-Length: %d\r\n\r\n";
-    socket.getOutputStream().write(head.formatted(INFER, key, BODY.length()).getBytes(US_ASCII));
+        "POST %s HTTP/1.1\r\nHost: localhost\r\nx-api-key: %s\r\nContent-Length: %d\r\n%s\r\n";
+    socket
+        .getOutputStream()
+        .write(
+            head.formatted(INFER, key, BODY.length(), String.join("", headers)).getBytes(US_ASCII));
     return socket;
   }
 
@@ -71,7 +83,8 @@ class ManyConnectionsTest {
     takeKeptConnections();
     Socket spare = begin(key);
     for (int i = 1; i < ConnectionLimit.MAX_KEPT / 4; i++) {
-      begin(key);
+      Socket waiting = begin(key, "Expect: 100-continue\r\n");
+      assertThat(waiting.getInputStream().read()).isEqualTo('H');
     }
 
     assertThat(readToEnd(begin(key)))

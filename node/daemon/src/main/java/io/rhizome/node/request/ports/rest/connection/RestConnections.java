@@ -60,7 +60,7 @@ public final class RestConnections {
       EventLoops loops) {
     ServerBuilder server = tls == null ? plainText(address) : overTls(address, tls, plainFrom);
     ConnectionLimit connections =
-        new ConnectionLimit(ConnectionLimit.MAX_KEPT, ConnectionLimit.SHORT_LIFE);
+        new ConnectionLimit(ConnectionLimit.MAX_KEPT, ConnectionLimit.SHORT_LIFE, loops);
     server
         .workerGroup(loops.group(), false)
         .bossGroupFactory(name -> loops.acceptor(name, connections::on))
