@@ -22,6 +22,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -42,10 +43,16 @@ final class AnswerWriterTest {
           .service("/", (ctx, request) -> serve(ctx))
           .build();
 
-  private record Answer(HttpResponseWriter response, AnswerWriter writer) {
+  private record Answer(
+      ServiceRequestContext ctx, HttpResponseWriter response, AnswerWriter writer) {
     void begin(String text) {
       writer.writeHead(ResponseHeaders.of(200));
       write(text);
+    }
+
+    void send(String text) {
+      begin(text);
+      response.close();
     }
 
     void write(String text) {
@@ -55,7 +62,8 @@ final class AnswerWriterTest {
 
   private HttpResponse serve(ServiceRequestContext ctx) {
     HttpResponseWriter response = HttpResponse.streaming();
-    answers.add(new Answer(response, new AnswerWriter(response, ctx.log().partial().channel())));
+    answers.add(
+        new Answer(ctx, response, new AnswerWriter(response, ctx.log().partial().channel())));
     return response;
   }
 
@@ -121,6 +129,59 @@ final class AnswerWriterTest {
 
     assertThat(readBodies())
         .isEqualTo("|1\r\na\r\n1\r\nb\r\n0\r\n\r\n|1\r\nx\r\n1\r\ny\r\n0\r\n\r\n");
+  }
+
+  /** Reads to the end, and shortens each head to its status, with "!" if it announces that end. */
+  private String readAnswers() throws IOException {
+    return Pattern.compile("(?s)HTTP/1.1 (\\d+) .*?\r\n\r\n")
+        .matcher(new String(client.getInputStream().readAllBytes(), US_ASCII))
+        .replaceAll(
+            head -> head.group(1) + (head.group().contains("connection: close") ? "!" : " "));
+  }
+
+  private static String chunked(char body) {
+    return "1\r\n" + body + "\r\n0\r\n\r\n";
+  }
+
+  @Test
+  void answersAPipelinedRequestThatEndsTheConnection() throws Exception {
+    Answer first = ask(GET);
+    Answer second = ask(GET + "Connection: close\r\n\r\n" + GET);
+    onLoop(() -> first.send("a"));
+    first.ctx().log().whenComplete().join();
+    onLoop(() -> second.send("b"));
+
+    assertThat(readAnswers()).isEqualTo("200 " + chunked('a') + "200!" + chunked('b'));
+    assertThat(answers).isEmpty();
+  }
+
+  @Test
+  void keepsTheChunkSizesOfAnAnswerBeforeARequestOfHttp10() throws Exception {
+    Answer first = ask(GET);
+    Answer second = ask("GET / HTTP/1.0\r\n");
+    onLoop(() -> first.send("a"));
+    onLoop(() -> second.send("b"));
+
+    assertThat(readAnswers()).isEqualTo("200 " + chunked('a') + "200!b");
+  }
+
+  @Test
+  void refusesAMalformedRequestAfterTheAnswerBeforeIt() throws Exception {
+    Answer first = ask(GET + "\r\nnonsense\r\n");
+    onLoop(() -> first.send("a"));
+
+    assertThat(readAnswers()).startsWith("200 " + chunked('a') + "400!");
+  }
+
+  @Test
+  void answersAllRunningRequestsBeforeTheServerEndsTheConnection() throws Exception {
+    Answer first = ask(GET);
+    Answer second = ask(GET);
+    onLoop(() -> second.send("b"));
+    var unused = first.ctx().initiateConnectionShutdown();
+    onLoop(() -> first.send("a"));
+
+    assertThat(readAnswers()).isEqualTo("200 " + chunked('a') + "200!" + chunked('b'));
   }
 
   @Test
