@@ -53,6 +53,11 @@ public interface ClusterView {
     return List.of();
   }
 
+  /** Returns the mean run time of a model at a node, as {@link ModelRunTimes#nanos} gives it. */
+  default long modelNanos(NodeId id, String model) {
+    return ModelRunTimes.ONLY_MODEL;
+  }
+
   /** True if the link to a node has a price or a cap, or is thin. */
   default boolean isMetered(NodeId id) {
     return node(id).filter(there -> there.place().pricePerGb() > 0).isPresent();

@@ -10,9 +10,16 @@ package io.rhizome.scheduler;
  * @param serviceNanos the typical execution time of a request
  * @param steadyServiceNanos the mean execution time over many runs, which does not decay while the
  *     node is idle; 0 if unknown
+ * @param modelNanos in a report, the {@link ModelRunTimes#nanos} of the model that it answers for;
+ *     routers read {@link ClusterView#modelNanos} instead
  */
 public record Load(
-    int inFlight, int limit, long queueNanos, long serviceNanos, long steadyServiceNanos) {
+    int inFlight,
+    int limit,
+    long queueNanos,
+    long serviceNanos,
+    long steadyServiceNanos,
+    long modelNanos) {
   /** The load assumed before a node's first report: idle, with zero service time. */
   public static final Load UNKNOWN = new Load(0, 1, 0, 0);
 
@@ -22,6 +29,13 @@ public record Load(
     queueNanos = Math.max(0, queueNanos);
     serviceNanos = Math.max(0, serviceNanos);
     steadyServiceNanos = Math.max(0, steadyServiceNanos);
+    modelNanos = Math.max(ModelRunTimes.UNKNOWN, modelNanos);
+  }
+
+  /** Creates a load without the time of a model. */
+  public Load(
+      int inFlight, int limit, long queueNanos, long serviceNanos, long steadyServiceNanos) {
+    this(inFlight, limit, queueNanos, serviceNanos, steadyServiceNanos, ModelRunTimes.ONLY_MODEL);
   }
 
   /** Creates a load without a steady service time. */
@@ -34,6 +48,13 @@ public record Load(
     return nanos == steadyServiceNanos
         ? this
         : new Load(inFlight, limit, queueNanos, serviceNanos, nanos);
+  }
+
+  /** Returns this load as the report for a model with the given time. */
+  public Load withModelNanos(long nanos) {
+    return nanos == modelNanos
+        ? this
+        : new Load(inFlight, limit, queueNanos, serviceNanos, steadyServiceNanos, nanos);
   }
 
   /** Requests in flight divided by the concurrency limit. Above 1, requests are queued. */

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.scheduler;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Request statistics for one peer: reported load, network round-trip time and outstanding requests.
  * Thread-safe.
@@ -41,6 +45,12 @@ final class PeerStats {
   private int outstandingAtReport;
   private long askedAtNanos;
   private boolean asked;
+
+  /** The reported run times of models. The one that was used longest ago comes first. */
+  private final Map<String, Long> modelTimes = new LinkedHashMap<>(2, 0.75f, true);
+
+  /** The model that the latest report named as the peer's only one. */
+  private @Nullable String onlyModel;
 
   synchronized void onSent() {
     outstanding++;
@@ -99,6 +109,30 @@ final class PeerStats {
     if (steadyServiceNanos > 0) {
       steadyServiceNanos += (long) (STEADY_SMOOTHING * (nanos - steadyServiceNanos));
     }
+  }
+
+  /** Records the run time of a model. Call it before the report's service times are recorded. */
+  synchronized void onModelTime(String model, long nanos) {
+    if (model.isEmpty()) {
+      return;
+    }
+    if (onlyModel != null && !onlyModel.equals(model)) {
+      // The peer's times may now include another model.
+      modelTimes.put(
+          onlyModel, steadyServiceNanos > 0 ? steadyServiceNanos : ModelRunTimes.UNKNOWN);
+    }
+    onlyModel = nanos == ModelRunTimes.ONLY_MODEL ? model : null;
+    modelTimes.put(model, nanos);
+    if (modelTimes.size() > ModelRunTimes.MAX_MODELS) {
+      modelTimes.remove(modelTimes.keySet().iterator().next());
+    }
+  }
+
+  /** See {@link ClusterView#modelNanos}. */
+  synchronized long modelNanos(String model) {
+    return modelTimes.isEmpty()
+        ? ModelRunTimes.ONLY_MODEL
+        : modelTimes.getOrDefault(model, ModelRunTimes.UNKNOWN);
   }
 
   private static double smoothed(boolean fresh, double mean, double sample) {

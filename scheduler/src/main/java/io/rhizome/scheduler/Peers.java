@@ -27,6 +27,7 @@ public final class Peers {
   private final ConcurrentMap<NodeId, PeerStats> stats = new ConcurrentSkipListMap<>();
   private final OutlierDetector outliers = new OutlierDetector();
   private final Supplier<List<Router>> routers;
+  private final ModelRunTimes ownRuns;
   private volatile int count;
 
   /** The latest end of any peer's back-off. Look-ups are skipped after this time. */
@@ -38,7 +39,24 @@ public final class Peers {
    * @param routers supplies all routers currently in use
    */
   public Peers(Supplier<List<Router>> routers) {
+    this(routers, new ModelRunTimes());
+  }
+
+  /** Creates an empty tracker for executors, which several models share. */
+  public Peers(Supplier<List<Router>> routers, ModelRunTimes ownRuns) {
     this.routers = routers;
+    this.ownRuns = ownRuns;
+  }
+
+  /** Returns this node's {@link ModelRunTimes#nanos}, with which those of peers are compared. */
+  public long ownModelNanos(String model) {
+    return ownRuns.nanos(model);
+  }
+
+  /** See {@link ClusterView#modelNanos}. */
+  public long modelNanos(NodeId peer, String model) {
+    PeerStats known = stats.get(peer);
+    return known == null ? ModelRunTimes.UNKNOWN : known.modelNanos(model);
   }
 
   /** Drops the statistics of peers not in {@code members}, which includes the local node. */
@@ -80,8 +98,10 @@ public final class Peers {
    */
   public void onReport(
       long nowNanos, NodeId peer, String model, long networkNanos, long bytes, Load load) {
-    of(peer).onNetwork(nowNanos, networkNanos, bytes);
-    of(peer).onResponseServiceTime(load.serviceNanos());
+    PeerStats known = of(peer);
+    known.onNetwork(nowNanos, networkNanos, bytes);
+    known.onModelTime(model, load.modelNanos());
+    known.onResponseServiceTime(load.serviceNanos());
     recordLoad(nowNanos, peer, model, load);
     outliers.onAnswer(peer);
   }
@@ -107,6 +127,7 @@ public final class Peers {
 
   /** Records the reply to a load probe. {@code model} is empty if the probe named none. */
   public void onLoad(long nowNanos, long askedAtNanos, NodeId peer, String model, Load load) {
+    of(peer).onModelTime(model, load.modelNanos());
     of(peer).onProbeReply(nowNanos, nowNanos - askedAtNanos, load.steadyServiceNanos());
     recordLoad(nowNanos, peer, model, load);
     outliers.onLoad(peer);

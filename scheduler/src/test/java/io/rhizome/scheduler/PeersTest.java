@@ -87,6 +87,20 @@ class PeersTest {
         .isBetween(10 * MILLI, 12 * MILLI);
   }
 
+  @Test
+  void reportsOnALightModelDoNotMakeAPeerLookFastForAHeavyOne() {
+    peers.onLoad(0, 0, A, "heavy", new Load(0, 8, 0, MILLI, 100 * MILLI));
+    assertThat(peers.modelNanos(A, "heavy")).isEqualTo(ModelRunTimes.ONLY_MODEL);
+
+    for (int i = 0; i < 200; i++) {
+      peers.onReport(0, A, "light", MILLI, SMALL, new Load(0, 8, 0, MILLI).withModelNanos(MILLI));
+    }
+
+    assertThat(peers.modelNanos(A, "heavy")).isEqualTo(100 * MILLI);
+    assertThat(peers.modelNanos(A, "light")).isEqualTo(MILLI);
+    assertThat(peers.modelNanos(A, "other")).isEqualTo(ModelRunTimes.UNKNOWN);
+  }
+
   private NodeView view(long now, NodeId id, boolean suspect, Reachability told) {
     return peers.learnt(now, NodeView.unheard(id, suspect, told, 5 * MILLI, Place.UNKNOWN));
   }

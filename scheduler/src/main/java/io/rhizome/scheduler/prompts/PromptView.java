@@ -65,6 +65,11 @@ record PromptView(
   }
 
   @Override
+  public long modelNanos(NodeId id, String model) {
+    return view.modelNanos(id, model);
+  }
+
+  @Override
   public boolean isMetered(NodeId id) {
     return view.isMetered(id);
   }

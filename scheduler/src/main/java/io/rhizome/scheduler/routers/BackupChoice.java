@@ -5,6 +5,7 @@ import io.rhizome.gossip.Reachability;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Estimate;
 import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.ModelRunTimes;
 import io.rhizome.scheduler.NodeView;
 import java.util.List;
 
@@ -18,8 +19,9 @@ import java.util.List;
  * both takes 126 and 330 ms.
  *
  * <p>A backup uses only what is spare: a machine that is less than three quarters full, over a link
- * that is not metered. Speeds are compared by {@link Load#steadyServiceNanos}, because the ordinary
- * service time makes an idle node look fast.
+ * that is not metered. Speeds are compared by the run times of the requested model. For a node's
+ * only model that is {@link Load#steadyServiceNanos}, because the ordinary service time makes an
+ * idle node look fast.
  */
 final class BackupChoice {
   /** The result if no holder qualifies. */
@@ -40,10 +42,12 @@ final class BackupChoice {
   private BackupChoice() {}
 
   /** Returns the index of the qualifying holder with the lowest estimate, or {@link #NONE}. */
-  static int among(List<NodeView> holders, Estimate[] estimates, int chosen, ClusterView view) {
-    Load own = holders.get(chosen).load();
-    long ownNanos = own.steadyServiceNanos() > 0 ? own.steadyServiceNanos() : own.serviceNanos();
-    if (ownNanos <= MIN_GAIN_NANOS || !isDirect(holders.get(chosen))) {
+  static int among(
+      List<NodeView> holders, Estimate[] estimates, int chosen, String model, ClusterView view) {
+    NodeView first = holders.get(chosen);
+    long steadyNanos = steadyNanos(first, model, view);
+    long ownNanos = steadyNanos == 0 ? first.load().serviceNanos() : steadyNanos;
+    if (ownNanos <= MIN_GAIN_NANOS || !isDirect(first)) {
       return NONE;
     }
     long maxNanos = Math.min(ownNanos - MIN_GAIN_NANOS, (long) (ownNanos / MIN_SPEED_RATIO));
@@ -51,9 +55,9 @@ final class BackupChoice {
     for (int i = 0; i < estimates.length; i++) {
       NodeView node = holders.get(i);
       if (i != chosen
-          && runsWithin(node.load(), maxNanos)
           && isFarther(estimates[i], estimates[chosen])
           && (best == NONE || estimates[i].totalNanos() < estimates[best].totalNanos())
+          && isWithin(steadyNanos(node, model, view), maxNanos)
           && isSpare(node, view)) {
         best = i;
       }
@@ -70,8 +74,14 @@ final class BackupChoice {
         > chosen.networkNanos() / 5 + MIN_FARTHER_NANOS;
   }
 
-  private static boolean runsWithin(Load load, long nanos) {
-    return load.steadyServiceNanos() > 0 && load.steadyServiceNanos() <= nanos;
+  /** Returns 0 if the node's only model has run too rarely, and less if one of several has. */
+  private static long steadyNanos(NodeView node, String model, ClusterView view) {
+    long nanos = view.modelNanos(node.id(), model);
+    return nanos == ModelRunTimes.ONLY_MODEL ? node.load().steadyServiceNanos() : nanos;
+  }
+
+  private static boolean isWithin(long steadyNanos, long maxNanos) {
+    return steadyNanos > 0 && steadyNanos <= maxNanos;
   }
 
   /** The links of a relay are not known here, so a holder behind one does not qualify. */

@@ -132,7 +132,7 @@ public final class HotCold implements Router {
     NodeView winner = shortlist.get(best);
     RouteDecision decision =
         candidates.choose(winner, others).asking(toAsk(candidates, winner, random));
-    int backup = BackupChoice.among(shortlist, estimates, best, view);
+    int backup = BackupChoice.among(shortlist, estimates, best, request.model(), view);
     return backup == BackupChoice.NONE
         ? decision
         : decision.backedBy(candidates.choose(shortlist.get(backup)));

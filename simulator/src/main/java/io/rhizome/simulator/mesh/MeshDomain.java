@@ -5,6 +5,7 @@ import io.rhizome.gossip.MembershipView;
 import io.rhizome.gossip.NodeId;
 import io.rhizome.scheduler.ClusterView;
 import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.ModelRunTimes;
 import io.rhizome.scheduler.Peers;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.Router;
@@ -41,15 +42,18 @@ final class MeshDomain {
     this.runner = runner;
     this.engine = runner instanceof EngineRunner;
     this.chosen = source == null ? null : source.get();
-    this.peers = new Peers(() -> chosen == null ? node.policy.routers(engine) : List.of(chosen));
+    this.peers =
+        new Peers(
+            () -> chosen == null ? node.policy.routers(engine) : List.of(chosen),
+            runner instanceof WorkerRunner workers ? workers.runTimes : new ModelRunTimes());
   }
 
   void renewReport() {
     report = runner.load();
   }
 
-  Load reportedLoad() {
-    return report == null ? runner.load() : report;
+  Load reportedLoad(String model) {
+    return (report == null ? runner.load() : report).withModelNanos(peers.ownModelNanos(model));
   }
 
   Router router(Request request) {
@@ -103,7 +107,7 @@ final class MeshDomain {
         () -> true,
         there -> {
           MeshDomain asked = there.domain(model);
-          Load load = asked.reportedLoad();
+          Load load = asked.reportedLoad(model);
           RouterPayload payload = model.isEmpty() ? null : asked.payload(model);
           CacheReport cached =
               asked.runner instanceof EngineRunner held && !prompt.isEmpty()

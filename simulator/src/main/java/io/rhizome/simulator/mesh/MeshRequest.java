@@ -199,7 +199,7 @@ final class MeshRequest implements DispatchDriver.Port {
   }
 
   private Report report(boolean overloaded) {
-    Load load = domain.reportedLoad();
+    Load load = domain.reportedLoad(request.model());
     DispatchDriver.RelayedLoad other =
         overloaded ? HopErrors.elsewhere(request, view(), node.random) : null;
     long elapsedNanos = node.nowNanos() - arrivedNanos;

@@ -3,6 +3,7 @@ package io.rhizome.simulator.mesh;
 
 import io.rhizome.scheduler.Failure;
 import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.ModelRunTimes;
 import io.rhizome.scheduler.Request;
 import io.rhizome.scheduler.admission.Admission;
 import io.rhizome.scheduler.admission.AdmissionConfig;
@@ -13,6 +14,8 @@ import io.rhizome.simulator.scenario.TierSetup;
 
 /** The workers of a node, behind the node's admission control. */
 final class WorkerRunner implements ModelRunner {
+
+  final ModelRunTimes runTimes = new ModelRunTimes();
 
   private final MeshNode node;
   private final Workers workers;
@@ -58,6 +61,7 @@ final class WorkerRunner implements ModelRunner {
 
   private void finish(Ticket<Work> ticket, long ranNanos) {
     node.placement.countRun(ticket.work().model(), ranNanos);
+    runTimes.add(ticket.work().model(), ranNanos);
     apply(admission.onEnd(node.nowNanos(), ticket, ranNanos));
     ticket.work().listener().onEnd(0);
   }

@@ -20,10 +20,11 @@ import org.jspecify.annotations.Nullable;
  * retryNanos (8), omitted by older nodes
  * optional alternative: id (32), inFlight (4), limit (4), queue (8), service (8), age (8)
  * optional router payload: name length (1), name in UTF-8, payload length (1), payload
+ * optional time of the model: tag = 77 (1), modelNanos (8)
  * </pre>
  *
- * <p>If there is a payload but no alternative, the alternative is all zeros. Invalid payloads and
- * extra bytes from newer nodes are ignored.
+ * <p>An absent part is all zeros if another part follows it. Invalid payloads and extra bytes from
+ * newer nodes are ignored.
  *
  * @param outcome the request's outcome at the receiver
  * @param inFlight the requests running and queued at the receiver
@@ -35,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * @param retryNanos after an overload rejection, the suggested retry delay; 0 if unknown
  * @param alternative after an overload rejection, a holder that may have capacity; null if unknown
  * @param payload the payload from the receiver's router to the sender's, or null
+ * @param modelNanos the mean run time of the requested model; -1 if unknown; 0 if the receiver has
+ *     run no other model, and from nodes of 0.4
  */
 public record HopReport(
     Outcome outcome,
@@ -45,7 +48,8 @@ public record HopReport(
     long elapsedNanos,
     long retryNanos,
     @Nullable Alternative alternative,
-    @Nullable Payload payload) {
+    @Nullable Payload payload,
+    long modelNanos) {
   /** The trailer's name. */
   public static final String NAME = "rhizome-report-bin";
 
@@ -60,6 +64,9 @@ public record HopReport(
   private static final int MIN_SIZE = 1 + 1 + 4 + 4 + 8 + 8 + 8;
   private static final int SIZE = MIN_SIZE + 8;
   private static final int ALTERNATIVE_SIZE = NodeId.BYTES + 4 + 4 + 8 + 8 + 8;
+  private static final int EMPTY_PAYLOAD_SIZE = 2;
+  private static final byte MODEL_TAG = 77;
+  private static final int MODEL_SIZE = 1 + 8;
   private static final NodeId NO_NODE = NodeId.of(new byte[NodeId.BYTES]);
 
   /**
@@ -101,7 +108,17 @@ public record HopReport(
       long serviceNanos,
       long elapsedNanos,
       long retryNanos) {
-    this(outcome, inFlight, limit, queueNanos, serviceNanos, elapsedNanos, retryNanos, null, null);
+    this(
+        outcome,
+        inFlight,
+        limit,
+        queueNanos,
+        serviceNanos,
+        elapsedNanos,
+        retryNanos,
+        null,
+        null,
+        0);
   }
 
   /** Returns a copy with the given alternative. */
@@ -115,7 +132,8 @@ public record HopReport(
         elapsedNanos,
         retryNanos,
         other,
-        payload);
+        payload,
+        modelNanos);
   }
 
   /** Returns a copy with the given router payload, or this report if that is null. */
@@ -131,7 +149,8 @@ public record HopReport(
             elapsedNanos,
             retryNanos,
             alternative,
-            payload);
+            payload,
+            modelNanos);
   }
 
   /** The outcome of a request at a peer. */
@@ -172,10 +191,13 @@ public record HopReport(
     Alternative other = alternative;
 
     byte[] name = payload == null ? null : payload.router.getBytes(StandardCharsets.UTF_8);
-    int payloadSize = payload == null || name == null ? 0 : 2 + name.length + payload.bytes.size();
+    int payloadSize =
+        EMPTY_PAYLOAD_SIZE
+            + (payload == null || name == null ? 0 : name.length + payload.bytes.size());
+    int tailSize = modelNanos != 0 ? payloadSize + MODEL_SIZE : payload != null ? payloadSize : 0;
     ByteBuffer out =
         ByteBuffer.allocate(
-                SIZE + (other == null && payload == null ? 0 : ALTERNATIVE_SIZE) + payloadSize)
+                SIZE + (other == null && tailSize == 0 ? 0 : ALTERNATIVE_SIZE) + tailSize)
             .put(FORMAT)
             .put((byte) outcome.code)
             .putInt(inFlight)
@@ -199,6 +221,9 @@ public record HopReport(
           .put((byte) payload.bytes.size())
           .put(payload.bytes.asReadOnlyByteBuffer());
     }
+    if (modelNanos != 0) {
+      out.position(out.capacity() - MODEL_SIZE).put(MODEL_TAG).putLong(modelNanos);
+    }
     return out.array();
   }
 
@@ -219,7 +244,8 @@ public record HopReport(
         Math.max(0, in.getLong()),
         in.remaining() >= Long.BYTES ? Math.max(0, in.getLong()) : 0,
         in.remaining() >= ALTERNATIVE_SIZE ? alternative(in) : null,
-        in.hasRemaining() ? payload(in) : null);
+        in.hasRemaining() ? payload(in) : null,
+        in.remaining() >= MODEL_SIZE && in.get() == MODEL_TAG ? Math.max(-1, in.getLong()) : 0);
   }
 
   private static @Nullable Alternative alternative(ByteBuffer in) {

@@ -17,6 +17,20 @@ class HopMetadataTest {
   private static final NodeId B = NodeId.ofPublicKey(new byte[] {2});
 
   @Test
+  void theTimeOfAModelFollowsAllThatOlderNodesRead() throws MalformedException {
+    HopReport plain = new HopReport(Outcome.ANSWERED, 5, 10, 1, 2, 3, 4);
+    HopReport timed = new HopReport(Outcome.ANSWERED, 5, 10, 1, 2, 3, 4, null, null, 900);
+    for (HopReport.Payload payload :
+        Arrays.asList(null, new HopReport.Payload("r", ByteString.copyFromUtf8("x")))) {
+      byte[] value = timed.withPayload(payload).encode();
+
+      assertThat(HopReport.decode(value).modelNanos()).isEqualTo(900);
+      assertThat(HopReport.decode(Arrays.copyOf(value, value.length - 9)))
+          .isEqualTo(plain.withPayload(payload));
+    }
+  }
+
+  @Test
   void readsWhatItWrote() throws Exception {
     HopMetadata hop =
         new HopMetadata(29_999_000, 3, "digits", 7, List.of(A, B), "acme", "eu", 2, A, "prod");

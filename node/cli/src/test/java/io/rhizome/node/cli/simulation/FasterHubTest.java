@@ -68,6 +68,28 @@ class FasterHubTest {
     assertThat(run(SCENARIO + capped)).matches(FasterHubTest::staysLocal);
   }
 
+  @Test
+  void comparesMachinesByTheRequestedModel() throws IOException {
+    // Four of five requests are for light models, which only the hub has.
+    String mixed =
+        SCENARIO
+            .replace("rate: 8", "rate: 40, zipf: 0")
+            .replace(
+                "models: [", "models: [{name: light, count: 4, service: 2ms, holders: [office]}, ")
+            .replace("users: 0", "users: 1");
+
+    assertThat(heavyShareSent(run(mixed.replace("speed: 10", "speed: 1")))).isLessThan(0.15);
+    assertThat(heavyShareSent(run(mixed))).isGreaterThan(0.5);
+  }
+
+  private static double heavyShareSent(MeshResult result) {
+    return result.requests().stream()
+        .filter(request -> request.model().equals("m") && request.entrySite().equals("plant"))
+        .mapToInt(request -> request.bytes() > 0 ? 1 : 0)
+        .average()
+        .orElseThrow();
+  }
+
   /** Hedges, and requests that find the edge full, still go to the hub. */
   private static boolean staysLocal(MeshResult result) {
     return sentToHub(result) < 0.15 * result.requests().size();

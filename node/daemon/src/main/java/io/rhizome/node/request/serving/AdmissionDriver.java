@@ -2,6 +2,7 @@
 package io.rhizome.node.request.serving;
 
 import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.ModelRunTimes;
 import io.rhizome.scheduler.admission.Admission;
 import io.rhizome.scheduler.admission.AdmissionConfig;
 import io.rhizome.scheduler.admission.Ticket;
@@ -31,6 +32,7 @@ public final class AdmissionDriver {
 
   private final LongSupplier clock;
   private final Admission<Run> admission;
+  private final ModelRunTimes runTimes = new ModelRunTimes();
 
   /**
    * Creates a driver for an idle executor.
@@ -56,9 +58,12 @@ public final class AdmissionDriver {
    *
    * @param ranNanos the execution time; -1 if execution never started
    */
-  void ended(Ticket<Run> ticket, long ranNanos) {
+  void ended(Ticket<Run> ticket, String model, long ranNanos) {
     Admission.Change<Run> change;
     synchronized (admission) {
+      if (ranNanos >= 0) {
+        runTimes.add(model, ranNanos / ticket.call().size());
+      }
       change = admission.onEnd(clock.getAsLong(), ticket, ranNanos);
     }
     notifyRuns(change);
@@ -69,6 +74,10 @@ public final class AdmissionDriver {
     synchronized (admission) {
       return admission.cancel(clock.getAsLong(), ticket);
     }
+  }
+
+  ModelRunTimes runTimes() {
+    return runTimes;
   }
 
   Load load(long nowNanos) {

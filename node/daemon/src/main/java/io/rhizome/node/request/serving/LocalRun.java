@@ -240,7 +240,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
 
   @Override
   public void onCompleted() {
-    node.admission().ended(ticket, timing.ranNanos());
+    node.admission().ended(ticket, model.name(), timing.ranNanos());
     InputStream answer = response;
     if (answer == null) {
       fail(new ServingError(ErrorCode.MODEL_FAILED, "the model gave no response"));
@@ -253,7 +253,7 @@ final class LocalRun implements AdmissionDriver.Run, Executor.Responses, Cancell
 
   @Override
   public void onFailed(InferenceException failure) {
-    node.admission().ended(ticket, timing.ranNanos());
+    node.admission().ended(ticket, model.name(), timing.ranNanos());
     fail(ServingError.of(failure));
   }
 

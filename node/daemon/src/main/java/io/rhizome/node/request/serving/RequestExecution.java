@@ -311,7 +311,13 @@ abstract class RequestExecution implements DispatchDriver.Port {
     HopReport.Payload payload = report.payload();
     HopReport.Alternative other = report.alternative();
     return new DispatchDriver.Report(
-        new Load(report.inFlight(), report.limit(), report.queueNanos(), report.serviceNanos()),
+        new Load(
+            report.inFlight(),
+            report.limit(),
+            report.queueNanos(),
+            report.serviceNanos(),
+            0,
+            report.modelNanos()),
         report.elapsedNanos(),
         retryNanos,
         payload == null ? null : RouterPayloads.read(payload),

@@ -165,7 +165,7 @@ public final class Serving {
     this.keptBytes = new InFlightBytes(inFlightBytes.limit() / 4, clock);
     this.waitingStreams = new WaitingStreams(inFlightBytes.limit());
     this.admission = admission;
-    Peers peers = new Peers(routing::routers);
+    Peers peers = new Peers(routing::routers, admission.runTimes());
     this.view =
         new ClusterViewBuilder(
             dependencies.membership(),
@@ -542,7 +542,10 @@ public final class Serving {
         load.queueNanos(),
         load.serviceNanos(),
         Math.max(0, clock.getAsLong() - arrivedNanos),
-        retryNanos);
+        retryNanos,
+        null,
+        null,
+        load.modelNanos());
   }
 
   /** At a leaf, finds far holders unless a followed member may serve the request. Never fails. */
@@ -589,7 +592,11 @@ public final class Serving {
 
   /** Returns this node's load in the model's {@link LoadDomain}. */
   public Load load(String model) {
-    return domains.of(model).ownLoad().apply(clock.getAsLong());
+    LoadDomain domain = domains.of(model);
+    return domain
+        .ownLoad()
+        .apply(clock.getAsLong())
+        .withModelNanos(domain.peers().ownModelNanos(model));
   }
 
   /** Returns the named router's payload for a load probe, or null if it has none. */

@@ -110,7 +110,8 @@ public final class ForwardService {
             .setLimit(load.limit())
             .setQueueNanos(load.queueNanos())
             .setServiceNanos(load.serviceNanos())
-            .setSteadyServiceNanos(load.steadyServiceNanos());
+            .setSteadyServiceNanos(load.steadyServiceNanos())
+            .setModelNanos(load.modelNanos());
     HopReport.Payload payload = serving.routerPayload(request.getRouter(), request.getModel());
     if (payload != null) {
       answer.setWord(payload.bytes());

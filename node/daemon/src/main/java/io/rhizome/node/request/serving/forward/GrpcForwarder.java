@@ -205,7 +205,8 @@ public final class GrpcForwarder implements Forwarder {
             load.getLimit(),
             load.getQueueNanos(),
             load.getServiceNanos(),
-            load.getSteadyServiceNanos());
+            load.getSteadyServiceNanos(),
+            load.getModelNanos());
     answer.onForecast(load.hasForecast() ? ForecastMessages.fromMessage(load.getForecast()) : null);
     if (load.hasCache()) {
       PromptCache cache = load.getCache();

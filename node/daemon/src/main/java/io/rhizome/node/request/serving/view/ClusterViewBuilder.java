@@ -263,6 +263,11 @@ public final class ClusterViewBuilder {
     }
 
     @Override
+    public long modelNanos(NodeId id, String model) {
+      return id.equals(self()) ? peerStats.ownModelNanos(model) : peerStats.modelNanos(id, model);
+    }
+
+    @Override
     public boolean isMetered(NodeId id) {
       return !id.equals(self()) && paths.isMetered(id);
     }
