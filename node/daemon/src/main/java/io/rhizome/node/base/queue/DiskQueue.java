@@ -48,6 +48,9 @@ public final class DiskQueue {
   /** The bound is split into this many files. A full queue drops one file at a time. */
   private static final int SEGMENTS = 16;
 
+  /** A file of acknowledged records is reused up to this size: a new one costs a forced write. */
+  private static final long MAX_REUSED_BYTES = 128 << 10;
+
   private static final int MAX_BATCH_BYTES = 1 << 30;
 
   /** The files may take this much of the reserve, so that small records pass a full disk. */
@@ -351,10 +354,10 @@ public final class DiskQueue {
     try {
       writeCursor(cursor);
     } finally {
-      // The last file stays unless it is full: creating a file costs a further forced write.
+      long reusedBytes = Math.min(MAX_REUSED_BYTES, maxBytes / SEGMENTS);
       while (!segments.isEmpty()
           && segments.getFirst().size() == 0
-          && (segments.size() > 1 || segments.getFirst().fileBytes() > maxBytes / SEGMENTS)) {
+          && (segments.size() > 1 || segments.getFirst().fileBytes() > reusedBytes)) {
         segments.removeFirst().delete();
       }
     }

@@ -55,6 +55,23 @@ class DiskQueueTest {
   }
 
   @Test
+  void aLargeQueueWhoseReaderKeepsUpTakesLittleDisk() throws IOException {
+    DiskQueue queue = open(256 << 20);
+    for (int i = 0; i < 12; i++) {
+      append(queue, "a".repeat(50_000));
+      queue.acknowledge(i);
+      try (Stream<Path> files = Files.list(directory)) {
+        assertThat(files.mapToLong(file -> file.toFile().length()).sum()).isLessThan(128 << 10);
+      }
+    }
+
+    append(open(256 << 20), "b");
+    queue = open(256 << 20);
+    assertThat(queue.peek(9, 100)).extracting(DiskQueue.Entry::sequence).containsExactly(12L);
+    assertThat(queue.dropped()).isZero();
+  }
+
+  @Test
   void keepsWholeRecordsAfterACrashAtAnyByte() throws IOException {
     append(open(4096), "aa", "bb");
     byte[] whole = Files.readAllBytes(segment(0));
