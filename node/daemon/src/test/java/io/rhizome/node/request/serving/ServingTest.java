@@ -23,6 +23,7 @@ import io.rhizome.node.request.serving.reply.ErrorCode;
 import io.rhizome.node.request.serving.reply.ServingError;
 import io.rhizome.node.request.serving.stats.ModelCounters;
 import io.rhizome.scheduler.Load;
+import io.rhizome.scheduler.ModelRunTimes;
 import io.rhizome.scheduler.NodeView;
 import io.rhizome.scheduler.NodeView.Standing;
 import io.rhizome.scheduler.Request;
@@ -382,6 +383,33 @@ class ServingTest {
     assertThat(client.error().code()).isEqualTo(ErrorCode.INVALID);
     assertThat(client.error().message()).contains("ModelInferRequest");
     assertThat(mesh.runs).isEmpty();
+  }
+
+  @Test
+  void reportsNoRunTimeForAModelAfterRunsOfAnother() throws Exception {
+    mesh.holdsHere(1);
+    mesh.passTime(Duration.ofMillis(10));
+    mesh.request(List.of(A));
+    mesh.runs.get(0).answer();
+
+    assertThat(mesh.serving.load("digits").modelNanos()).isEqualTo(ModelRunTimes.ONLY_MODEL);
+    assertThat(mesh.serving.report(Request.entering("heavy", 0, 0), null, mesh.now()).modelNanos())
+        .isEqualTo(ModelRunTimes.UNKNOWN);
+  }
+
+  @Test
+  void learnsTheRunTimeOfAModelFromAResponse() throws Exception {
+    mesh.holds(A, Status.ALIVE, 1);
+    mesh.request(List.of());
+
+    mesh.sent
+        .get(0)
+        .result()
+        .onAnswer(
+            ServingFixture.answerFrom("a"),
+            new HopReport(Outcome.ANSWERED, 0, 8, 0, 1_000, 0, 0, null, null, 900));
+
+    assertThat(mesh.view.current(mesh.now()).modelNanos(A, "digits")).isEqualTo(900);
   }
 
   @Test
