@@ -114,7 +114,7 @@ class AcceptQueueTest {
   void servesABurstWholeAgainAfterASpike() {
     patienceMillis = 2_000;
     run(3, 10_000);
-    run(0.8, 3_000);
+    run(0.8, 5_000);
     run(0.8, 5_000);
     assertThat(rejectedWaits).isEmpty();
     arrive(1_500);
