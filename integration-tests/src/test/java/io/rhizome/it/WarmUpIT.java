@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rhizome.it.engine.MockEngine;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -37,16 +40,17 @@ final class WarmUpIT {
   }
 
   @Test
-  void aSignalDuringTheWarmUpDrainsTheNode() throws Exception {
+  void aSignalDrainsTheNodeAsSoonAsItsPortIsOpen() throws Exception {
     try (LocalMesh mesh = LocalMesh.create(Checkout.find(), 1)) {
       NodeProcess node = mesh.node(1);
       node.useWarmUp();
-      node.setEnvironment("RHIZOME_LOG", "debug");
       node.start();
       await()
           .atMost(Duration.ofMinutes(2))
           .pollInterval(Duration.ofMillis(10))
-          .until(() -> Files.readString(node.log()).contains("waiting for the warm-up"));
+          .ignoreException(ConnectException.class)
+          .untilAsserted(
+              () -> new Socket(InetAddress.getLoopbackAddress(), node.httpPort()).close());
 
       node.terminate();
 

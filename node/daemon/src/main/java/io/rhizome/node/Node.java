@@ -127,7 +127,7 @@ public final class Node implements AutoCloseable {
    * @throws IOException if a file, directory or port is unusable; the message names it
    */
   public static Node start(NodeConfig config) throws IOException, InterruptedException {
-    Node node = open(config, OwnProcess.NONE);
+    Node node = open(config, OwnProcess.NONE, () -> {});
     try {
       node.finishStart();
     } catch (InterruptedException e) {
@@ -140,12 +140,14 @@ public final class Node implements AutoCloseable {
   /**
    * Starts a node that has the process to itself. It is not ready before {@link #finishStart}. It
    * may answer requests already, so it must be {@linkplain #drain drained} if it is stopped.
+   *
+   * @param beforeJoining runs just before peers and clients can reach the node
    */
-  public static Node open(NodeConfig config, OwnProcess process)
+  public static Node open(NodeConfig config, OwnProcess process, Runnable beforeJoining)
       throws IOException, InterruptedException {
     ShutdownSequence shutdown = new ShutdownSequence();
     try {
-      return new Node(config, process, shutdown);
+      return new Node(config, process, beforeJoining, shutdown);
     } catch (IOException | InterruptedException | RuntimeException e) {
       NodeLog log = process.log();
       if (log != null) {
@@ -156,7 +158,8 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  private Node(NodeConfig config, OwnProcess process, ShutdownSequence shutdown)
+  private Node(
+      NodeConfig config, OwnProcess process, Runnable beforeJoining, ShutdownSequence shutdown)
       throws IOException, InterruptedException {
     this.config = config;
     this.shutdown = shutdown;
@@ -188,6 +191,7 @@ public final class Node implements AutoCloseable {
                 cluster.channels.links()));
     // Gossip must know the prices from its first packet on. SitesFeature follows their changes.
     cluster.channels.links().setPriced(SiteTerms.of(policy.store().snapshot()));
+    beforeJoining.run();
     gossip = cluster.startGossip(streams);
     requests = new ServingWiring(cluster, policy, models, gossip, features);
     addFeatures(sharedParts(), process);

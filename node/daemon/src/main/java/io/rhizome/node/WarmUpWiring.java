@@ -144,7 +144,6 @@ final class WarmUpWiring {
 
   /** Waits for a warm-up, but lets the node become ready without one that has stalled. */
   static void awaitEnd(CountDownLatch ended, Duration limit) throws InterruptedException {
-    log.debug("waiting for the warm-up");
     if (!ended.await(limit.toNanos(), TimeUnit.NANOSECONDS)) {
       log.warn(
           "the warm-up has not ended after {} s, so the first requests will be slow",

@@ -4,6 +4,7 @@ package io.rhizome.node.cli.setup;
 import io.rhizome.node.Node;
 import io.rhizome.node.cli.output.ExitStatus;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -22,19 +23,20 @@ final class NodeStop {
   /** The wait for another thread to write a line of the log. A stalled disk may never take it. */
   private static final Duration LAST_LINE_TIME = Duration.ofMillis(200);
 
-  private final FutureTask<Integer> stop;
-  private final Thread hook;
+  /** A signal waits this long for a start, which may be loading large models. */
+  private static final Duration OPEN_LIMIT = Duration.ofSeconds(10);
 
-  private NodeStop(FutureTask<Integer> stop) {
-    this.stop = stop;
-    hook = new Thread(() -> haltAfter(stop), "rhizome-stop");
-  }
+  private final CompletableFuture<Node> opened = new CompletableFuture<>();
+  private final FutureTask<Integer> stop = new FutureTask<>(() -> stop(opened.get()));
+  private final Thread hook = new Thread(this::stopAndHalt, "rhizome-stop");
 
   /** Stops the node when the process gets a signal or exits. */
-  static NodeStop atSignal(Node node) {
-    NodeStop stop = new NodeStop(new FutureTask<>(() -> stop(node)));
-    Runtime.getRuntime().addShutdownHook(stop.hook);
-    return stop;
+  void addHook() {
+    Runtime.getRuntime().addShutdownHook(hook);
+  }
+
+  void onOpened(Node node) {
+    opened.complete(node);
   }
 
   /** Stops the node now, and waits for a limited time. */
@@ -47,7 +49,7 @@ final class NodeStop {
     }
   }
 
-  /** Undoes {@link #atSignal}. Returns false if a signal has arrived already. */
+  /** Undoes {@link #addHook}. Returns false if a signal has arrived already. */
   boolean removeHook() {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
@@ -73,7 +75,13 @@ final class NodeStop {
   }
 
   /** Runs as the shutdown hook; a signal would otherwise end the process with 128 + its number. */
-  private static void haltAfter(FutureTask<Integer> stop) {
+  private void stopAndHalt() {
+    try {
+      var unused = opened.get(OPEN_LIMIT.toSeconds(), TimeUnit.SECONDS);
+    } catch (InterruptedException | ExecutionException | TimeoutException e) {
+      log.warn("stopping without a drain, because the start has not ended");
+      return;
+    }
     haltLater();
     stop.run();
     int status;

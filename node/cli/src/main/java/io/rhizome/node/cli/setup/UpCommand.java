@@ -189,12 +189,12 @@ public final class UpCommand implements Callable<Integer> {
     if (process.log() != null) {
       first.quietLog();
     }
-    Node node = Node.open(report.config(), process);
     return serve(
-        node,
+        report.config(),
+        process,
         loader,
         first.out(),
-        () -> {
+        node -> {
           KeptFiles.keep(first.mesh().settings(), report.config());
           first.welcome(node, report.config());
         });
@@ -209,8 +209,8 @@ public final class UpCommand implements Callable<Integer> {
       return loader.run();
     }
     OwnProcess process = claimProcess(report, loader);
-    Node node = Node.open(report.config(), process);
-    return serve(node, loader, out, () -> KeptFiles.keep(file, report.config()));
+    return serve(
+        report.config(), process, loader, out, node -> KeptFiles.keep(file, report.config()));
   }
 
   /** Gives the node this process's log, which begins with the warnings about its settings. */
@@ -223,20 +223,24 @@ public final class UpCommand implements Callable<Integer> {
   /** The work of a command between its node's warm-up and the ready line. */
   @FunctionalInterface
   private interface LastStep {
-    void run() throws IOException;
+    void run(Node node) throws IOException;
   }
 
-  private static int serve(Node node, Loader loader, PrintWriter out, LastStep lastStep)
+  private static int serve(
+      NodeConfig config, OwnProcess process, Loader loader, PrintWriter out, LastStep lastStep)
       throws Exception {
-    // Requests may arrive during the warm-up, so the heap may grow from here on.
-    node.reclaimMemoryWhenQuiet();
-    NodeStop stop = NodeStop.atSignal(node);
+    NodeStop stop = new NodeStop();
+    Node node;
     try {
+      node = Node.open(config, process, stop::addHook);
+      // Requests may arrive during the warm-up, so the heap may grow from here on.
+      node.reclaimMemoryWhenQuiet();
+      stop.onOpened(node);
       if (!node.finishStart()) {
         return 0;
       }
-      lastStep.run();
-    } catch (IOException | InterruptedException | RuntimeException e) {
+      lastStep.run(node);
+    } catch (Throwable e) {
       // The stop would end the process with the status of success.
       stop.removeHook();
       throw e;
