@@ -19,6 +19,9 @@ public final class TextFiles {
 
   /** Reads a file of at most 4 MiB; {@link InputException} if it is absent or not such text. */
   public static String read(Path file) throws IOException {
+    if (Files.isDirectory(file)) {
+      throw new IOException(file + ": is a directory; name a file");
+    }
     try (InputStream in = Files.newInputStream(file)) {
       byte[] content = in.readNBytes(MAX_BYTES + 1);
       if (content.length > MAX_BYTES) {

@@ -60,4 +60,10 @@ class TextFilesTest {
     assertThatThrownBy(() -> TextFiles.read(Path.of("/dev/zero")))
         .hasMessageContaining("larger than 4 MiB");
   }
+
+  @Test
+  void namesADirectoryThatIsGivenForAFile() {
+    assertThatThrownBy(() -> TextFiles.read(Path.of(".")))
+        .hasMessage(".: is a directory; name a file");
+  }
 }

@@ -45,7 +45,8 @@ final class ScenarioFiles {
   /** Returns the text that {@link #find} parses. */
   static String text(String file) throws IOException {
     Path path = Path.of(file);
-    if (Files.exists(path)) {
+    // A directory of nodes is often named "mesh", as a built-in scenario is.
+    if (Files.exists(path) && !Files.isDirectory(path)) {
       return TextFiles.read(path);
     }
     if (!NAMES.contains(file)) {

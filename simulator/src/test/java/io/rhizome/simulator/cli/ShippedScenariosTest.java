@@ -86,6 +86,14 @@ class ShippedScenariosTest {
     return names;
   }
 
+  @Test
+  void aDirectoryIsNoScenario() {
+    StringWriter out = new StringWriter();
+
+    assertThat(sim(out, "run", dir.toString())).isNotZero();
+    assertThat(out.toString()).contains(dir + ": no such file or scenario");
+  }
+
   private static int sim(StringWriter out, String... args) {
     PrintWriter writer = new PrintWriter(out, true);
     return ToolProvider.findFirst("sim").orElseThrow().run(writer, writer, args);
