@@ -85,7 +85,7 @@ public final class Campaign implements Callable<Integer> {
         new Campaign(
             new CampaignRecords(Path.of(args[0])),
             args[1],
-            (seed, options) -> WorldJvm.play(Storm.class, seed, null, options),
+            (seed, options) -> MeshShape.ofSeed(seed).play(seed, null, options),
             new PrintWriter(System.out, true, StandardCharsets.UTF_8));
     System.exit(new CommandLine(campaign).execute(Arrays.copyOfRange(args, 2, args.length)));
   }

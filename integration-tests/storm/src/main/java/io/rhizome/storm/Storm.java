@@ -42,16 +42,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * One storm: six nodes at three sites, all activities at once under seeded faults, and then a calm
+ * One storm: all activities at once on one {@link MeshShape} under seeded faults, and then a calm
  * in which the mesh must recover with no operator.
  */
 public final class Storm implements Scenario {
-  private static final List<String> SITES = List.of("a", "a", "b", "b", "c", "c");
+  /** Half of the seeds add each of these activities. {@code --activities default} adds none. */
+  private static final List<String> OPTIONAL = List.of("bundles");
+
+  /** A single node has no use for these activities. */
+  private static final List<String> NEED_A_PEER = List.of("downloads", "dishonesty");
+
   private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(6);
   private static final Duration END_LIMIT = Duration.ofMinutes(20);
   private static final Duration CHECK_PAUSE = Duration.ofSeconds(10);
 
-  /** The activities by name. They are set up in this order. Bundles run only if named. */
+  /** The activities by name. They are set up in this order. */
   private static Map<String, Function<Stage, Activity>> activities() {
     Map<String, Function<Stage, Activity>> all = new LinkedHashMap<>();
     all.put("members", Members::new);
@@ -75,9 +80,9 @@ public final class Storm implements Scenario {
   }
 
   private static Map<String, Fault> faults(
-      AddressFaults addresses, Collection<Activity> activities) {
+      Mesh mesh, AddressFaults addresses, Collection<Activity> activities) {
     Map<String, Fault> all = new TreeMap<>(ProcessFaults.all());
-    all.putAll(new LinkFaults().all());
+    all.putAll(new LinkFaults().possibleIn(mesh));
     all.putAll(DiskFaults.all());
     all.put("damage", new DamageFault());
     all.putAll(ClockFaults.all());
@@ -86,13 +91,34 @@ public final class Storm implements Scenario {
     return all;
   }
 
+  private static Map<String, Function<Stage, Activity>> chooseActivities(
+      World world, MeshShape shape) {
+    Map<String, Function<Stage, Activity>> chosen = activities();
+    if (shape != MeshShape.SITES) {
+      chosen.remove("bundles");
+    }
+    if (shape == MeshShape.ONE) {
+      NEED_A_PEER.forEach(chosen::remove);
+    }
+    List<String> leftOut =
+        OPTIONAL.stream()
+            .filter(
+                name ->
+                    world.option("activities").isPresent()
+                        || world.random("without " + name).nextBoolean())
+            .toList();
+    world
+        .choice("activities", chosen.keySet(), "check the spelling and --mesh")
+        .ifPresentOrElse(chosen.keySet()::retainAll, () -> leftOut.forEach(chosen::remove));
+    return chosen;
+  }
+
   @Override
   public void play(World world) throws Exception {
-    Map<String, Function<Stage, Activity>> chosen = activities();
-    world
-        .choice("activities", chosen.keySet(), "check the spelling")
-        .ifPresentOrElse(chosen.keySet()::retainAll, () -> chosen.remove("bundles"));
-    Stage stage = new Stage(world, new Mesh(world, SITES));
+    MeshShape shape = MeshShape.valueOf(world.option("mesh").orElseThrow());
+    Map<String, Function<Stage, Activity>> chosen = chooseActivities(world, shape);
+    world.journal().note("MESH " + shape + " with " + chosen.keySet());
+    Stage stage = new Stage(world, new Mesh(world, shape.sites()));
     Map<String, Activity> activities = new LinkedHashMap<>();
     chosen.forEach((name, create) -> activities.put(name, create.apply(stage)));
     AddressFaults addresses = new AddressFaults(stage.mesh());
@@ -102,7 +128,9 @@ public final class Storm implements Scenario {
     }
     List<CompletableFuture<Void>> running = new ArrayList<>();
     running.add(
-        world.spawn("weather", new Weather(stage, faults(addresses, activities.values()))::run));
+        world.spawn(
+            "weather",
+            new Weather(stage, faults(stage.mesh(), addresses, activities.values()))::run));
     activities.forEach((name, activity) -> running.add(world.spawn(name, activity::run)));
     world.pass(Duration.ofMinutes(Long.parseLong(world.option("minutes").orElseThrow())));
     world.journal().note("CALM: no new faults begin");

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm;
 
-import io.rhizome.storm.fleet.FleetStorm;
 import io.rhizome.storm.world.World;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -53,9 +52,16 @@ public final class Storms implements Callable<Integer> {
   int minutes = 10;
 
   @Option(
+      names = "--mesh",
+      paramLabel = "NAME",
+      description =
+          "One of: ${COMPLETION-CANDIDATES}. By default the seed chooses, but --activities and --faults get three sites.")
+  @Nullable MeshShape mesh;
+
+  @Option(
       names = "--ships",
       paramLabel = "N",
-      description = "Play a fleet with so many ships, 4 to 199, in place of the six nodes.")
+      description = "Play a fleet with so many ships, 4 to 199. Other fleets have 4.")
   @Nullable Integer ships;
 
   @Option(
@@ -133,15 +139,18 @@ public final class Storms implements Callable<Integer> {
           parallel);
       return CommandLine.ExitCode.USAGE;
     }
-    if (ships != null && (ships < 4 || ships > 199 || activities != null)) {
-      System.err.println(
-          "--ships must be 4 to 199, and is " + ships + "; a fleet takes no --activities");
+    if (ships != null && (ships < 4 || ships > 199)) {
+      System.err.println("--ships must be 4 to 199, and is " + ships);
+      return CommandLine.ExitCode.USAGE;
+    }
+    if (shapeOf(first) == MeshShape.FLEET ? activities != null : ships != null) {
+      System.err.println("a fleet takes no --activities, and only a fleet takes --ships");
       return CommandLine.ExitCode.USAGE;
     }
     DaemonCoverage coverage = measure ? new DaemonCoverage() : null;
     out.printf(
         Locale.ROOT,
-        "playing the seeds %d to %d, %d at a time; each takes a core for about as long as its faults last%n",
+        "playing the seeds %d to %d, %d at a time; each takes a core for up to a few minutes%n",
         first,
         first + seeds - 1,
         Math.min(parallel, seeds));
@@ -180,6 +189,17 @@ public final class Storms implements Callable<Integer> {
     }
   }
 
+  /** Only three sites have all activities and faults, so naming some chooses that mesh. */
+  private MeshShape shapeOf(long seed) {
+    if (mesh != null) {
+      return mesh;
+    }
+    if (ships != null) {
+      return MeshShape.FLEET;
+    }
+    return activities == null && faults == null ? MeshShape.ofSeed(seed) : MeshShape.SITES;
+  }
+
   private WorldJvm.Result play(long seed, @Nullable DaemonCoverage coverage)
       throws IOException, InterruptedException {
     List<String> options = new ArrayList<>();
@@ -188,11 +208,7 @@ public final class Storms implements Callable<Integer> {
       options.add("trace=true");
     }
     WorldJvm.Result result =
-        WorldJvm.play(
-            ships == null ? Storm.class : FleetStorm.class,
-            seed,
-            coverage == null ? null : coverage.file(),
-            options);
+        shapeOf(seed).play(seed, coverage == null ? null : coverage.file(), options);
     if (result.status() == World.WRONG_USAGE) {
       result.delete();
     } else if (result.passed() ? !keep && !trace : failedRuns.incrementAndGet() > MAX_FAILED_KEPT) {
@@ -220,9 +236,10 @@ public final class Storms implements Callable<Integer> {
     result.reached().forEach((state, count) -> reached.merge(state, count, Integer::sum));
     out.printf(
         Locale.ROOT,
-        "seed %d %s: %d virtual s in %.0f s, history hash %s%n",
+        "seed %d %s: mesh %s, %d virtual s in %.0f s, history hash %s%n",
         seed,
         result.passed() ? "passed" : "FAILED",
+        shapeOf(seed),
         result.virtualSeconds(),
         nanos / 1e9,
         result.history());
@@ -231,7 +248,8 @@ public final class Storms implements Callable<Integer> {
     }
     if (!result.passed()) {
       violations++;
-      StringBuilder replay = new StringBuilder("deploy/storm --seed " + seed);
+      StringBuilder replay =
+          new StringBuilder("deploy/storm --seed " + seed + " --mesh " + shapeOf(seed));
       options()
           .forEach((name, value) -> replay.append(" --").append(name).append(' ').append(value));
       out.println(result.failures() + "\nreplay: " + replay);

@@ -8,6 +8,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +26,13 @@ final class StormIT {
   void everyPromiseHolds() {
     StringWriter out = new StringWriter();
 
-    int status = Storms.run(new PrintWriter(out), "--seeds=" + SEEDS, "--minutes=" + MINUTES);
+    int status =
+        Storms.run(
+            new PrintWriter(out),
+            "--mesh=sites",
+            "--activities=default",
+            "--seeds=" + SEEDS,
+            "--minutes=" + MINUTES);
 
     System.out.print(out);
     assertThat(status).as(out.toString()).isZero();
@@ -60,6 +67,19 @@ final class StormIT {
         .content()
         .contains("END with 1 violations");
     result.delete();
+  }
+
+  @Test
+  void tenSeedsInARowPlayEveryMesh() {
+    assertThat(LongStream.range(-3, 7).mapToObj(MeshShape::ofSeed)).contains(MeshShape.values());
+  }
+
+  @Test
+  void onlyAFleetTakesShipsAndItTakesNoActivities() {
+    PrintWriter out = new PrintWriter(new StringWriter());
+
+    assertThat(Storms.run(out, "--mesh=pair", "--ships=4")).isEqualTo(2);
+    assertThat(Storms.run(out, "--mesh=fleet", "--activities=members")).isEqualTo(2);
   }
 
   @Test

@@ -108,7 +108,7 @@ public final class Alerts implements Activity {
     // A receiver's fault shows only if an alert waits for it, so these faults ask for no problem.
     faults.putAll(StandIn.faults("pager", List.of(pager)));
     faults.put("alert-owners", new AlertOwnerRestarts(world, this::senderOfAbsence));
-    MeshNode via = mesh.nodes().get(2);
+    MeshNode via = stage.permanent().get(0);
     mesh.apply(via, DOCUMENTS.formatted(pager.address(), Webhook.PORT)).orThrow();
     mesh.operate(via, "alert", "silence", "--subject", "spare", "--for", "1h").orThrow();
     mesh.operate(via, "alert", "test", "pager").orThrow();

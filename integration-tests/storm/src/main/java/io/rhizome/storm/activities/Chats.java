@@ -3,7 +3,6 @@ package io.rhizome.storm.activities;
 
 import io.rhizome.storm.edges.Engine;
 import io.rhizome.storm.edges.StandIn;
-import io.rhizome.storm.models.PlainModel;
 import io.rhizome.storm.stage.Activity;
 import io.rhizome.storm.stage.Fault;
 import io.rhizome.storm.stage.Reach;
@@ -20,9 +19,9 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Asks a language model at all nodes, in all APIs. Two nodes have an engine for it. No answer is
- * wrong, none is cut without an error, and none fails while its entry reaches a live engine, also
- * if its stream has begun at the other.
+ * Asks a language model at all nodes, in all APIs. Up to two nodes have an engine for it. No answer
+ * is wrong, none is cut without an error, and none fails while its entry reaches a live engine,
+ * also if its stream has begun at the other.
  */
 public final class Chats implements Activity {
   private static final Duration PAUSE = Duration.ofMillis(1500);
@@ -48,11 +47,10 @@ public final class Chats implements Activity {
 
   @Override
   public void setUp() {
-    List<MeshNode> nodes = PlainModel.holders(stage);
+    List<MeshNode> nodes = stage.permanent();
     // Only engines of one kind can tell that they have the same weights.
     String owner = world.random("engines").nextBoolean() ? "llamacpp" : "vllm";
-    attach(owner, owner + "-1", nodes.get(0));
-    attach(owner, owner + "-2", nodes.get(1));
+    nodes.forEach(node -> attach(owner, owner + "-" + (engines.size() + 1), node));
     if (!world.await(LIMIT, () -> unmet().isEmpty())) {
       throw new IllegalStateException("the engines' model is not offered: " + unmet());
     }

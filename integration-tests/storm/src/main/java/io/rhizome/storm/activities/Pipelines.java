@@ -27,8 +27,8 @@ import java.util.TreeMap;
 
 /**
  * Publishes numbers to two pipelines, which double them. The one at site b posts to a webhook, and
- * the one at site c runs a cascade and publishes to the broker. {@link MessageLedger} checks them.
- * A third one watches the {@link Sensors}.
+ * the one at the last site runs a cascade and publishes to the broker. {@link MessageLedger} checks
+ * them. A third one watches the {@link Sensors}.
  */
 public final class Pipelines implements Activity {
   private static final Duration PAUSE = Duration.ofSeconds(2);
@@ -63,7 +63,7 @@ public final class Pipelines implements Activity {
       kind: Pipeline
       name: published
       spec:
-        site: c
+        site: %4$s
         source: {mqtt: "mqtt://%1$s", topic: published, fields: [reading], protocol: 3.1.1}
         steps: [{model: cascade, keep: {scoreAtLeast: 0}}]
         sinks:
@@ -103,7 +103,7 @@ public final class Pipelines implements Activity {
     faults.putAll(StandIn.faults("sink", List.of(sink), "posted/sink"));
     String documents =
         (DOCUMENTS + "---\n" + Sensors.DOCUMENT)
-            .formatted(source.address(), sink.address(), Webhook.PORT);
+            .formatted(source.address(), sink.address(), Webhook.PORT, mesh.sites().last());
     mesh.apply(mesh.nodes().get(0), documents).orThrow();
     if (!world.await(START_LIMIT, () -> broker.subscriptions() == PIPELINES)) {
       throw new IllegalStateException("the pipelines do not subscribe: " + unmet());

@@ -85,19 +85,23 @@ public final class Serving implements Activity {
     stage.members().forEach(judge::addEntry);
   }
 
+  private int minCopies() {
+    return Math.min(MIN_COPIES, stage.permanent().size());
+  }
+
   /** Leaves a model to placement. Its files stay on a node that never leaves the mesh. */
   private void place(LinearModel model, MeshNode via) throws IOException {
     Mesh mesh = stage.mesh();
     String placement =
         "{kind: Placement, name: %1$s, spec: {model: %1$s, replicas: {min: %2$d, max: %3$d}}}";
-    mesh.apply(via, placement.formatted(model.name(), MIN_COPIES, MAX_COPIES)).orThrow();
+    mesh.apply(via, placement.formatted(model.name(), minCopies(), MAX_COPIES)).orThrow();
     model.push(stage, via).orThrow();
     mesh.operate(via, "model", "unpin", model.name()).orThrow();
   }
 
   @Override
   public void run() throws Exception {
-    for (int i = 0; i < CLIENTS; i++) {
+    for (int i = 0; i < (stage.isSmall() ? CLIENTS / 2 : CLIENTS); i++) {
       Random random = world.random("client " + i);
       var unused = world.spawn("client", () -> sendOverRest(random));
     }
@@ -152,7 +156,7 @@ public final class Serving implements Activity {
     List<String> wrong = new ArrayList<>();
     for (String model : PLACED) {
       List<LoadedVersions.Copy> copies = LoadedVersions.seenBy(stage, via, model);
-      if (copies.size() < MIN_COPIES || copies.size() > MAX_COPIES) {
+      if (copies.size() < minCopies() || copies.size() > MAX_COPIES) {
         wrong.add(model + " is loaded at " + copies);
       }
     }

@@ -48,6 +48,16 @@ public final class LinkFaults {
         new ProxyFault(this));
   }
 
+  /** Returns the faults for which a mesh has the links. */
+  public Map<String, Fault> possibleIn(Mesh mesh) {
+    if (mesh.sites().size() > 1) {
+      return all();
+    }
+    return mesh.nodes().size() > 1
+        ? Map.of("cut-node", this::cutNode, "proxy-only", new ProxyFault(this))
+        : Map.of();
+  }
+
   private Optional<Outage> cutSite(Stage stage, Random random) {
     String site = site(stage, random);
     // A machine that has yet to join is behind the site's uplink too.

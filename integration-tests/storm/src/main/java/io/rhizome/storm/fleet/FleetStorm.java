@@ -31,7 +31,7 @@ public final class FleetStorm implements Scenario {
 
   @Override
   public void play(World world) throws Exception {
-    Fleet fleet = new Fleet(world, Integer.parseInt(world.option("ships").orElseThrow()));
+    Fleet fleet = new Fleet(world, Integer.parseInt(world.option("ships").orElse("4")));
     Stage stage = fleet.stage();
     new Logs(stage).setUp();
     CompletableFuture<Void> clients = world.spawn("clients", () -> sendRequests(fleet));

@@ -13,17 +13,18 @@ public final class PlainModel {
 
   private PlainModel() {}
 
-  /** Returns node-3 and node-5. */
+  /** Returns the two holders. In a mesh of one node, both are that node. */
   public static List<MeshNode> holders(Stage stage) {
-    List<MeshNode> nodes = stage.mesh().nodes();
-    return List.of(nodes.get(2), nodes.get(4));
+    List<MeshNode> nodes = stage.permanent();
+    return List.of(nodes.get(0), nodes.get(nodes.size() - 1));
   }
 
   /** Pushes the model to its holders, unless another activity has done so in its set-up. */
   public static void provide(Stage stage) throws IOException {
     if (!MODEL.wasPushed(stage)) {
       List<MeshNode> holders = holders(stage);
-      String names = holders.stream().map(MeshNode::name).collect(Collectors.joining(","));
+      String names =
+          holders.stream().map(MeshNode::name).distinct().collect(Collectors.joining(","));
       MODEL.push(stage, holders.get(0), "--on", names).orThrow();
     }
   }

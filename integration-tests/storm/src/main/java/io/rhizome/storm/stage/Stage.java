@@ -44,6 +44,18 @@ public final class Stage {
     return mesh;
   }
 
+  /** Whether the mesh has one or two nodes, and so a single voter. */
+  public boolean isSmall() {
+    return mesh.nodes().size() <= 2;
+  }
+
+  /** The nodes that never leave the mesh: node-3 and node-5, or all of a small one. */
+  public List<MeshNode> permanent() {
+    return mesh.nodes().stream()
+        .filter(node -> isSmall() || PERMANENT.contains(node.name()))
+        .toList();
+  }
+
   /** Whether faults and operators' changes may still begin. */
   public boolean isStormy() {
     return stormy;
@@ -89,14 +101,14 @@ public final class Stage {
     return !voteAtRisk
         && removed.size() < MAX_REMOVED
         && !removed.contains(node)
-        && !PERMANENT.contains(node.name());
+        && !permanent().contains(node);
   }
 
   /**
    * Whether a voter may lose its log. If a second vote is lost meanwhile, policy needs an operator.
    */
   public boolean mayRiskAVote() {
-    return !voteAtRisk && removed.isEmpty();
+    return !isSmall() && !voteAtRisk && removed.isEmpty();
   }
 
   /** Records whether a voter has lost its log. No node is taken out meanwhile. */

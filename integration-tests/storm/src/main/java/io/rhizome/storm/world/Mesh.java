@@ -198,8 +198,9 @@ public final class Mesh {
     return List.copyOf(nodes);
   }
 
+  /** The sites that have a node. */
   public SortedSet<String> sites() {
-    return new TreeSet<>(uplinks.keySet());
+    return nodes.stream().map(MeshNode::site).collect(Collectors.toCollection(TreeSet::new));
   }
 
   public SimUplink uplink(String site) {

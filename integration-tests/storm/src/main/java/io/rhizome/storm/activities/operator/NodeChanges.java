@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
-/** Lets one node join, replaces one key, and takes one or two nodes out, in a seeded order. */
+/**
+ * Lets one node join, replaces one key, and takes one or two nodes out, in a seeded order. A small
+ * mesh keeps its nodes.
+ */
 final class NodeChanges {
 
   private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
@@ -44,6 +47,17 @@ final class NodeChanges {
   }
 
   void run() throws Exception {
+    if (!stage.isSmall()) {
+      changeNodes();
+    }
+    // Faults may add work until the storm ends, and that work may add more.
+    while (stage.isStormy() || !followUps.stream().allMatch(CompletableFuture::isDone)) {
+      world.pass(Duration.ofSeconds(1));
+    }
+    followUps.forEach(CompletableFuture::join);
+  }
+
+  private void changeNodes() throws Exception {
     // The host exists before the first fault, so that each cut has it on one side.
     String site = Stage.pick(mesh.sites(), random).orElseThrow();
     MeshNode newcomer = mesh.add(mesh.host("node-" + (mesh.nodes().size() + 1), site), site);
@@ -62,11 +76,6 @@ final class NodeChanges {
         step.run();
       }
     }
-    // Faults may add work until the storm ends, and that work may add more.
-    while (stage.isStormy() || !followUps.stream().allMatch(CompletableFuture::isDone)) {
-      world.pass(Duration.ofSeconds(1));
-    }
-    followUps.forEach(CompletableFuture::join);
   }
 
   /** Starts work for whose end the storm waits. */

@@ -259,8 +259,9 @@ final class PolicyWatch {
       return unmet;
     }
     Sight leader = leaders.get(0);
-    if (leader.voters().size() != WANTED_VOTERS
-        || admitted(leader.voters()).size() != WANTED_VOTERS
+    int wanted = stage.isSmall() ? 1 : WANTED_VOTERS;
+    if (leader.voters().size() != wanted
+        || admitted(leader.voters()).size() != wanted
         || leader.version() < ledger.newestAt(world.now())) {
       unmet.add("the leader lacks its voters or an acknowledged version: " + leader.status);
     }
