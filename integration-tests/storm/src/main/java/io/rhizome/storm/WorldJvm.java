@@ -92,6 +92,8 @@ public final class WorldJvm {
           "-Dcom.linecorp.armeria.transportType=nio",
           "-Dcom.linecorp.armeria.tlsEngineType=JDK",
           "-Dbrotli4j.library.path=none",
+          // Netty passes each TLS key through a key store in memory, with 10,000 rounds each way.
+          "-Dkeystore.pkcs12.keyPbeIterationCount=1",
           // Pools of buffers would be shared by all nodes, and freed by the collector's thread.
           "-Dio.netty.allocator.type=unpooled",
           "-Dio.netty.noPreferDirect=true",

@@ -17,10 +17,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +31,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
 
 /** Checks the world itself, without nodes: a storm means nothing if its faults do not strike. */
 public final class WorldChecks implements Scenario {
@@ -45,6 +50,20 @@ public final class WorldChecks implements Scenario {
     checkMonitors(world);
     checkDisk(world);
     checkNetwork(world);
+    checkCipher(world);
+  }
+
+  /**
+   * Encrypts a block of zeros under a key and a nonce of zeros, as GCM's second test vector does.
+   */
+  private static void checkCipher(World world) throws GeneralSecurityException {
+    Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
+    cipher.init(
+        Cipher.ENCRYPT_MODE,
+        new SecretKeySpec(new byte[16], "AES"),
+        new GCMParameterSpec(128, new byte[12]));
+    String sealed = HexFormat.of().formatHex(cipher.doFinal(new byte[16]));
+    check(world, sealed.endsWith("ab6e47d42cec13bdf53a67b21257bddf"), "AES-GCM gives the true tag");
   }
 
   private static void check(World world, boolean holds, String what) {

@@ -2,6 +2,7 @@
 package io.rhizome.storm.agent;
 
 import io.rhizome.storm.disk.DiskHooks;
+import io.rhizome.storm.jvm.CipherHooks;
 import io.rhizome.storm.jvm.HostHooks;
 import io.rhizome.storm.jvm.Monitors;
 import io.rhizome.storm.jvm.Scheduler;
@@ -19,13 +20,17 @@ import java.security.ProtectionDomain;
 import java.util.Arrays;
 import java.util.List;
 import net.bytebuddy.jar.asm.Type;
+import org.bouncycastle.crypto.modes.gcm.GCMUtil;
 import org.jspecify.annotations.Nullable;
 
 /** Turns a JVM into a virtual world before its main method runs. */
 public final class Agent implements ClassFileTransformer {
-  /** The parts of the JDK that read clocks, wait, or touch files and sockets. */
+  /**
+   * The parts of the JDK that read clocks, wait, or touch files and sockets, and one that is slow.
+   */
   private static final List<String> JDK =
       List.of(
+          "com/sun/crypto/provider/GHASH",
           "java/io/RandomAccessFile",
           "java/lang/Enum",
           "java/lang/ProcessBuilder",
@@ -65,6 +70,7 @@ public final class Agent implements ClassFileTransformer {
           Monitors.class,
           HostHooks.class,
           SeededRandom.class,
+          CipherHooks.class,
           DiskHooks.class,
           LibraryHooks.class,
           TamperHooks.class,
@@ -92,6 +98,7 @@ public final class Agent implements ClassFileTransformer {
     Watchdog.start();
     Scheduler.begin(Long.parseLong(seed));
     SeededRandom.install(Long.parseLong(seed));
+    CipherHooks.install(GCMUtil::multiply);
   }
 
   private void rewriteOnce() {

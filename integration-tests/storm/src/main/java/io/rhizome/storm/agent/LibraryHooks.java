@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import org.bouncycastle.crypto.agreement.jpake.JPAKEPrimeOrderGroups;
 
 /**
  * Gives each process its own instance of the threads that libraries keep in static fields. Shared,
@@ -109,6 +110,14 @@ public final class LibraryHooks {
   @Hook(kind = FIELD, of = "io/rhizome/store/DurableFiles.RELEASED")
   public static Condition fileReleased() {
     return (Condition) VirtualProcess.current().own("file-released", filesLock()::newCondition);
+  }
+
+  /** Pairing runs the same exchange in a smaller group. The real one takes 8% of a storm. */
+  @Hook(
+      kind = FIELD,
+      of = "org/bouncycastle/crypto/agreement/jpake/JPAKEPrimeOrderGroups.NIST_3072")
+  public static Object pairingGroup() {
+    return JPAKEPrimeOrderGroups.SUN_JCE_1024;
   }
 
   /** Storms run no TorchScript, whose libraries take seconds to unpack. */
