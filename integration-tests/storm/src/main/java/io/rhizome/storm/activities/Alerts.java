@@ -2,6 +2,7 @@
 package io.rhizome.storm.activities;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.rhizome.storm.activities.dishonest.Dishonesty;
 import io.rhizome.storm.edges.StandIn;
 import io.rhizome.storm.edges.Webhook;
 import io.rhizome.storm.stage.Activity;
@@ -242,12 +243,16 @@ public final class Alerts implements Activity {
     List<String> unmet = new ArrayList<>();
     latest.values().stream()
         .filter(notice -> notice.isFiring() && !isKnownToNoMember(notice))
+        .filter(notice -> !Dishonesty.explains(stage, notice.label("kind")))
         .forEach(notice -> unmet.add("an alert is not resolved: " + notice));
     absences.stream()
         .filter(absence -> !wasReported(absence))
         .forEach(absence -> unmet.add("no alert told of " + absence));
     JsonNode open = mesh.admin(stage.members().get(0), "alerts").orElse(null);
-    if (open == null || !open.path("alerts").isEmpty()) {
+    if (open == null
+        || !open.path("alerts")
+            .valueStream()
+            .allMatch(alert -> Dishonesty.explains(stage, alert.at("/problem/kind").asText()))) {
       unmet.add("the mesh has open alerts: " + open);
     }
     return unmet;

@@ -203,7 +203,6 @@ public final class Problems implements Activity {
    * Whether a problem stays by design until an operator acts: a rollout's verdict, or a forgery.
    */
   private boolean awaitsOperator(ListedProblems.Entry problem) {
-    return problem.kind().startsWith("rollout-")
-        || (problem.kind().equals("policy-refused") && Dishonesty.hasStruck(stage));
+    return problem.kind().startsWith("rollout-") || Dishonesty.explains(stage, problem.kind());
   }
 }

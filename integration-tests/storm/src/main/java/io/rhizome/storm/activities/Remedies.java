@@ -3,6 +3,7 @@ package io.rhizome.storm.activities;
 
 import io.rhizome.storm.faults.ProcessFaults;
 import io.rhizome.storm.jvm.Host;
+import io.rhizome.storm.models.PlainModel;
 import io.rhizome.storm.stage.Activity;
 import io.rhizome.storm.stage.Fault;
 import io.rhizome.storm.stage.Outage;
@@ -118,6 +119,8 @@ public final class Remedies implements Activity {
       }
       Outcome outcome =
           Stage.pick(stage.running(), random)
+              // A paused node answers its operator, who may have no other.
+              .or(() -> Optional.of(subject).filter(MeshNode::isReady))
               .map(via -> mend(kind, subject, via))
               .orElse(Outcome.FAILED);
       if (outcome != Outcome.FAILED) {
@@ -252,7 +255,10 @@ public final class Remedies implements Activity {
     command.process().kill();
   }
 
-  /** Accepts the verdict of a reverted rollout. */
+  /**
+   * Accepts the verdict of a reverted rollout, and the drift of the pipelines' model, whose inputs
+   * change when their messages pause or end.
+   */
   @Override
   public List<String> unmet() {
     List<String> unmet = new ArrayList<>();
@@ -263,6 +269,9 @@ public final class Remedies implements Activity {
         if (problem.kind().equals("rollout-reverted") && line.startsWith("rollout revert ")) {
           world.reached("a remedy accepts a rollout's verdict");
           unmet.add("a verdict was open: " + stage.mesh().operate(via, line.split(" ", -1)));
+        } else if (line.equals("drift reset " + PlainModel.MODEL.name())) {
+          world.reached("a remedy accepts a drift");
+          unmet.add("a drift was open: " + stage.mesh().operate(via, line.split(" ", -1)));
         }
       }
     }

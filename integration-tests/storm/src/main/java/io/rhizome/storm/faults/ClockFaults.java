@@ -89,14 +89,15 @@ public final class ClockFaults {
     }
     Duration error = Stage.pick(ERRORS, random).orElseThrow();
     setError(nodes, error);
+    // If all clocks jump together, no node has a true one to compare with.
+    boolean shows = error.abs().compareTo(TOLERANCE) > 0 && !nodes.containsAll(stage.members());
     return Optional.of(
         new Outage(
                 "clock",
                 "the clock of " + nodes + " is off by " + error,
                 () -> setError(nodes, Duration.ZERO))
             .affects(nodes)
-            .namedBy(
-                error.abs().compareTo(TOLERANCE) > 0 ? ProcessFaults.names(nodes) : List.of()));
+            .namedBy(shows ? ProcessFaults.names(nodes) : List.of()));
   }
 
   private static void setError(List<MeshNode> nodes, Duration error) {

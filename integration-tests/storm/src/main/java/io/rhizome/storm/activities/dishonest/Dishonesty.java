@@ -46,6 +46,13 @@ public final class Dishonesty implements Activity {
         .anyMatch(outage -> outage.kind().equals(KIND));
   }
 
+  /**
+   * Returns whether a thief explains a kind of problem. A node reports a forgery for half an hour.
+   */
+  public static boolean explains(Stage stage, String problemKind) {
+    return problemKind.equals("policy-refused") && hasStruck(stage);
+  }
+
   @Override
   public Map<String, Fault> faults() {
     return Map.of(
