@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm;
 
+import io.rhizome.storm.activities.Addresses;
 import io.rhizome.storm.activities.Alerts;
 import io.rhizome.storm.activities.Bundles;
 import io.rhizome.storm.activities.Certificates;
@@ -9,6 +10,7 @@ import io.rhizome.storm.activities.Downloads;
 import io.rhizome.storm.activities.Events;
 import io.rhizome.storm.activities.Logs;
 import io.rhizome.storm.activities.Members;
+import io.rhizome.storm.activities.OllamaCopies;
 import io.rhizome.storm.activities.Pairing;
 import io.rhizome.storm.activities.Pipelines;
 import io.rhizome.storm.activities.Problems;
@@ -47,10 +49,11 @@ import java.util.function.Function;
  */
 public final class Storm implements Scenario {
   /** Half of the seeds add each of these activities. {@code --activities default} adds none. */
-  private static final List<String> OPTIONAL = List.of("bundles");
+  private static final List<String> OPTIONAL = List.of("bundles", "addresses", "ollama");
 
   /** A single node has no use for these activities. */
-  private static final List<String> NEED_A_PEER = List.of("downloads", "dishonesty");
+  private static final List<String> NEED_A_PEER =
+      List.of("downloads", "dishonesty", "addresses", "ollama");
 
   private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(6);
   private static final Duration END_LIMIT = Duration.ofMinutes(20);
@@ -76,6 +79,8 @@ public final class Storm implements Scenario {
     all.put("pairing", Pairing::new);
     all.put("dishonesty", Dishonesty::new);
     all.put("bundles", Bundles::new);
+    all.put("addresses", Addresses::new);
+    all.put("ollama", OllamaCopies::new);
     return all;
   }
 

@@ -63,6 +63,7 @@ public final class Chats implements Activity {
     String url = "http://" + server.address() + ":" + Engine.PORT;
     mesh.operate(node, "engine", "add", url, "--site", node.site()).orThrow();
     mesh.operate(node, "engine", "ls").orThrow();
+    stage.noteEngine(node);
   }
 
   @Override
@@ -132,8 +133,9 @@ public final class Chats implements Activity {
     for (Attached engine : engines) {
       String url = mesh.url(engine.node(), "/metrics");
       String metrics = mesh.http().get(url, mesh.key("viewer"), LIMIT).text();
-      if (!metrics.contains("rhizome_engines{state=\"ready\"} 1")) {
-        unmet.add("the engine of " + engine.node() + " is not ready");
+      if (!metrics.contains(
+          "rhizome_engines{state=\"ready\"} " + stage.countEngines(engine.node()))) {
+        unmet.add("an engine of " + engine.node() + " is not ready");
       }
     }
     return unmet;

@@ -10,12 +10,14 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The addresses and ports of all hosts, and the links between them. Each JVM has one network. */
@@ -33,6 +35,8 @@ public final class Network {
   private final Map<Port, Bound> ports = new HashMap<>();
   private final Set<Host> everywhere = new HashSet<>();
   private final Set<Set<Host>> withoutTcp = new HashSet<>();
+  private final Map<Host, InetAddress> inVpn = new HashMap<>();
+  private final Set<Host> onlyInVpn = new HashSet<>();
   private int nextPort = FIRST_FREE_PORT;
   private Tap tap = (from, to, port, bytes) -> {};
 
@@ -75,6 +79,42 @@ public final class Network {
     hosts.put(parsed, host);
   }
 
+  /** Gives a host a second address, in a VPN. Its packets cross the same links as all others. */
+  public void joinVpn(Host host) {
+    InetAddress address = new InetSocketAddress("100.64.0." + (inVpn.size() + 1), 0).getAddress();
+    inVpn.put(host, address);
+    hosts.put(address, host);
+  }
+
+  /** Drops the packets between a host and the VPN's other hosts, unless they use the VPN. */
+  public void confineToVpn(Host host, boolean confined) {
+    if (confined) {
+      onlyInVpn.add(host);
+    } else {
+      onlyInVpn.remove(host);
+    }
+  }
+
+  boolean isOfVpn(InetAddress address) {
+    return inVpn.containsValue(address);
+  }
+
+  /** Returns all addresses of a host, that of loopback first. */
+  List<InetAddress> addresses(Host host) {
+    return Stream.concat(
+            Stream.of(InetAddress.getLoopbackAddress(), address(host)),
+            Stream.ofNullable(inVpn.get(host)))
+        .toList();
+  }
+
+  private boolean hasRoute(Host from, Host to, InetAddress destination) {
+    if (isOfVpn(destination)) {
+      return inVpn.containsKey(from);
+    }
+    return !(onlyInVpn.contains(from) && inVpn.containsKey(to))
+        && !(onlyInVpn.contains(to) && inVpn.containsKey(from));
+  }
+
   /** Attaches a host to the network of every other, past all uplinks, NATs and faults. */
   public void attachEverywhere(Host host) {
     everywhere.add(host);
@@ -99,6 +139,9 @@ public final class Network {
 
   /** Returns the address from which a host sends to a destination. */
   InetAddress source(Host host, InetAddress destination) {
+    if (isOfVpn(destination)) {
+      return inVpn.getOrDefault(host, address(host));
+    }
     return destination.isLoopbackAddress() ? destination : address(host);
   }
 
@@ -152,7 +195,8 @@ public final class Network {
     if (isNear(from, target)) {
       return OptionalLong.of(from.equals(target) ? LOOPBACK_NANOS : LAN_NANOS);
     }
-    if (!datagram && withoutTcp.contains(Set.of(from, target))) {
+    if (!hasRoute(from, target, to.getAddress())
+        || (!datagram && withoutTcp.contains(Set.of(from, target)))) {
       return OptionalLong.empty();
     }
     return datagram

@@ -3,6 +3,7 @@ package io.rhizome.storm.net;
 
 import static io.rhizome.storm.jvm.Hook.Kind.BODY;
 
+import io.rhizome.node.core.discovery.Interfaces;
 import io.rhizome.storm.jvm.Hook;
 import io.rhizome.storm.jvm.Host;
 import java.net.InetAddress;
@@ -14,14 +15,26 @@ public final class NetworkHooks {
 
   private NetworkHooks() {}
 
-  @Hook(
-      kind = BODY,
-      of = {
-        INTERFACES + "routed(Z)Ljava/net/InetAddress;",
-        INTERFACES + "routedTo(Ljava/net/InetAddress;)Ljava/net/InetAddress;"
-      })
+  @Hook(kind = BODY, of = INTERFACES + "routed(Z)Ljava/net/InetAddress;")
   public static InetAddress routed() {
     return Network.current().address(Host.current());
+  }
+
+  @Hook(kind = BODY, of = INTERFACES + "routedTo(Ljava/net/InetAddress;)Ljava/net/InetAddress;")
+  public static InetAddress routedTo(Object interfaces, InetAddress host) {
+    return host.isLoopbackAddress() ? routed() : Network.current().source(Host.current(), host);
+  }
+
+  @Hook(
+      kind = BODY,
+      of =
+          INTERFACES
+              + "kindOf(Ljava/net/InetAddress;)Lio/rhizome/node/core/discovery/Interfaces$Kind;")
+  public static Object kindOf(Object interfaces, InetAddress address) {
+    if (address.isLoopbackAddress()) {
+      return Interfaces.Kind.INTERNAL;
+    }
+    return Network.current().isOfVpn(address) ? Interfaces.Kind.TUNNEL : Interfaces.Kind.WIRED;
   }
 
   /** The command line finds this out with a blocking socket. Virtual nodes never turn TLS off. */
@@ -34,6 +47,6 @@ public final class NetworkHooks {
 
   @Hook(kind = BODY, of = INTERFACES + "all()Ljava/util/List;")
   public static List<InetAddress> all() {
-    return List.of(InetAddress.getLoopbackAddress(), routed());
+    return Network.current().addresses(Host.current());
   }
 }

@@ -7,6 +7,7 @@ import io.rhizome.storm.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +29,10 @@ public final class Stage {
   private final Set<MeshNode> retired = new LinkedHashSet<>();
   private final Set<MeshNode> awaited = new LinkedHashSet<>();
   private final Set<MeshNode> dismissed = new LinkedHashSet<>();
+
+  /** The node of each attached engine. */
+  private final List<MeshNode> engines = new ArrayList<>();
+
   private boolean stormy = true;
   private boolean voteAtRisk;
 
@@ -124,6 +129,15 @@ public final class Stage {
   /** Takes a removal back, because the mesh refused it. */
   public void keep(MeshNode node) {
     removed.remove(node);
+  }
+
+  /** Records that an activity has attached an engine to a node. */
+  public void noteEngine(MeshNode node) {
+    engines.add(node);
+  }
+
+  public int countEngines(MeshNode node) {
+    return Collections.frequency(engines, node);
   }
 
   /** Records that a node has yet to join. It is no member until {@link #admit}. */
