@@ -168,6 +168,8 @@ final class CallPaths implements FailoverCall.Paths {
     }
     moves++;
     tried.remove(best);
+    // The path that the call leaves has not failed it, and may be needed if the better one does.
+    tried.remove(current.path());
     return true;
   }
 
