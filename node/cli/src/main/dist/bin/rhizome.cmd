@@ -45,8 +45,6 @@ set "flags=-Xms32m -Xmx%heap% -XX:MaxDirectMemorySize=%direct%%heap:~-1% -XX:New
 set "flags=%flags% -XX:-ShrinkHeapInSteps -XX:MarkSweepDeadRatio=0 -XX:SoftRefLRUPolicyMSPerMB=50"
 set "flags=%flags% -XX:MetaspaceSize=96m -XX:-UsePerfData"
 set "flags=%flags% -XX:+ExitOnOutOfMemoryError -Drhizome.warmUp=true -Dai.djl.offline=true"
-set "flags=%flags% -XX:Tier3DelayOn=0 -XX:Tier3DelayOff=0 -XX:Tier0ProfilingStartPercentage=10000"
-set "flags=%flags% -XX:Tier2InvokeNotifyFreqLog=14 -XX:Tier2BackedgeNotifyFreqLog=17"
 set "flags=%flags% -Dio.grpc.netty.useCustomAllocator=true"
 for %%p in (java.base/java.io java.base/java.lang java.base/java.lang.invoke java.base/java.lang.reflect) do call :open %%p
 for %%p in (java.base/java.math java.base/java.net java.base/java.nio java.base/java.text) do call :open %%p

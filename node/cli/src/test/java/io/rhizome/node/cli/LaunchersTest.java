@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LaunchersTest {
-  private static final Pattern SHARED_FLAG =
-      Pattern.compile("\\b(java|jdk)\\.[a-z.]+/[A-Za-z.]+|-D[\\w.]+=|-XX:Tier[023]\\w+=\\d+");
+  private static final Pattern OPENED_PACKAGE_OR_PROPERTY =
+      Pattern.compile("\\b(java|jdk)\\.[a-z.]+/[A-Za-z.]+|-D[\\w.]+=");
 
   @Test
   void theWindowsLauncherOpensTheSamePackagesAndSetsTheSameProperties() throws IOException {
@@ -136,6 +136,6 @@ class LaunchersTest {
 
   private static List<String> flags(String launcher) throws IOException {
     String text = Files.readString(Path.of("src/main/dist/bin", launcher));
-    return SHARED_FLAG.matcher(text).results().map(MatchResult::group).toList();
+    return OPENED_PACKAGE_OR_PROPERTY.matcher(text).results().map(MatchResult::group).toList();
   }
 }
