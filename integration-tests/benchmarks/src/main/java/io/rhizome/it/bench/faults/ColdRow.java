@@ -59,7 +59,7 @@ final class ColdRow implements MeshRow<ColdRow.Nodes> {
   }
 
   private static int capacityRuns(Scale scale) {
-    return scale.of(8, 4);
+    return scale.of(16, 4);
   }
 
   @Override
