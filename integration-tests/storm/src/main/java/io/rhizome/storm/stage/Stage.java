@@ -49,7 +49,7 @@ public final class Stage {
     return mesh;
   }
 
-  /** Whether the mesh has one or two nodes, and so a single voter. */
+  /** Returns whether the mesh has one or two nodes, and so a single voter. */
   public boolean isSmall() {
     return mesh.nodes().size() <= 2;
   }
