@@ -39,7 +39,12 @@ public final class DiagnosisFeature implements Feature {
     this.sites = sites;
     startedNanos = node.runtime().nanos();
     reports = overview.reports();
-    reported = new ProblemReports(reports, node.traffic().site(), node.runtime());
+    reported =
+        new ProblemReports(
+            reports,
+            node.traffic().site(),
+            (from, to) -> node.links().prices().isPriced(from, to),
+            node.runtime());
     overview.addMeshMetrics(this::scrapeMesh);
     reports.contribute(this::addToReport);
   }

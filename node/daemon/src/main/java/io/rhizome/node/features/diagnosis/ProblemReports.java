@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,8 +29,11 @@ final class ProblemReports {
   /** Reports change once a minute, so readers in between need not ask the regions again. */
   private static final Duration REUSE = Duration.ofSeconds(30);
 
-  /** The same if a region's summary has to cross a metered link. */
-  private static final Duration METERED_REUSE = Duration.ofMinutes(10);
+  /** The same if a region's summary has to cross a priced link. */
+  private static final Duration PRICED_REUSE = Duration.ofMinutes(10);
+
+  /** A link counts as thin for up to half an hour after a short congestion, and costs no money. */
+  private static final Duration THIN_REUSE = Duration.ofMinutes(2);
 
   /** The most sites that one listing asks. */
   static final int MAX_SITES = 32;
@@ -41,13 +45,19 @@ final class ProblemReports {
 
   private final MeshReports reports;
   private final String ownSite;
+  private final BiPredicate<String, String> isPriced;
   private final NodeRuntime runtime;
   private @Nullable CompletableFuture<ReportAnswer> summary;
   private long summaryNanos;
 
-  ProblemReports(MeshReports reports, String ownSite, NodeRuntime runtime) {
+  ProblemReports(
+      MeshReports reports,
+      String ownSite,
+      BiPredicate<String, String> isPriced,
+      NodeRuntime runtime) {
     this.reports = reports;
     this.ownSite = ownSite;
+    this.isPriced = isPriced;
     this.runtime = runtime;
   }
 
@@ -88,7 +98,7 @@ final class ProblemReports {
     List<String> asked =
         near.stream().filter(site -> near.size() <= MAX_SITES || site.equals(ownSite)).toList();
     CompletableFuture<ReportAnswer> all =
-        summaryForListing(owners).thenApply(answer -> without(asked, answer));
+        summary(reuseAt(ownSite, owners, isPriced)).thenApply(answer -> without(asked, answer));
     if (owners.isLeaf(ownSite)) {
       all = all.thenApply(answer -> answer.toBuilder().mergeFrom(OTHER_LEAVES).build());
     }
@@ -101,17 +111,21 @@ final class ProblemReports {
     return all;
   }
 
-  private CompletableFuture<ReportAnswer> summaryForListing(ReportOwners owners) {
-    boolean free =
-        owners.regions().stream()
-            .map(owners::keepersOf)
-            .allMatch(
-                keepers ->
-                    keepers.isEmpty()
-                        || keepers.stream()
-                            .anyMatch(keeper -> !owners.isMetered(ownSite, keeper.site())));
+  /** Returns the time for which listings at a site reuse the regions' summaries. */
+  static Duration reuseAt(String site, ReportOwners owners, BiPredicate<String, String> isPriced) {
+    if (mustCross(site, owners, isPriced.and(owners::isMetered))) {
+      return PRICED_REUSE;
+    }
+    return mustCross(site, owners, owners::isMetered) ? THIN_REUSE : REUSE;
+  }
 
-    return summary(free ? REUSE : METERED_REUSE);
+  /** Returns whether all keepers of some region lie behind such a link. */
+  private static boolean mustCross(
+      String site, ReportOwners owners, BiPredicate<String, String> link) {
+    return owners.regions().stream()
+        .map(owners::keepersOf)
+        .filter(keepers -> !keepers.isEmpty())
+        .anyMatch(keepers -> keepers.stream().allMatch(keeper -> link.test(site, keeper.site())));
   }
 
   /** Leaves out some sites. Summaries lag, so a site is a gap only if it has no report at all. */
