@@ -39,6 +39,9 @@ public final class Pushes implements Activity {
   /** The time in which the end of a node's problem reaches the others in reports. */
   private static final Duration REPORT_DELAY = Duration.ofSeconds(75);
 
+  /** The same behind a thin link, where a node lists other sites from their regions' summaries. */
+  private static final Duration SUMMARY_DELAY = Duration.ofMinutes(5);
+
   /** The time at which each printed remedy has succeeded. */
   private final Map<String, Duration> removals = new HashMap<>();
 
@@ -186,6 +189,16 @@ public final class Pushes implements Activity {
         : List.of("the nodes do not agree on " + push.target() + ": " + requests);
   }
 
+  /** A link still counts as thin for up to half an hour after its fault. */
+  private Duration reportDelay() {
+    for (Outage outage : stage.outagesSince(Duration.ZERO)) {
+      if (outage.kind().equals("thin")) {
+        return SUMMARY_DELAY;
+      }
+    }
+    return REPORT_DELAY;
+  }
+
   /** Runs the remedy of the problem that two pushes with one number leave. */
   private List<String> resolveConflict() throws IOException {
     for (MeshNode node : stage.members()) {
@@ -193,7 +206,7 @@ public final class Pushes implements Activity {
       Matcher removal = REMOVAL.matcher(problems);
       if (removal.find()) {
         Duration done = removals.get(removal.group(1));
-        if (done != null && world.now().minus(done).compareTo(REPORT_DELAY) < 0) {
+        if (done != null && world.now().minus(done).compareTo(reportDelay()) < 0) {
           return List.of("the problem of two models with one version number is still listed");
         }
         world.reached("two pushes get one version number");
