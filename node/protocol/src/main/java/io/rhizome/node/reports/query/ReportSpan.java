@@ -52,7 +52,8 @@ record ReportSpan(long fromMinute, long toMinute, int stepMinutes, boolean live)
 
   /** Checks the ends of a span, of which each may be 0 for its default. */
   static void requireValid(long fromMillis, long toMillis, long nowMillis) {
-    if (fromMillis < 0 || toMillis < 0) {
+    // A clock that was never set starts in 1970, so "the last hour" may begin before that.
+    if (Math.min(fromMillis, toMillis) < Math.min(0, nowMillis - MAX_MINUTES * Minutes.MILLIS)) {
       throw new IllegalArgumentException(
           "the span has a time before 1970; give milliseconds since the epoch");
     }
