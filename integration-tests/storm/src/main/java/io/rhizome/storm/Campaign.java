@@ -2,6 +2,7 @@
 package io.rhizome.storm;
 
 import io.rhizome.storm.CampaignRecords.Outcome;
+import io.rhizome.storm.world.World;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -10,17 +11,19 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.ExecutorService;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * Plays new seeds one after another. The script {@code deploy/campaign} runs it from a frozen copy
- * of the build.
- */
+/** Plays new seeds. The script {@code deploy/campaign} runs it from a frozen copy of the build. */
 @Command(
     name = "deploy/campaign [play | renew | status]",
     description = {
@@ -50,6 +53,12 @@ public final class Campaign implements Callable<Integer> {
 
   @Option(names = "--minutes", paramLabel = "N", description = "The virtual minutes of faults.")
   int minutes = 10;
+
+  @Option(
+      names = "--parallel",
+      paramLabel = "N",
+      description = "The number of storms at a time. Each takes a core and 2 GB.")
+  int parallel = 1;
 
   @Option(names = "--no-shrink", description = "Do not replay a failed seed with fewer faults.")
   boolean noShrink;
@@ -92,14 +101,17 @@ public final class Campaign implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    if (seeds < 1 || minutes < 1) {
-      out.println("--seeds and --minutes must be at least 1, and are " + seeds + " and " + minutes);
+    if (seeds < 1 || minutes < 1 || parallel < 1) {
+      out.println(
+          "--seeds, --minutes and --parallel must be at least 1, and are %s, %s and %s"
+              .formatted(seeds, minutes, parallel));
       return CommandLine.ExitCode.USAGE;
     }
     long failedBefore = CampaignRecords.countFailed(records.read());
     try {
-      for (int i = 0; i < seeds && !status; i++) {
-        playNextSeed();
+      if (!status) {
+        // A seed takes longer than a second, so a later campaign repeats none of an earlier one.
+        playAll(records.unplayed(Instant.now().getEpochSecond()).limit(seeds).iterator());
       }
     } catch (InterruptedException e) {
       out.println("the storm was stopped; run the command again to resume");
@@ -109,13 +121,35 @@ public final class Campaign implements Callable<Integer> {
     return CampaignRecords.countFailed(records.read()) > failedBefore ? 1 : 0;
   }
 
-  private void playNextSeed() throws IOException, InterruptedException {
+  /** Ends all storms as soon as one is stopped, or cannot be recorded. */
+  private void playAll(Iterator<Long> unplayed) throws IOException, InterruptedException {
+    ExecutorService runners = Cores.newRunners(Math.min(parallel, seeds));
+    CompletionService<Long> played = new ExecutorCompletionService<>(runners);
+    try {
+      for (int running = 0; running > 0 || unplayed.hasNext(); running--) {
+        for (; running < parallel && unplayed.hasNext(); running++) {
+          long seed = unplayed.next();
+          var unused =
+              played.submit(
+                  () -> {
+                    playAndShrink(seed);
+                    return seed;
+                  });
+        }
+        played.take().get();
+      }
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof InterruptedException stopped) {
+        throw stopped;
+      }
+      throw new IOException("a seed could not be played or recorded", e);
+    } finally {
+      runners.shutdownNow();
+    }
+  }
+
+  private void playAndShrink(long seed) throws IOException, InterruptedException {
     List<Outcome> before = records.read();
-    // A seed takes longer than a second, so a later campaign repeats none of an earlier one.
-    long seed =
-        before.isEmpty()
-            ? Instant.now().getEpochSecond()
-            : before.get(before.size() - 1).seed() + 1;
     out.println(
         "playing seed "
             + seed
@@ -128,10 +162,11 @@ public final class Campaign implements Callable<Integer> {
             + " have failed");
     WorldJvm.Result result = play(seed, List.of("minutes=" + minutes));
     Outcome outcome = new Outcome(seed, build, minutes, result.brokenPromise(), "");
+    List<Outcome> ofBuild =
+        records.read().stream().filter(one -> one.build().equals(build)).toList();
     records.save(outcome);
-    List<Outcome> ofBuild = before.stream().filter(one -> one.build().equals(build)).toList();
     if (outcome.failed()) {
-      out.println(result.failures());
+      out.println("seed " + seed + " FAILED\n" + result.failures());
       if (CampaignRecords.countFailed(ofBuild) < MAX_JOURNALS) {
         keepJournal(result, seed);
       }
@@ -151,7 +186,9 @@ public final class Campaign implements Callable<Integer> {
     Outcome smaller = new Outcome(first.seed(), build, minutes, first.promise(), strikes);
     out.println("shrinking: " + smaller.replay());
     WorldJvm.Result result =
-        play(first.seed(), List.of("minutes=" + minutes, "strikes=" + strikes));
+        play(
+            first.seed(),
+            List.of("minutes=" + minutes, "strikes=" + strikes, World.FAIL_FAST + "=true"));
     result.delete();
     boolean fails = result.brokenPromise().equals(first.promise());
     if (fails) {

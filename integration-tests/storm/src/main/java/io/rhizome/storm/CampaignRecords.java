@@ -11,8 +11,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 
 /**
  * The outcomes of a campaign's seeds. Each has a file that is replaced atomically, so a stop loses
@@ -63,6 +66,15 @@ record CampaignRecords(Path directory) {
     }
     outcomes.sort(Comparator.comparingLong(Outcome::seed));
     return outcomes;
+  }
+
+  /**
+   * Returns the seeds without an outcome, from the first that has one, or else from {@code start}.
+   */
+  LongStream unplayed(long start) throws IOException {
+    SortedSet<Long> played = new TreeSet<>(read().stream().map(Outcome::seed).toList());
+    return LongStream.range(played.isEmpty() ? start : played.first(), Long.MAX_VALUE)
+        .filter(seed -> !played.contains(seed));
   }
 
   /** Lists the failed seeds by their first broken promise, and then the totals. */

@@ -36,6 +36,7 @@ import io.rhizome.storm.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,9 @@ public final class Storm implements Scenario {
   private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(6);
   private static final Duration END_LIMIT = Duration.ofMinutes(20);
   private static final Duration CHECK_PAUSE = Duration.ofSeconds(10);
+
+  /** A round is costly, so only one unmet activity is asked again for so long. */
+  private static final Duration ROUND_PAUSE = Duration.ofSeconds(40);
 
   /** The activities by name. They are set up in this order. */
   private static Map<String, Function<Stage, Activity>> activities() {
@@ -153,20 +157,22 @@ public final class Storm implements Scenario {
     Duration end = world.now().plus(RECOVERY_LIMIT);
     while (true) {
       boolean last = world.now().compareTo(end) >= 0;
-      boolean recovered = true;
+      Activity pending = null;
       for (Map.Entry<String, Activity> activity : activities.entrySet()) {
-        List<String> unmet = activity.getValue().unmet();
-        recovered &= unmet.isEmpty();
-        if (last) {
-          unmet.forEach(
-              evidence ->
-                  world.violation("the mesh recovers (" + activity.getKey() + ")", evidence));
+        for (String evidence : activity.getValue().unmet()) {
+          pending = activity.getValue();
+          if (last) {
+            world.violation("the mesh recovers (" + activity.getKey() + ")", evidence);
+          }
         }
       }
-      if (recovered || last) {
+      if (pending == null || last) {
         return;
       }
-      world.pass(CHECK_PAUSE);
+      Duration nextRound = Collections.min(List.of(end, world.now().plus(ROUND_PAUSE)));
+      do {
+        world.pass(CHECK_PAUSE);
+      } while (world.now().compareTo(nextRound) < 0 && !pending.unmet().isEmpty());
     }
   }
 }

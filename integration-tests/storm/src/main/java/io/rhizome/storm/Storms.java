@@ -16,7 +16,6 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
@@ -154,7 +153,7 @@ public final class Storms implements Callable<Integer> {
         first,
         first + seeds - 1,
         Math.min(parallel, seeds));
-    ExecutorService runners = Executors.newFixedThreadPool(parallel);
+    ExecutorService runners = Cores.newRunners(Math.min(parallel, measure ? seeds + 1 : seeds));
     try {
       Future<String> again = measure ? runners.submit(() -> play(first, coverage).history()) : null;
       List<Future<String>> histories =

@@ -80,6 +80,8 @@ public final class WorldJvm {
           "--add-opens=java.base/java.nio=ALL-UNNAMED",
           "--add-opens=java.base/java.time=ALL-UNNAMED",
           "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
+          "--add-exports=java.base/sun.security.util.math=ALL-UNNAMED",
+          "--add-exports=jdk.crypto.ec/sun.security.ec.point=ALL-UNNAMED",
           "-Duser.timezone=UTC",
           "-Duser.language=en",
           "-Dfile.encoding=UTF-8",
@@ -199,7 +201,7 @@ public final class WorldJvm {
       throws IOException, InterruptedException {
     Path directory = newDirectory();
     Path agent = writeAgent(directory.resolve("agent.jar"));
-    List<String> command = new ArrayList<>();
+    List<String> command = new ArrayList<>(Cores.launcher());
     command.add(JAVA);
     command.addAll(FLAGS);
     if (System.getenv("STORM_JAVA_OPTS") != null) {

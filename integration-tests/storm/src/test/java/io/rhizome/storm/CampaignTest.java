@@ -10,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -18,7 +20,7 @@ import picocli.CommandLine;
 
 final class CampaignTest {
   private final Path directory;
-  private final List<Long> played = new ArrayList<>();
+  private final List<Long> played = new CopyOnWriteArrayList<>();
 
   CampaignTest(@TempDir Path directory) {
     this.directory = directory;
@@ -32,6 +34,31 @@ final class CampaignTest {
     long first = played.get(0);
     assertThat(played).containsExactly(first, first + 1, first + 1);
     assertThat(out).contains("campaign seeds=2 failed=0");
+  }
+
+  @Test
+  void playsSeedsAtOnceAndFillsTheGapOfAStoppedOne() throws IOException {
+    CampaignRecords records = new CampaignRecords(directory.resolve("seeds"));
+    records.save(new CampaignRecords.Outcome(7, "abc", 10, "", ""));
+    records.save(new CampaignRecords.Outcome(9, "abc", 10, "", ""));
+    CountDownLatch both = new CountDownLatch(2);
+
+    run(
+        (seed, options) -> {
+          both.countDown();
+          both.await();
+          return result(seed, 0);
+        },
+        "--seeds=3",
+        "--parallel=2");
+
+    assertThat(played).containsExactlyInAnyOrder(8L, 10L, 11L);
+  }
+
+  @Test
+  void takesOnlyTheCoresThatItMayUse() {
+    assertThat(Cores.allowedBy(List.of("Cpus_allowed:\t4e", "Cpus_allowed_list:\t1-3,6")))
+        .containsExactly(1, 2, 3, 6);
   }
 
   @Test

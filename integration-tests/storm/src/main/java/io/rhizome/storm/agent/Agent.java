@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** Turns a JVM into a virtual world before its main method runs. */
 public final class Agent implements ClassFileTransformer {
   /**
-   * The parts of the JDK that read clocks, wait, or touch files and sockets, and one that is slow.
+   * The parts of the JDK that read clocks, wait, or touch files and sockets, and two that are slow.
    */
   private static final List<String> JDK =
       List.of(
@@ -46,6 +46,7 @@ public final class Agent implements ClassFileTransformer {
           "sun/nio/ch/FileChannelImpl",
           "sun/nio/ch/Net",
           "sun/nio/fs/Unix",
+          "sun/security/ec/ECOperations",
           "sun/security/provider/certpath/",
           "sun/security/ssl/",
           "sun/security/util/MemoryCache");
@@ -98,7 +99,7 @@ public final class Agent implements ClassFileTransformer {
     Watchdog.start();
     Scheduler.begin(Long.parseLong(seed));
     SeededRandom.install(Long.parseLong(seed));
-    CipherHooks.install(GCMUtil::multiply);
+    CipherHooks.install(GCMUtil::multiply, new Curves()::multiply);
   }
 
   private void rewriteOnce() {

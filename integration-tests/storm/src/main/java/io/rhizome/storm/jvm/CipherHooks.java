@@ -3,20 +3,33 @@ package io.rhizome.storm.jvm;
 
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the tags of AES-GCM faster, with the same results. Without the optimizing compiler, the
- * JDK multiplies bit by bit.
+ * Computes the tags of AES-GCM and the points of elliptic curves faster, with the same results. The
+ * JDK's code for both is slow without the optimizing compiler.
  */
 public final class CipherHooks {
   private static @Nullable BiConsumer<long[], long[]> multiplier;
+  private static @Nullable BiFunction<Object, byte[], Object> pointMultiplier;
 
   private CipherHooks() {}
 
-  /** Sets the multiplication in GCM's field. This package cannot see the library that has it. */
-  public static void install(BiConsumer<long[], long[]> multiplication) {
-    multiplier = multiplication;
+  /** Sets the two multiplications. This package cannot see the library that has them. */
+  public static void install(
+      BiConsumer<long[], long[]> inField, BiFunction<Object, byte[], Object> onCurve) {
+    multiplier = inField;
+    pointMultiplier = onCurve;
+  }
+
+  @Hook(
+      kind = Hook.Kind.BODY,
+      of =
+          "sun/security/ec/ECOperations.multiply(Lsun/security/ec/point/AffinePoint;[B)"
+              + "Lsun/security/ec/point/MutablePoint;")
+  public static Object multiplyPoint(Object operations, Object point, byte[] factor) {
+    return Objects.requireNonNull(pointMultiplier).apply(point, factor);
   }
 
   @Hook(kind = Hook.Kind.BODY, of = "com/sun/crypto/provider/GHASH.blockMult([J[J)V")

@@ -31,6 +31,9 @@ public final class World {
   /** The exit status if an option names something unknown. */
   public static final int WRONG_USAGE = 2;
 
+  /** The option that ends a run at its first violation. */
+  public static final String FAIL_FAST = "fail-fast";
+
   private static final int MAX_VIOLATIONS = 20;
   private static final Duration POLL = Duration.ofMillis(500);
 
@@ -174,7 +177,9 @@ public final class World {
     }
   }
 
-  /** Reports a broken promise. The run goes on, and fails at its end. */
+  /**
+   * Reports a broken promise. Without {@link #FAIL_FAST}, the run goes on, and fails at its end.
+   */
   public void violation(String promise, String evidence) {
     journal.note("VIOLATION " + promise + ": " + evidence);
     if (++violations <= MAX_VIOLATIONS) {
@@ -185,6 +190,9 @@ public final class World {
               + Journal.time()
               + " s: "
               + evidence.strip().replace("\n", "\n  "));
+    }
+    if (options.containsKey(FAIL_FAST)) {
+      Scheduler.exit(1);
     }
   }
 
