@@ -259,7 +259,7 @@ public final class Bundles implements Activity {
   }
 
   private int statusFor(Key key, MeshNode node) {
-    return mesh.http().get(mesh.url(node, "/v2/models"), key.secret, POLL).status();
+    return mesh.statusWithKey(node, key.secret);
   }
 
   private Program take(Path file, MeshNode node) {

@@ -176,6 +176,15 @@ public final class Mesh {
     return answer.status() == 200 ? Optional.of(answer.json()) : Optional.empty();
   }
 
+  /**
+   * Returns the HTTP status of a client's request with a key, and 401 for each refusal of the key.
+   * After 20 of those a node says 429, which has no other cause on this path.
+   */
+  public int statusWithKey(MeshNode node, String secret) {
+    int status = http.get(url(node, "/v2/models"), secret, Duration.ofSeconds(10)).status();
+    return status == 429 ? 401 : status;
+  }
+
   public String url(MeshNode node, String path) {
     return "http://" + node.address() + ":8000" + path;
   }

@@ -34,7 +34,7 @@ final class KeyChanges {
     Commands.Run made = commands.write("key", "create", name, "--json");
     String id = made.json().required("id").asText();
     String secret = made.json().required("key").asText();
-    if (PolicyWatch.statusWithKey(stage.mesh(), made.via(), secret) == 401) {
+    if (stage.mesh().statusWithKey(made.via(), secret) == 401) {
       stage.world().violation("a writer reads its write", made.via() + " refuses the key " + name);
     }
     Optional<Backup> backup =

@@ -30,7 +30,7 @@ final class PolicyWatch {
    */
   static final Duration ARRIVAL_LIMIT = Duration.ofSeconds(60);
 
-  private static final Duration MEAN_PAUSE = Duration.ofSeconds(4);
+  private static final Duration MEAN_PAUSE = Duration.ofSeconds(6);
   private static final int WANTED_VOTERS = 3;
 
   /** The deleted keys that are tried in the storm. In the end all are. */
@@ -191,18 +191,13 @@ final class PolicyWatch {
     List<Ledger.DeletedKey> keys =
         ledger.deletedKeys().stream().filter(key -> key.version() <= version).toList();
     for (Ledger.DeletedKey key : keys.subList(Math.max(0, keys.size() - most), keys.size())) {
-      if (statusWithKey(mesh, node, key.secret()) == 200) {
+      if (mesh.statusWithKey(node, key.secret()) == 200) {
         world.violation(
             "a deleted key stops working",
             "%s has shown version %d, and takes the key %s, which version %d lacks"
                 .formatted(node, version, key.id(), key.version()));
       }
     }
-  }
-
-  /** Returns the HTTP status of a client's request with a key. */
-  static int statusWithKey(Mesh mesh, MeshNode node, String secret) {
-    return mesh.http().get(mesh.url(node, "/v2/models"), secret, Duration.ofSeconds(10)).status();
   }
 
   /**
