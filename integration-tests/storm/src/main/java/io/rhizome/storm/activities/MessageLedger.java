@@ -52,7 +52,7 @@ final class MessageLedger {
     Set<String> known = ids.computeIfAbsent(value, first -> new HashSet<>());
     if (!known.add(id)) {
       world.reached("a result comes twice with one id");
-    } else if (known.size() > trails.stream().mapToInt(MessageTrail::mostIds).sum()) {
+    } else if (known.size() > trails.stream().mapToInt(trail -> trail.mostIds(stage)).sum()) {
       world.violation("a result that comes twice has the same id", result + " after " + trails);
     } else {
       world.reached(

@@ -50,21 +50,31 @@ final class MessageTrail {
   }
 
   /** Returns the number of ids that the message may have. */
-  int mostIds() {
+  int mostIds(Stage stage) {
     return 1
         + (int)
             IntStream.range(1, connections.size())
-                .filter(i -> isInDoubt(connections.get(i - 1), connections.get(i)))
+                .filter(i -> isInDoubt(stage, connections.get(i - 1), connections.get(i)))
                 .count();
   }
 
   /** The cases follow "The id of a message" in docs/reference/pipeline-sources.md. */
-  private static boolean isInDoubt(Connection last, Connection next) {
+  private static boolean isInDoubt(Stage stage, Connection last, Connection next) {
     boolean brief =
         last.firstMessage == null
             || last.heard.minus(last.firstMessage).compareTo(NOTES_PERIOD) < 0;
     boolean late = next.opened.minus(last.heard).compareTo(NOTES_LIFE) > 0;
-    return brief || late;
+    return brief || late || wereApart(stage, last, next.node);
+  }
+
+  /** Whether one fault kept all notes of a connection from the next owner. */
+  private static boolean wereApart(Stage stage, Connection last, MeshNode next) {
+    return stage.outagesSince(last.opened).stream()
+        .filter(outage -> outage.isDown(next) || outage.separates(last.node, next))
+        .anyMatch(
+            outage ->
+                outage.overlaps(last.opened, last.opened)
+                    && outage.overlaps(last.heard, last.heard));
   }
 
   /** Results stay on the disk of a node that leaves in any other way than by a retirement. */
