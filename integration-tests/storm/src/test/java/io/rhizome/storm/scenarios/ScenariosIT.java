@@ -26,7 +26,7 @@ final class ScenariosIT {
   private static final List<String> WORLDS =
       List.of(
           "VoterLoss,PolicyRecovery,FirstMachine,Enrollment,Retirement,Reports,DamagedFiles,Idle,LateNat,Firewall,LinkFlap",
-          "Comeback,Placement,DefaultPlacement,Rollouts,ColdModel,SiteLimits,BrokenLink,Leave,VoterDisk,Founding,Cuts",
+          "Comeback,Placement,DefaultPlacement,Rollouts,ColdModel,SiteLimits,BrokenLink,Leave,VoterDisk,Founding,Cuts,CutOffViews",
           "FleetDuties,Bundles,Rights,DishonestMember,CertificateTerms,Revocations");
 
   @TestFactory
