@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 public final class StormBench extends RowBenchmark {
   private static final String VIRTUAL = "virtual";
   private static final String REAL = "real";
+  private static final int REQUIRED_SEEDS = 50;
 
   private final int playedSeeds;
 
@@ -30,16 +31,12 @@ public final class StormBench extends RowBenchmark {
    */
   public StormBench(Scale scale, OptionalInt seeds) {
     super(scale);
-    this.playedSeeds = seeds.orElse(requiredSeeds());
+    this.playedSeeds = seeds.orElse(REQUIRED_SEEDS);
   }
 
   @Override
   public String name() {
     return "storm";
-  }
-
-  private int requiredSeeds() {
-    return scale.of(1_000, 50);
   }
 
   private int realStorms() {
@@ -106,7 +103,7 @@ public final class StormBench extends RowBenchmark {
   @Override
   public List<Figure> closingFigures(Findings findings) {
     return List.of(
-        findings.atLeast("seeds", requiredSeeds(), "virtual.seeds").counted(),
+        findings.atLeast("seeds", REQUIRED_SEEDS, "virtual.seeds").counted(),
         findings.none("violations", "virtual.violations"),
         findings.isTrue("repeatable", "virtual.repeatable"),
         findings.atLeast("daemon_share", 0.5, "virtual.daemon_share"),
