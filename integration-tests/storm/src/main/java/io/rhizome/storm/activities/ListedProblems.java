@@ -19,7 +19,7 @@ record ListedProblems(List<Entry> problems, List<String> missing) {
   /** A command is in backticks, or it ends the remedy after a colon. */
   private static final Pattern COMMAND = Pattern.compile("(?:`|: )rhizome ([^`]+)");
 
-  record Entry(String kind, String subject, String summary, String remedy) {
+  record Entry(String kind, String severity, String subject, String summary, String remedy) {
     boolean names(Collection<String> words) {
       return words.stream().anyMatch(word -> subject.contains(word) || summary.contains(word));
     }
@@ -46,6 +46,7 @@ record ListedProblems(List<Entry> problems, List<String> missing) {
       problems.add(
           new Entry(
               problem.path("kind").asText(),
+              problem.path("severity").asText(),
               problem.path("subject").asText(),
               problem.path("summary").asText(),
               problem.path("remedy").asText()));

@@ -192,17 +192,17 @@ public final class Problems implements Activity {
       if (listed == null) {
         unmet.add(node + " lists no problems");
       } else if (!listed.missing().isEmpty()
-          || !listed.problems().stream().allMatch(this::awaitsOperator)) {
+          || !listed.problems().stream().allMatch(this::staysByDesign)) {
         unmet.add(node + " still has " + listed);
       }
     }
     return unmet;
   }
 
-  /**
-   * Whether a problem stays by design until an operator acts: a rollout's verdict, or a forgery.
-   */
-  private boolean awaitsOperator(ListedProblems.Entry problem) {
-    return problem.kind().startsWith("rollout-") || Dishonesty.explains(stage, problem.kind());
+  /** Whether a problem reports a forgery, or is the notice of a verdict that was accepted. */
+  private boolean staysByDesign(ListedProblems.Entry problem) {
+    return (problem.kind().equals("rollout-reverted")
+            && problem.severity().equalsIgnoreCase("info"))
+        || Dishonesty.explains(stage, problem.kind());
   }
 }

@@ -4,6 +4,7 @@ package io.rhizome.storm.activities;
 import io.rhizome.storm.models.Inference;
 import io.rhizome.storm.models.LinearModel;
 import io.rhizome.storm.models.LoadedVersions;
+import io.rhizome.storm.models.LoneModel;
 import io.rhizome.storm.models.PlainModel;
 import io.rhizome.storm.models.Zone;
 import io.rhizome.storm.stage.Activity;
@@ -29,16 +30,13 @@ import java.util.concurrent.CompletableFuture;
 public final class Serving implements Activity {
   private static final LinearModel RESIDENT = new LinearModel(Zone.PREFIX + "placed", 3, 0);
 
-  /** No second holder hides a failure of the path to this model. */
-  private static final LinearModel LONE = new LinearModel("lone", 6, 0);
-
   private static final List<String> PLACED = List.of(Upgrade.OLD.name(), RESIDENT.name());
 
   /** The upgraded model gets the most requests, because its trials need them. */
   private static final List<String> REQUESTED =
       List.of(
           PlainModel.MODEL.name(),
-          LONE.name(),
+          LoneModel.MODEL.name(),
           RESIDENT.name(),
           Upgrade.OLD.name(),
           Upgrade.OLD.name());
@@ -64,7 +62,7 @@ public final class Serving implements Activity {
             stage,
             Map.of(
                 PlainModel.MODEL.name(), List.of(PlainModel.MODEL),
-                LONE.name(), List.of(LONE),
+                LoneModel.MODEL.name(), List.of(LoneModel.MODEL),
                 RESIDENT.name(), List.of(RESIDENT),
                 Upgrade.OLD.name(), List.of(Upgrade.OLD, Upgrade.NEW)));
   }
@@ -74,14 +72,14 @@ public final class Serving implements Activity {
     Zone.apply(stage);
     PlainModel.provide(stage);
     List<MeshNode> lasting = PlainModel.holders(stage);
-    LONE.pushAsOnlyCopy(stage, lasting.get(0));
+    LoneModel.MODEL.pushAsOnlyCopy(stage, LoneModel.holder(stage));
     place(Upgrade.OLD, lasting.get(0));
     place(RESIDENT, lasting.get(1));
     if (!world.await(SET_UP_LIMIT, () -> findWrongCopies().isEmpty())) {
       world.violation("placement makes the wanted copies", findWrongCopies().toString());
     }
     lasting.forEach(node -> judge.addPinnedHolder(PlainModel.MODEL.name(), node));
-    judge.addPinnedHolder(LONE.name(), lasting.get(0));
+    judge.addPinnedHolder(LoneModel.MODEL.name(), LoneModel.holder(stage));
     stage.members().forEach(judge::addEntry);
   }
 
@@ -138,7 +136,8 @@ public final class Serving implements Activity {
     List<String> unmet = new ArrayList<>(upgrade.unmet());
     unmet.addAll(findWrongCopies());
     for (MeshNode entry : stage.members()) {
-      for (LinearModel model : List.of(PlainModel.MODEL, LONE, RESIDENT, upgrade.winner())) {
+      for (LinearModel model :
+          List.of(PlainModel.MODEL, LoneModel.MODEL, RESIDENT, upgrade.winner())) {
         Inference request = Inference.overRest(stage, entry, model.name());
         if (Zone.allows(model.name(), entry)
             ? !request.wasAnsweredBy(model)

@@ -4,6 +4,8 @@ package io.rhizome.storm.faults;
 import io.rhizome.storm.activities.Members;
 import io.rhizome.storm.edges.ConnectProxy;
 import io.rhizome.storm.edges.StandIn;
+import io.rhizome.storm.models.Inference;
+import io.rhizome.storm.models.LoneModel;
 import io.rhizome.storm.stage.Fault;
 import io.rhizome.storm.stage.Outage;
 import io.rhizome.storm.stage.Stage;
@@ -20,8 +22,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A node loses power, and starts in a network that lets it reach its peers only through a proxy. If
- * nothing else fails, it must see all members alive within a minute. It keeps the proxy's variable
- * afterwards.
+ * nothing else fails, it must see all members alive within a minute, and then serve their models.
+ * It keeps the proxy's variable afterwards.
  */
 final class ProxyFault implements Fault {
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -65,12 +67,32 @@ final class ProxyFault implements Fault {
         world.pass(CHECK_PAUSE)) {
       if (Members.countAlive(stage, node) >= stage.members().size()) {
         world.reached("a node finds its mesh through a proxy");
+        checkRequest(stage, node, off);
         return;
       }
     }
-    // The two outages are the loss of power and the cut links.
-    if (stage.members().contains(node) && stage.outagesSince(off.start()).size() == 2) {
+    if (isOnlyFault(stage, node, off)) {
       world.violation("a node finds its mesh through a proxy", node.name());
     }
+  }
+
+  /** Sends a request into the node's tunnels, or out of them if the node holds the only copy. */
+  private static void checkRequest(Stage stage, MeshNode node, Outage off) {
+    if (!LoneModel.MODEL.wasPushed(stage)) {
+      return;
+    }
+    stage.world().pass(Stage.GRACE);
+    MeshNode entry = node.equals(LoneModel.holder(stage)) ? stage.permanent().get(1) : node;
+    Inference request = Inference.overRest(stage, entry, LoneModel.MODEL.name());
+    if (request.wasAnsweredBy(LoneModel.MODEL)) {
+      stage.world().reached("a request passes through a proxy");
+    } else if (isOnlyFault(stage, node, off)) {
+      stage.world().violation("a request passes through a proxy", request.toString());
+    }
+  }
+
+  /** The two outages of this fault are the loss of power and the cut links. */
+  private static boolean isOnlyFault(Stage stage, MeshNode node, Outage off) {
+    return stage.members().contains(node) && stage.outagesSince(off.start()).size() == 2;
   }
 }

@@ -55,7 +55,7 @@ public record LinearModel(String name, long factor, int paddingBytes) {
   }
 
   /** Whether a push has begun in this storm. */
-  boolean wasPushed(Stage stage) {
+  public boolean wasPushed(Stage stage) {
     return Files.exists(file(stage));
   }
 
