@@ -3,7 +3,9 @@ package io.rhizome.storm;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -26,15 +28,13 @@ final class Shrinking {
   static List<Integer> shrink(List<Integer> all, Replay replay)
       throws IOException, InterruptedException {
     List<Integer> kept = all;
-    int replays = 0;
+    Set<List<Integer>> replayed = new HashSet<>();
     for (int group = Math.max(1, all.size() / 2); group > 0; group /= 2) {
-      for (int from = 0; from < kept.size() && replays < MAX_REPLAYS; ) {
+      for (int from = 0; from < kept.size() && replayed.size() < MAX_REPLAYS; ) {
         List<Integer> fewer = new ArrayList<>(kept);
         fewer.subList(from, Math.min(from + group, kept.size())).clear();
         // Few storms fail without any fault, so that is tried last.
-        boolean tried = !fewer.isEmpty() || group == 1;
-        replays += tried ? 1 : 0;
-        if (tried && replay.failsWith(fewer)) {
+        if ((!fewer.isEmpty() || group == 1) && replayed.add(fewer) && replay.failsWith(fewer)) {
           kept = fewer;
         } else {
           from += group;

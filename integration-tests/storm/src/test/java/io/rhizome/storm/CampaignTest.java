@@ -95,6 +95,18 @@ final class CampaignTest {
   }
 
   @Test
+  void replaysNoChoiceOfFaultsTwice() throws Exception {
+    List<List<Integer>> replays = new ArrayList<>();
+    List<Integer> needed = List.of(3, 14, 16);
+
+    assertThat(
+            Shrinking.shrink(
+                List.of(1, 3, 7, 14, 16), kept -> replays.add(kept) && kept.containsAll(needed)))
+        .isEqualTo(needed);
+    assertThat(replays).doesNotHaveDuplicates();
+  }
+
+  @Test
   void boundsTheReplaysOfAFailureThatNeedsAllFaults() throws Exception {
     List<Integer> all = IntStream.range(1, 40).boxed().toList();
     List<List<Integer>> replays = new ArrayList<>();
