@@ -177,7 +177,9 @@ final class AlertOutbox {
       List<AlertNotice> due = parse(records);
       askOwners.accept(due);
       List<AlertNotice> news =
-          due.stream().filter(notice -> !deliveries.covers(receiver, notice)).toList();
+          due.stream()
+              .filter(notice -> !deliveries.covers(receiver, notice, wallMillis.getAsLong()))
+              .toList();
       if (news.isEmpty()) {
         return Receipt.SKIPPED;
       }

@@ -57,6 +57,39 @@ class AlertRoundsTest {
             "alert problems resolved: disk-full b1 (warning)");
   }
 
+  private void setClocksAhead(int days) {
+    for (String node : List.of("a1", "a2", "b1", "b2", "c1", "c2")) {
+      mesh.clockErrorMillis.put(node, days * 86_400_000L);
+    }
+  }
+
+  @Test
+  void anAlertResolvesAfterTheClocksWereSetBack() {
+    fillDisk();
+    mesh.run(60);
+    setClocksAhead(1_000);
+    mesh.run(10);
+    mesh.shared.clear();
+    setClocksAhead(0);
+    mesh.run(180);
+
+    assertThat(mesh.told).last().isEqualTo(FREED);
+    assertThat(mesh.list("c1").getAlertsList()).isEmpty();
+  }
+
+  @Test
+  void aResolutionFromTheFutureSilencesNoLaterAlert() {
+    for (int days : List.of(1_000, 0)) {
+      setClocksAhead(days);
+      fillDisk();
+      mesh.run(90);
+      mesh.shared.clear();
+      mesh.run(90);
+    }
+
+    assertThat(mesh.told).containsExactly(FULL, FREED, FULL, FREED);
+  }
+
   @Test
   void aShortFaultIsNoAlertAndAFlappingOneIsOne() {
     for (int seconds : List.of(20, 40, 10, 10)) {

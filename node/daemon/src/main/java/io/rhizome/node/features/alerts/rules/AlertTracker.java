@@ -123,6 +123,7 @@ public final class AlertTracker {
       Predicate<String> backlogged) {
     Changes changes = new Changes(new ArrayList<>(), new ArrayList<>(), new TreeMap<>());
     resolvedMillis.values().removeIf(at -> at > nowMillis || nowMillis - at > REMEMBER_MILLIS);
+    pullBackFutureTimes(nowMillis);
     Map<Long, Long> heldMillis = track(nowMillis, policy, owners, findings);
     for (long id : List.copyOf(alerts.keySet())) {
       TrackedAlert.Builder tracked = Objects.requireNonNull(alerts.get(id));
@@ -169,6 +170,17 @@ public final class AlertTracker {
             open -> alerts.containsKey(open.getAlertId()) || backlogged.test(open.getReceiver()))
         .forEach((key, notice) -> add(changes, key.receiver(), notice.toBuilder()));
     return changes;
+  }
+
+  /** After the clock is set back, an alert must not wait until its old times come again. */
+  private void pullBackFutureTimes(long nowMillis) {
+    for (TrackedAlert.Builder tracked : alerts.values()) {
+      tracked.setSeenMillis(Math.min(tracked.getSeenMillis(), nowMillis + RESTART_MILLIS));
+      if (!tracked.getAlert().getFiring()
+          && tracked.getAlert().getSinceMillis() - nowMillis > REMEMBER_MILLIS) {
+        tracked.setAlert(tracked.getAlert().toBuilder().setSinceMillis(nowMillis));
+      }
+    }
   }
 
   private int rank(AlertOwners owners, AlertInfo alert) {
@@ -241,7 +253,8 @@ public final class AlertTracker {
               ? REOPEN_MILLIS
               : receiver.repeatMillis();
       boolean due =
-          last == null || (notice.getTimeMillis() - last >= pauseMillis && !backlogged.test(name));
+          last == null
+              || (Math.abs(notice.getTimeMillis() - last) >= pauseMillis && !backlogged.test(name));
       boolean aboutItself =
           problem.getKind().equals(ProblemKind.RECEIVER_FAILING.label())
               && problem.getSubject().equals(name);

@@ -27,6 +27,9 @@ import java.util.function.Predicate;
  * clocks ends a debt.
  */
 public final class DeliveryLog {
+  /** Clocks that differ by more are a problem of their own. */
+  private static final long CLOCK_TOLERANCE_MILLIS = 120_000;
+
   /** Enough for two receivers of each open alert. */
   private static final int MAX_ENTRIES = 2 * AlertTracker.MAX_ALERTS;
 
@@ -171,10 +174,15 @@ public final class DeliveryLog {
   }
 
   /** True if the receiver already knows what the notice says, or something later. */
-  public synchronized boolean covers(AlertReceiver receiver, AlertNotice notice) {
+  public synchronized boolean covers(AlertReceiver receiver, AlertNotice notice, long nowMillis) {
     DeliveryKey key = keyOf(receiver, notice);
     AlertDelivery last = entries.get(key);
     if (last == null) {
+      return false;
+    }
+    // A time in the future comes from a wrong clock, and would silence the alert until then.
+    if (last.getTimeMillis() - nowMillis > CLOCK_TOLERANCE_MILLIS
+        && (isOwn(last) || last.getResolved() != notice.getResolved())) {
       return false;
     }
     if (notice.getResolved()) {

@@ -24,6 +24,8 @@ final class OrphanedAlerts {
   /** The time at which each orphan resolves, unless its condition is seen. */
   private Map<DeliveryKey, Long> dueMillis = Map.of();
 
+  private long lastRoundMillis;
+
   OrphanedAlerts(NodeId self) {
     this.self = self;
   }
@@ -41,6 +43,11 @@ final class OrphanedAlerts {
       AlertFindings findings,
       List<AlertDelivery> unattended,
       Predicate<AlertDelivery> followed) {
+    if (nowMillis < lastRoundMillis) {
+      // The clock was set back, so each wait begins anew.
+      dueMillis = Map.of();
+    }
+    lastRoundMillis = nowMillis;
     Map<DeliveryKey, Long> waiting = new HashMap<>();
     Map<DeliveryKey, AlertNotice> resolutions = new HashMap<>();
     for (AlertDelivery orphan : unattended) {
