@@ -60,7 +60,7 @@ public final class Storm implements Scenario {
   private static final Duration END_LIMIT = Duration.ofMinutes(20);
   private static final Duration CHECK_PAUSE = Duration.ofSeconds(10);
 
-  /** A round is costly, so only one unmet activity is asked again for so long. */
+  /** The longest time between rounds, in which only one unmet activity is asked again. */
   private static final Duration ROUND_PAUSE = Duration.ofSeconds(40);
 
   /** The activities by name. They are set up in this order. */

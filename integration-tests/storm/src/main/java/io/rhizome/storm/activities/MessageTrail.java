@@ -67,10 +67,13 @@ final class MessageTrail {
     return brief || late || wereApart(stage, last, next.node);
   }
 
-  /** Whether one fault kept all notes of a connection from the next owner. */
+  /** Returns whether one fault kept all notes of a connection from the next owner. */
   private static boolean wereApart(Stage stage, Connection last, MeshNode next) {
     return stage.outagesSince(last.opened).stream()
-        .filter(outage -> outage.isDown(next) || outage.separates(last.node, next))
+        .filter(
+            outage ->
+                (outage.kind().equals("process") && outage.isDown(next))
+                    || outage.separates(last.node, next))
         .anyMatch(
             outage ->
                 outage.overlaps(last.opened, last.opened)

@@ -199,7 +199,7 @@ public final class Problems implements Activity {
     return unmet;
   }
 
-  /** Whether a problem reports a forgery, or is the notice of a verdict that was accepted. */
+  /** Returns whether a problem reports a forgery, or is the notice of an accepted verdict. */
   private boolean staysByDesign(ListedProblems.Entry problem) {
     return (problem.kind().equals("rollout-reverted")
             && problem.severity().equalsIgnoreCase("info"))
