@@ -91,7 +91,7 @@ final class AlertOwnerRestarts implements Fault {
     Outage ofFirst = first == null ? null : stage.record(turnOff(stage, first, random));
     ofSecond.end(world);
     if (ofFirst != null) {
-      world.reached("fault alert-owners");
+      world.reached("both owners of an alert restart");
       world.await(RETURN_DELAY, () -> !stage.isStormy());
       ofFirst.end(world);
     }

@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -62,13 +61,12 @@ public final class Alerts implements Activity {
   private final Stage stage;
   private final World world;
   private final Mesh mesh;
-  private final Map<String, Fault> faults = new HashMap<>();
+  private final Map<String, Fault> faults = new TreeMap<>();
 
   /** The last notice of each alert, by its fingerprint. */
   private final SortedMap<String, Notice> latest = new TreeMap<>();
 
   private final Set<Absence> absences = new LinkedHashSet<>();
-  private final Set<Outage> checkedReceiverFaults = new LinkedHashSet<>();
 
   /** An outage that has kept a node away for so long that an alert is due. */
   private record Absence(MeshNode node, Outage outage) {}
@@ -107,8 +105,8 @@ public final class Alerts implements Activity {
   public void setUp() throws IOException {
     Webhook webhook = new Webhook(this::onMessage, () -> Duration.ZERO);
     StandIn pager = new StandIn(stage, "receiver", "pager", "a", webhook::listen);
-    // A receiver's fault shows only if an alert waits for it, which checkReceiver knows.
     faults.putAll(StandIn.faults("pager", List.of(pager)));
+    faults.put("pager-needed", new UndeliverableAlert(faults.values()));
     faults.put("alert-owners", new AlertOwnerRestarts(world, this::senderOfAbsence));
     MeshNode via = stage.permanent().get(0);
     mesh.apply(via, DOCUMENTS.formatted(pager.address(), Webhook.PORT)).orThrow();
@@ -125,31 +123,6 @@ public final class Alerts implements Activity {
   public void run() {
     while (!world.await(CHECK_PAUSE, () -> !stage.isStormy())) {
       stage.outages().forEach(this::noteAbsences);
-      absences.forEach(this::checkReceiver);
-    }
-  }
-
-  /** If the receiver has failed since before an absence, a node must say that it cannot send. */
-  private void checkReceiver(Absence absence) {
-    Outage away = absence.outage();
-    List<Outage> others = new ArrayList<>(stage.outagesSince(away.start()));
-    others.remove(away);
-    if (away.isEnding() || others.size() != 1 || !stage.members().contains(absence.node())) {
-      return;
-    }
-    Outage fault = others.get(0);
-    if (!fault.kind().equals("receiver")
-        || fault.isEnding()
-        || fault.start().compareTo(away.start()) > 0
-        || !checkedReceiverFaults.add(fault)) {
-      return;
-    }
-    if (stage.running().stream()
-        .flatMap(node -> ListedProblems.at(mesh, node).stream())
-        .anyMatch(listed -> listed.find("receiver-failing", "pager").isPresent())) {
-      world.reached("a problem names a lasting fault: receiver");
-    } else if (!fault.isEnding()) {
-      world.violation("nothing is silent", fault + " while " + away + ", and no node says so");
     }
   }
 

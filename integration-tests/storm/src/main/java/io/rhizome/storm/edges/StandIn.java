@@ -107,7 +107,6 @@ public final class StandIn {
       if (outage.isPresent()) {
         world.pass(HALF_BLIP.multipliedBy(2));
         outage.get().end(world);
-        world.reached("fault " + kind + "-blip");
       }
       return Optional.empty();
     };

@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -61,15 +62,24 @@ public final class Weather {
           lasting.removeIf(CompletableFuture::isDone);
           strike++;
           if (lasting.size() < MAX_AT_ONCE && !faults.isEmpty() && isChosen()) {
-            // With randomness of its own, a strike stays the same if others are left out.
-            Random own = stage.world().random("strike " + strike);
-            String name = Stage.pick(faults.keySet(), own).orElseThrow();
-            Objects.requireNonNull(faults.get(name))
-                .strike(stage, own)
-                .ifPresent(outage -> lasting.add(hold(name, outage, own)));
+            strikeOnce().ifPresent(lasting::add);
           }
         });
     lasting.forEach(CompletableFuture::join);
+  }
+
+  /** Returns the end of the fault, if it still lasts. */
+  private Optional<CompletableFuture<Void>> strikeOnce() throws Exception {
+    // With randomness of its own, a strike stays the same if others are left out.
+    Random own = stage.world().random("strike " + strike);
+    String name = Stage.pick(faults.keySet(), own).orElseThrow();
+    int before = stage.countOutages();
+    Optional<Outage> outage = Objects.requireNonNull(faults.get(name)).strike(stage, own);
+    // Some faults record and end their outages themselves. Shrinking must know of those too.
+    if (outage.isPresent() || stage.countOutages() > before) {
+      stage.world().struck(strike, name);
+    }
+    return outage.map(lasting -> hold(name, lasting, own));
   }
 
   private boolean isChosen() {
@@ -82,7 +92,6 @@ public final class Weather {
 
   private CompletableFuture<Void> hold(String name, Outage outage, Random own) {
     World world = stage.world();
-    world.struck(strike, name);
     if (!stage.outages().isEmpty()) {
       world.reached("faults overlap");
     }

@@ -84,6 +84,11 @@ public final class Stage {
         .toList();
   }
 
+  /** Counts the outages that have begun so far. */
+  public int countOutages() {
+    return outages.size();
+  }
+
   /** The outages that last now. */
   public List<Outage> outages() {
     return outages.stream().filter(outage -> !outage.isOver()).toList();
