@@ -29,6 +29,7 @@ public final class EngineSpeeds {
 
   private static final int MAX_COUNTED_ANSWERS = 5;
   private static final double HOUR_MILLIS = 3_600_000;
+  private static final int MAX_HOURS_AHEAD = 24;
 
   private final Map<String, Speed> speeds = new LinkedHashMap<>();
 
@@ -149,8 +150,10 @@ public final class EngineSpeeds {
       answers = Math.min(MAX_COUNTED_ANSWERS, answers + each.answers());
       timedMillis = each.timedMillis();
     }
+    // A time from a clock that was far ahead must not keep requests away until that date.
+    double hours = (wallMillis - timedMillis) / HOUR_MILLIS;
     double halvings =
-        Math.max(0, wallMillis - timedMillis) / HOUR_MILLIS / StrictMath.pow(4, answers);
+        (hours < -MAX_HOURS_AHEAD ? -hours : Math.max(0, hours)) / StrictMath.pow(4, answers);
     double share =
         Math.max(
             StrictMath.pow(0.5, halvings),

@@ -64,6 +64,8 @@ class EngineSpeedsTest {
     stream(true, 400, 200);
     assertThat(speeds.expected(-HOUR_MILLIS, "a", 4 * GB).tokenNanos()).isEqualTo(200 * MILLI);
     assertThat(speeds.expected(4 * HOUR_MILLIS, "a", 4 * GB).tokenNanos()).isEqualTo(100 * MILLI);
+    assertThat(speeds.expected(-1_000 * HOUR_MILLIS, "a", 4 * GB).tokenNanos())
+        .isEqualTo(Forecast.ASSUMED_TOKEN_NANOS);
     assertThat(speeds.expected(Long.MAX_VALUE, "a", 4 * GB).tokenNanos())
         .isEqualTo(Forecast.ASSUMED_TOKEN_NANOS);
   }

@@ -63,7 +63,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
     rights = new DriftRights(node.id(), node.enrolled());
     drift = new SiteDrift(site);
     files = new DetectorFiles(node.state().in("drift"));
-    files.readAll().forEach(drift::adopt);
+    files.readAll().forEach(this::adopt);
     var unused = drift.takeChanged();
   }
 
@@ -116,7 +116,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
                   if (failure == null) {
                     newer.getStatesList().stream()
                         .filter(state -> rights.mayReplace(peer, state.getSubject().getModel()))
-                        .forEach(drift::adopt);
+                        .forEach(this::adopt);
                     publish();
                   } else {
                     log.debug(
@@ -124,6 +124,10 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
                   }
                 },
                 thread);
+  }
+
+  private void adopt(DetectorState state) {
+    drift.adopt(state, node.runtime().wallMillis());
   }
 
   private void publish() {
@@ -229,7 +233,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
     return thread.submit(
         () ->
             reports.maySeeSamples(caller)
-                ? drift.superseding(stamps)
+                ? drift.superseding(stamps, node.runtime().wallMillis())
                 : DetectorStates.getDefaultInstance());
   }
 

@@ -78,6 +78,44 @@ class AlertRoundsTest {
   }
 
   @Test
+  void aPendingAlertFiresAfterTheClocksWereSetBack() {
+    setClocksAhead(1_000);
+    fillDisk();
+    mesh.run(10);
+    setClocksAhead(0);
+    mesh.run(90);
+
+    assertThat(mesh.told).containsExactly(FULL);
+  }
+
+  @Test
+  void remindersGoOnAfterTheClocksWereSetBack() {
+    mesh.apply("Receiver", "eu", "{type: alertmanager, url: 'http://eu.example', regions: [eu]}");
+    setClocksAhead(1_000);
+    fillDisk();
+    mesh.run(60);
+    setClocksAhead(0);
+    mesh.told.clear();
+    mesh.run(590);
+
+    assertThat(mesh.told).hasSize(5).containsOnly(FULL);
+  }
+
+  @Test
+  void anHeirResolvesAnAlertAfterTheClocksWereSetBack() {
+    setClocksAhead(1_000);
+    mesh.shared.add(ProblemKind.LINK_CAP.of("c", "b", "spent", "raise it"));
+    mesh.run(60);
+    mesh.dead.addAll(List.of(mesh.owner("eu", 0), mesh.owner("eu", 1)));
+    mesh.shared.clear();
+    mesh.run(6);
+    setClocksAhead(0);
+    mesh.run(300);
+
+    assertThat(mesh.told).containsOnlyOnce("eu firing link-cap c", "eu resolved link-cap c");
+  }
+
+  @Test
   void aResolutionFromTheFutureSilencesNoLaterAlert() {
     for (int days : List.of(1_000, 0)) {
       setClocksAhead(days);

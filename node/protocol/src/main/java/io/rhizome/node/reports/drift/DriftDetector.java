@@ -35,14 +35,8 @@ public final class DriftDetector {
   static final int BLOCK_REQUESTS = 50;
   static final long IDLE_MILLIS = TimeUnit.DAYS.toMillis(1);
 
-  /**
-   * The stamps of one subject, the one to keep last: later command, older reference, newer samples.
-   */
-  static final Comparator<DetectorState> PRECEDENCE =
-      Comparator.comparingLong(DetectorState::getSetMillis)
-          .thenComparingLong(
-              state -> state.getLearnedMillis() == 0 ? Long.MIN_VALUE : -state.getLearnedMillis())
-          .thenComparingLong(DetectorState::getUpdatedMillis);
+  /** Moves any time of a clock to before 1970. */
+  private static final long LONG_AGO_MILLIS = Long.MAX_VALUE / 4;
 
   private static final List<Integer> WINDOW_BLOCKS = List.of(2, 4, 8);
   private static final int RECENT_BLOCKS = 8;
@@ -56,6 +50,26 @@ public final class DriftDetector {
   DriftDetector(DetectorState stored) {
     state = stored.toBuilder();
     scores = scoreWindows();
+  }
+
+  /**
+   * Orders the stamps of a subject, the one to keep last: later command, older reference, newer
+   * samples.
+   */
+  static Comparator<DetectorState> precedence(long nowMillis) {
+    return Comparator.comparingLong(DetectorState::getSetMillis)
+        .thenComparingLong(
+            state -> state.getLearnedMillis() == 0 ? Long.MIN_VALUE : -state.getLearnedMillis())
+        .thenComparingLong(state -> lastUseMillis(state, nowMillis));
+  }
+
+  /**
+   * Returns the time of the last samples, for comparisons. Times far in the future count as the
+   * oldest. They keep their order, because the present clock may be the wrong one.
+   */
+  static long lastUseMillis(DetectorState state, long nowMillis) {
+    long updated = state.getUpdatedMillis();
+    return isAhead(updated, nowMillis) ? updated - LONG_AGO_MILLIS : updated;
   }
 
   /** Takes a block of samples, unless it began before an operator replaced the reference. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.node.reports.drift;
 
+import static io.rhizome.node.reports.drift.DriftDetector.lastUseMillis;
+
 import io.rhizome.mesh.v1.DetectorState;
 import io.rhizome.mesh.v1.DetectorStates;
 import io.rhizome.node.reports.Minutes;
@@ -17,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -58,7 +61,8 @@ public final class SiteDrift {
   }
 
   private void add(DriftSubject subject, List<DriftSamples> ofNodes, long timeMillis) {
-    if (!detectors.containsKey(subject) && !makeRoom(timeMillis - DriftDetector.IDLE_MILLIS)) {
+    if (!detectors.containsKey(subject)
+        && !makeRoom(timeMillis - DriftDetector.IDLE_MILLIS, timeMillis)) {
       return;
     }
     DriftDetector detector =
@@ -82,11 +86,11 @@ public final class SiteDrift {
   /**
    * If the site is full, forgets the subject that has been unused longest, and since before a time.
    */
-  private boolean makeRoom(long unusedSinceMillis) {
+  private boolean makeRoom(long unusedSinceMillis, long nowMillis) {
     if (detectors.size() >= MAX_SUBJECTS) {
       states()
-          .min(Comparator.comparingLong(DetectorState::getUpdatedMillis))
-          .filter(oldest -> oldest.getUpdatedMillis() < unusedSinceMillis)
+          .min(byLastUse(nowMillis))
+          .filter(oldest -> lastUseMillis(oldest, nowMillis) < unusedSinceMillis)
           .ifPresent(
               oldest -> {
                 detectors.remove(oldest.getSubject());
@@ -94,6 +98,10 @@ public final class SiteDrift {
               });
     }
     return detectors.size() < MAX_SUBJECTS;
+  }
+
+  private static Comparator<DetectorState> byLastUse(long nowMillis) {
+    return Comparator.comparingLong(state -> lastUseMillis(state, nowMillis));
   }
 
   private Stream<DetectorState> states() {
@@ -134,7 +142,7 @@ public final class SiteDrift {
                       .addReference(new FeatureSums().add(block).toSummary())
                       .setFromFile(true)
                       .setLearnedMillis(setMillis));
-          adopt(state.build());
+          adopt(state.build(), timeMillis);
         });
     return List.copyOf(references.keySet());
   }
@@ -142,11 +150,11 @@ public final class SiteDrift {
   /**
    * Takes a detector from the disk or from another node of the site, if it supersedes this one's.
    */
-  public void adopt(DetectorState offered) {
+  public void adopt(DetectorState offered, long nowMillis) {
     boolean wanted =
         state(offered.getSubject())
-            .map(own -> DriftDetector.PRECEDENCE.compare(offered, own) > 0)
-            .orElseGet(() -> makeRoom(offered.getUpdatedMillis()));
+            .map(own -> DriftDetector.precedence(nowMillis).compare(offered, own) > 0)
+            .orElseGet(() -> makeRoom(lastUseMillis(offered, nowMillis), nowMillis));
     if (wanted) {
       detectors.put(offered.getSubject(), new DriftDetector(offered));
       changed.add(offered.getSubject());
@@ -164,7 +172,7 @@ public final class SiteDrift {
   }
 
   /** Returns detectors that a node with these stamps should adopt. Its next call gets the rest. */
-  public DetectorStates superseding(DetectorStates stamps) {
+  public DetectorStates superseding(DetectorStates stamps, long nowMillis) {
     Map<DriftSubject, DetectorState> theirs = new HashMap<>();
     stamps.getStatesList().forEach(stamp -> theirs.put(stamp.getSubject(), stamp));
     DetectorStates.Builder newer = DetectorStates.newBuilder();
@@ -172,7 +180,7 @@ public final class SiteDrift {
     for (DetectorState own : states().toList()) {
       DetectorState other = theirs.get(own.getSubject());
       if (bytes < MAX_COPY_BYTES
-          && (other == null || DriftDetector.PRECEDENCE.compare(own, other) > 0)) {
+          && (other == null || DriftDetector.precedence(nowMillis).compare(own, other) > 0)) {
         bytes += own.getSerializedSize();
         newer.addStates(own);
       }
@@ -195,20 +203,10 @@ public final class SiteDrift {
    * The status of each subject. {@code withheld} marks those whose features must stay at the site.
    */
   public List<DriftStatus> statuses(long nowMillis) {
-    Map<String, Long> lastUse = new HashMap<>();
+    Map<String, DetectorState> lastUsed = new HashMap<>();
     states()
-        .forEach(
-            state ->
-                lastUse.merge(state.getSubject().getModel(), state.getUpdatedMillis(), Math::max));
-    Map<String, Long> currentVersions = new HashMap<>();
-    states()
-        .filter(
-            state ->
-                state.getUpdatedMillis() == lastUse.getOrDefault(state.getSubject().getModel(), 0L))
-        .forEach(
-            state ->
-                currentVersions.put(
-                    state.getSubject().getModel(), state.getSubject().getVersion()));
+        .sorted(byLastUse(nowMillis))
+        .forEach(state -> lastUsed.put(state.getSubject().getModel(), state));
     List<DriftStatus> statuses = new ArrayList<>();
     detectors.forEach(
         (subject, detector) -> {
@@ -217,9 +215,10 @@ public final class SiteDrift {
                   .status(nowMillis)
                   .setSite(site)
                   .setWithheld(detector.state().getRestricted());
+          DetectorState current = Objects.requireNonNull(lastUsed.get(subject.getModel()));
           boolean replaced =
-              subject.getVersion() != currentVersions.getOrDefault(subject.getModel(), 0L)
-                  && lastUse.getOrDefault(subject.getModel(), 0L) - status.getUpdatedMillis()
+              subject.getVersion() != current.getSubject().getVersion()
+                  && lastUseMillis(current, nowMillis) - lastUseMillis(detector.state(), nowMillis)
                       > REPLACED_MILLIS;
           statuses.add((replaced ? status.setState("idle") : status).build());
         });

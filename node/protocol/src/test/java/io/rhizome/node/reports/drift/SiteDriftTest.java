@@ -47,6 +47,10 @@ final class SiteDriftTest {
         .orElseThrow();
   }
 
+  private long nowMillis() {
+    return minute * Minutes.MILLIS;
+  }
+
   private double shifted() {
     return 2 + random.nextGaussian();
   }
@@ -91,18 +95,59 @@ final class SiteDriftTest {
   }
 
   @Test
+  void aVersionThatWasLastUsedUnderAClockAheadHidesNoDriftOfTheNext() {
+    minute = 1_000_000;
+    send(1, 400, random::nextGaussian);
+    minute = 0;
+    send(2, 400, random::nextGaussian);
+
+    assertThat(send(2, 200, this::shifted).getState()).isEqualTo("drifting");
+    assertThat(status(1).getState()).isEqualTo("idle");
+  }
+
+  @Test
+  void aClockThatIsBehindRevivesNoReplacedVersion() {
+    minute = 1_000_000;
+    send(1, 600, random::nextGaussian);
+    minute += 20;
+    send(2, 600, random::nextGaussian);
+    minute = 0;
+
+    assertThat(status(1).getState()).isEqualTo("idle");
+    assertThat(status(2).getState()).isEqualTo("steady");
+  }
+
+  @Test
+  void aFormerOwnersCopyFromTheFutureUndoesNoLaterSamples() {
+    send(1, 400, random::nextGaussian);
+    minute = 1_000_000;
+    send(1, 100, random::nextGaussian);
+    SiteDrift former = new SiteDrift("s");
+    former.adopt(site.state(version(1)).orElseThrow(), nowMillis());
+    minute = 2;
+    send(1, 200, this::shifted);
+
+    assertThat(former.superseding(site.stamps(), nowMillis()).getStatesList()).isEmpty();
+    site.adopt(former.state(version(1)).orElseThrow(), nowMillis());
+    assertThat(status(1).getState()).isEqualTo("drifting");
+  }
+
+  @Test
   void letsANewOwnerTakeOverTheReferenceButNotUndoAReset() {
     send(1, 400, random::nextGaussian);
     send(1, 200, this::shifted);
     SiteDrift former = site;
     site = new SiteDrift("s");
     send(1, 600, this::shifted);
-    former.superseding(site.stamps()).getStatesList().forEach(site::adopt);
+    former
+        .superseding(site.stamps(), nowMillis())
+        .getStatesList()
+        .forEach(state -> site.adopt(state, nowMillis()));
     assertThat(status(1).getState()).isEqualTo("drifting");
-    assertThat(former.superseding(site.stamps()).getStatesList()).isEmpty();
+    assertThat(former.superseding(site.stamps(), nowMillis()).getStatesList()).isEmpty();
 
     site.change(ReferenceChange.newBuilder().setModel("m").build(), false, minute * Minutes.MILLIS);
-    site.adopt(former.state(version(1)).orElseThrow());
+    site.adopt(former.state(version(1)).orElseThrow(), nowMillis());
     assertThat(send(1, 600, this::shifted).getState()).isEqualTo("steady");
   }
 
