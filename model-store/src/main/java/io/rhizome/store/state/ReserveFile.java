@@ -5,6 +5,7 @@ import io.rhizome.store.DiskReserve;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Random;
@@ -52,6 +53,15 @@ public final class ReserveFile {
       }
     } catch (IOException e) {
       // The problem disk-full reports this disk, and the caller tries again later.
+    }
+  }
+
+  /** Frees the whole reserve, if the disk allows it. */
+  public synchronized void delete() {
+    try {
+      Files.deleteIfExists(file);
+    } catch (IOException e) {
+      // A problem reports a read-only disk, and the caller tries again later.
     }
   }
 

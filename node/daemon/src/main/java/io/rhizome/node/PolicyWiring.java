@@ -280,7 +280,10 @@ final class PolicyWiring {
         PolicyCopyFile.epochIn(cluster.state.in("policy")));
   }
 
-  /** Returns the room that a voter holds for a full disk, and fills it again after use. */
+  /**
+   * Returns the room that a voter holds for a full disk. Refills it, and frees it once the vote is
+   * gone.
+   */
   private ReserveFile openVoterReserve() {
     ReserveFile reserve = new ReserveFile(cluster.state.in("policy").path(), LogRoom.RESERVE_BYTES);
     VoterDirectory voter = VoterDirectory.in(cluster.state.in("policy"));
@@ -290,6 +293,8 @@ final class PolicyWiring {
             () -> {
               if (voter.exists()) {
                 reserve.fillIfSpare();
+              } else {
+                reserve.delete();
               }
             }));
     return reserve;

@@ -82,6 +82,8 @@ final class VoterLossScenario implements Scenario {
       ScriptedMesh mesh, SiteDocuments sites) throws Exception {
     sites.write(1, "kept");
     int dead = mesh.leader();
+    Path reserve = mesh.node(dead).directory().resolve("policy/.reserve");
+    assertThat(reserve).exists();
     mesh.kill(dead);
     sites.writeSoon(other(dead), "later");
     sites.awaitAt(List.of(other(dead)), "kept", "later");
@@ -90,6 +92,7 @@ final class VoterLossScenario implements Scenario {
     sites.awaitAt(List.of(dead), "later");
     mesh.awaitVoters(VOTERS);
     assertThat(mesh.voters()).doesNotContain(dead);
+    mesh.eventually(() -> assertThat(reserve).doesNotExist());
   }
 
   private static void aLeaderThatIsStoppedHandsOverFirst(ScriptedMesh mesh, SiteDocuments sites)

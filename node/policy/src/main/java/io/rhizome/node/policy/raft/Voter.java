@@ -45,6 +45,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -495,7 +496,11 @@ final class Voter implements AutoCloseable {
                 response.status() == RaftResponse.Status.OK
                     ? CompletableFuture.completedFuture(null)
                     : CompletableFuture.failedFuture(
-                        new IllegalStateException("not removed: " + response.error())));
+                        // Atomix gives no reason while it cannot take a change of voters.
+                        new IllegalStateException(
+                            Objects.toString(
+                                response.error(),
+                                "the leader is new, or another change of voters is under way"))));
   }
 
   /**
