@@ -8,6 +8,7 @@ import io.rhizome.mesh.v1.BundleLedger;
 import io.rhizome.mesh.v1.BundlePeerServiceGrpc;
 import io.rhizome.mesh.v1.GetBundleRequest;
 import io.rhizome.node.base.problem.Problem;
+import io.rhizome.node.base.runtime.ClockReading;
 import io.rhizome.node.base.runtime.RoundDriver;
 import io.rhizome.node.core.mesh.PeerCalls;
 import io.rhizome.node.core.models.support.BoundedWait;
@@ -31,7 +32,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -64,7 +64,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
   private final BundleLoads loads;
   private final Retries retries;
   private final RoundDriver driver;
-  private final AtomicLong latestWallMillis = new AtomicLong();
+  private final ConfirmationAge age = new ConfirmationAge();
 
   /** The present offers that failed verification, as those do that are older than this node. */
   private final Set<Offer> refused = ConcurrentHashMap.newKeySet();
@@ -166,7 +166,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
     } finally {
       deleteUnkept();
     }
-    latestWallMillis.set(0);
+    age.reset();
     log.info(
         "took bundle {}, with policy version {} and {} items", id, bundle.version(), items.size());
     advertise();
@@ -240,7 +240,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
 
   /**
    * Returns the time since a bundle's writer knew that this node's policy was the newest; {@link
-   * Long#MAX_VALUE} if none did. It does not fall if the clock is set back.
+   * Long#MAX_VALUE} if none did.
    */
   long policyAgeNanos() {
     BundleLedger known = ledger.stored();
@@ -248,11 +248,7 @@ final class SiteBundles implements RoundDriver.Rounds, AutoCloseable {
         || node.policy().snapshot().version() < known.getConfirmedVersion()) {
       return Long.MAX_VALUE;
     }
-    long now = node.runtime().wallMillis();
-    return now < known.getConfirmedMillis()
-        ? Long.MAX_VALUE
-        : TimeUnit.MILLISECONDS.toNanos(
-            latestWallMillis.accumulateAndGet(now, Math::max) - known.getConfirmedMillis());
+    return age.nanos(known.getConfirmedMillis(), ClockReading.of(node.runtime()));
   }
 
   List<Problem> problems() {
