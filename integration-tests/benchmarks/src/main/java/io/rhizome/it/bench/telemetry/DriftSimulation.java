@@ -112,7 +112,8 @@ final class DriftSimulation {
             .map(
                 node ->
                     Report.newBuilder().setMinute(minute).addAllDriftSamples(node.take()).build())
-            .toList());
+            .toList(),
+        (minute + 1) * Minutes.MILLIS);
     return site.statuses(++minute * Minutes.MILLIS).stream()
         .filter(status -> status.getState().equals(DriftDetector.DRIFTING))
         .findFirst();

@@ -60,9 +60,9 @@ public final class DriftFeature implements Feature {
     if (report.getDriftSamplesCount() > 0) {
       unwatched.onSamples(runtime.nanos());
     }
-    long since = runtime.wallMillis() - REPORTED_MILLIS;
+    long now = runtime.wallMillis();
     scored()
-        .filter(status -> status.getUpdatedMillis() > since)
+        .filter(status -> Math.abs(now - status.getUpdatedMillis()) < REPORTED_MILLIS)
         .forEach(
             status ->
                 report

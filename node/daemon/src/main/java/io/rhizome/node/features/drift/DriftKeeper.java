@@ -74,7 +74,7 @@ final class DriftKeeper implements RoundDriver.Rounds, AutoCloseable {
       thread.execute(
           () -> {
             waitingMinutes.release();
-            drift.onReports(ofNodes);
+            drift.onReports(ofNodes, node.runtime().wallMillis());
             publish();
           });
     }

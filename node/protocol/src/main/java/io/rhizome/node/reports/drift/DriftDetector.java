@@ -35,6 +35,8 @@ public final class DriftDetector {
   static final int BLOCK_REQUESTS = 50;
   static final long IDLE_MILLIS = TimeUnit.DAYS.toMillis(1);
 
+  private static final long CLOCK_TOLERANCE_MILLIS = TimeUnit.MINUTES.toMillis(5);
+
   /** Moves any time of a clock to before 1970. */
   private static final long LONG_AGO_MILLIS = Long.MAX_VALUE / 4;
 
@@ -64,16 +66,16 @@ public final class DriftDetector {
   }
 
   /**
-   * Returns the time of the last samples, for comparisons. Times far in the future count as the
-   * oldest. They keep their order, because the present clock may be the wrong one.
+   * Returns the time of the last samples, for comparisons. Times in the future count as the oldest.
+   * They keep their order, because the present clock may be the wrong one.
    */
   static long lastUseMillis(DetectorState state, long nowMillis) {
     long updated = state.getUpdatedMillis();
-    return isAhead(updated, nowMillis) ? updated - LONG_AGO_MILLIS : updated;
+    return updated - nowMillis > CLOCK_TOLERANCE_MILLIS ? updated - LONG_AGO_MILLIS : updated;
   }
 
   /** Takes a block of samples, unless it began before an operator replaced the reference. */
-  void add(DataSummary samples, boolean restricted, long timeMillis) {
+  void add(DataSummary samples, boolean restricted, long timeMillis, long nowMillis) {
     // A command that was dated by a wrong clock must not end the watch.
     if (samples.getFromMillis() < state.getSetMillis()
         && !isAhead(state.getSetMillis(), timeMillis)) {
@@ -81,10 +83,7 @@ public final class DriftDetector {
     }
     state
         .setRestricted(state.getRestricted() || restricted)
-        .setUpdatedMillis(
-            isAhead(state.getUpdatedMillis(), timeMillis)
-                ? timeMillis
-                : Math.max(state.getUpdatedMillis(), timeMillis));
+        .setUpdatedMillis(Math.min(nowMillis, Math.max(state.getUpdatedMillis(), timeMillis)));
     DataSummary block = FeatureSums.of(List.of(state.getPending(), samples)).toSummary();
     if (block.getRequests() < BLOCK_REQUESTS) {
       state.setPending(block);
@@ -169,7 +168,7 @@ public final class DriftDetector {
   }
 
   private String stateName(long nowMillis) {
-    if (nowMillis - state.getUpdatedMillis() > IDLE_MILLIS) {
+    if (Math.abs(nowMillis - state.getUpdatedMillis()) > IDLE_MILLIS) {
       return "idle";
     }
     if (state.getLearnedMillis() == 0) {

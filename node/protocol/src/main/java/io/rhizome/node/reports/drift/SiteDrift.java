@@ -44,7 +44,7 @@ public final class SiteDrift {
   }
 
   /** Takes the reports of the site's nodes for one minute. Their first blocks merge, and so on. */
-  public void onReports(List<Report> reports) {
+  public void onReports(List<Report> reports, long nowMillis) {
     Map<DriftSubject, List<DriftSamples>> bySubject = new LinkedHashMap<>();
     for (Report report : reports) {
       report
@@ -57,12 +57,13 @@ public final class SiteDrift {
     }
     bySubject.forEach(
         (subject, ofNodes) ->
-            add(subject, ofNodes, (reports.get(0).getMinute() + 1) * Minutes.MILLIS));
+            add(subject, ofNodes, (reports.get(0).getMinute() + 1) * Minutes.MILLIS, nowMillis));
   }
 
-  private void add(DriftSubject subject, List<DriftSamples> ofNodes, long timeMillis) {
+  private void add(
+      DriftSubject subject, List<DriftSamples> ofNodes, long timeMillis, long nowMillis) {
     if (!detectors.containsKey(subject)
-        && !makeRoom(timeMillis - DriftDetector.IDLE_MILLIS, timeMillis)) {
+        && !makeRoom(timeMillis - DriftDetector.IDLE_MILLIS, nowMillis)) {
       return;
     }
     DriftDetector detector =
@@ -79,7 +80,7 @@ public final class SiteDrift {
       }
     }
     boolean restricted = ofNodes.stream().anyMatch(DriftSamples::getRestricted);
-    merged.forEach(block -> detector.add(block.toSummary(), restricted, timeMillis));
+    merged.forEach(block -> detector.add(block.toSummary(), restricted, timeMillis, nowMillis));
     changed.add(subject);
   }
 

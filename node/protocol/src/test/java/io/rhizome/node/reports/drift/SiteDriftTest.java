@@ -36,7 +36,8 @@ final class SiteDriftTest {
           .addNumber("x", value.getAsDouble());
     }
     site.onReports(
-        List.of(Report.newBuilder().setMinute(minute++).addAllDriftSamples(node.take()).build()));
+        List.of(Report.newBuilder().setMinute(minute++).addAllDriftSamples(node.take()).build()),
+        nowMillis());
     return status(version);
   }
 
@@ -106,12 +107,33 @@ final class SiteDriftTest {
   }
 
   @Test
+  void aVersionFromTheFutureDoesNotReturnWithItsDate() {
+    minute = 100;
+    send(1, 400, random::nextGaussian);
+    minute = 0;
+    while (minute < 120) {
+      assertThat(send(2, 50, random::nextGaussian).getState()).isNotEqualTo("idle");
+    }
+  }
+
+  @Test
+  void driftFromTheFutureIsIdleUntilSamplesCome() {
+    minute = 1_000_000;
+    send(1, 400, random::nextGaussian);
+    send(1, 200, this::shifted);
+    minute = 0;
+
+    assertThat(status(1).getState()).isEqualTo("idle");
+    assertThat(send(1, 50, this::shifted).getState()).isEqualTo("drifting");
+  }
+
+  @Test
   void aClockThatIsBehindRevivesNoReplacedVersion() {
     minute = 1_000_000;
     send(1, 600, random::nextGaussian);
     minute += 20;
     send(2, 600, random::nextGaussian);
-    minute = 0;
+    minute -= 120;
 
     assertThat(status(1).getState()).isEqualTo("idle");
     assertThat(status(2).getState()).isEqualTo("steady");

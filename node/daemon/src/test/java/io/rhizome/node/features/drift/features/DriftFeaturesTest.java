@@ -40,7 +40,7 @@ final class DriftFeaturesTest {
       }
       Report report = Report.newBuilder().addAllDriftSamples(node.take()).build();
       assertThat(report.toString()).doesNotContain("invoice", "refund");
-      site.onReports(List.of(report));
+      site.onReports(List.of(report), 0);
       assertThat(site.statuses(0).get(0).getState().equals(DriftDetector.DRIFTING))
           .isEqualTo(changed);
     }
