@@ -133,6 +133,34 @@ class MeteredGossipTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  void sitesThatMeetOnlyAtAMeteredRelayGetUpdatesAndKeepTheirBudgets(long seed) {
+    SitesMesh mesh = new SitesMesh(seed);
+    mesh.meter("cloud");
+    List.of("cloud", "s0", "s1", "s2").forEach(site -> mesh.addSite(site, 1));
+    for (SimNode node : mesh.outside("cloud")) {
+      mesh.simulation.network().dialOutOnly(node.host(), true);
+      node.adviseRelays(new RelayAdvice(true, Set.of()));
+    }
+    // Their addresses are private, so no packet opens a way between them.
+    mesh.simulation.network().partition(List.of("s0-0"), List.of("s1-0", "s2-0"));
+    mesh.simulation.network().partition(List.of("s1-0"), List.of("s2-0"));
+    mesh.simulation.run(ofMinutes(2));
+    mesh.falseDeaths.clear(); // The nodes had no relays at first.
+    mesh.settle();
+
+    for (String site : List.of("cloud", "s2")) {
+      loadModel(mesh.inside(site).get(0));
+      mesh.awaitAgreement(ofSeconds(3));
+    }
+
+    assertThat(mesh.bytesPerSecond("s2", ofMinutes(3))).isLessThan(BUDGET_BYTES_PER_SECOND);
+    mesh.simulation.crash(mesh.inside("s1").get(0));
+    mesh.awaitAgreement(ofSeconds(90));
+    assertThat(mesh.falseDeaths).isEmpty();
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
   void aSiteBehindANatKeepsItsBudgetToo(long seed) {
     SitesMesh mesh = new SitesMesh(seed);
     mesh.meter(SHIP);

@@ -77,6 +77,17 @@ final class Bridges {
     return !open.isEmpty();
   }
 
+  /**
+   * Returns whether a member may get no updates at all. In release 0.4, a site behind a NAT leaves
+   * the heartbeats to another such site if their link has no price, although the two cannot gossip.
+   */
+  boolean isLeftOut(Peer peer) {
+    return peer.metered
+        && peer.dialsOutOnly()
+        && !peer.contact.knowsLeaves()
+        && open.values().stream().noneMatch(bridge -> bridge.peer.site == peer.site);
+  }
+
   /** True if pings to the member are heartbeats. */
   boolean isCalled(Peer peer) {
     return peer == called;

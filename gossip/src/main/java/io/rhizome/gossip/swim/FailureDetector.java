@@ -170,10 +170,14 @@ final class FailureDetector {
     }
     answers.add(new Message.Ack(ping.nonce(), vivaldi.coordinate()));
     Message objection = table.correctionFor(from.id());
+    Peer peer = table.get(from.id());
     if (objection != null) {
       answers.add(objection);
-    } else if (table.get(from.id()) == null) {
+    } else if (peer == null) {
       antiEntropy.pulls(from.id()).forEach(answers::add);
+    } else if (ping.nonce() == UNAWAITED && bridges.isLeftOut(peer)) {
+      // The keep-alive to its relay is its only regular packet.
+      answers.add(antiEntropy.checksum(peer));
     }
   }
 

@@ -381,6 +381,7 @@ public final class Swim {
       rejoinAfterSuspension(nowNanos, out);
       if (reviewNanos != Long.MAX_VALUE && nowNanos - reviewNanos >= 0) {
         reviewNanos = nowNanos + REVIEW_NANOS;
+        table.sites().setDialsOutOnly(own.dialsOutOnly());
         table.reviewSites();
         detector.reviewMetered(nowNanos, out);
       }

@@ -16,12 +16,14 @@ import io.rhizome.gossip.Bytes;
 import io.rhizome.gossip.Member;
 import io.rhizome.gossip.Member.Status;
 import io.rhizome.gossip.MembershipView;
+import io.rhizome.gossip.NodeId;
 import io.rhizome.gossip.NodeState;
 import io.rhizome.gossip.Reachability;
 import io.rhizome.gossip.Relaying;
 import io.rhizome.gossip.coordinate.Coordinate;
 import io.rhizome.gossip.swim.port.GossipConfig;
 import io.rhizome.gossip.swim.port.PacketSource;
+import io.rhizome.gossip.swim.port.SiteLinks;
 import io.rhizome.gossip.swim.port.SwimEvent;
 import io.rhizome.gossip.swim.records.Message;
 import io.rhizome.gossip.swim.records.OwnRecords;
@@ -102,6 +104,38 @@ class SwimTest {
     out.clear();
     hear(1, new Message.Ping(6, id(9)));
     assertThat(out.packets).isEmpty();
+  }
+
+  @Test
+  void answersTheKeepAliveOfAnOlderMeteredSiteWithAChecksumUntilItCalls() {
+    swim.setLinks(
+        now,
+        new SiteLinks() {
+          @Override
+          public String siteOf(NodeId node) {
+            return node.toString();
+          }
+
+          @Override
+          public boolean isMetered(NodeId peer) {
+            return true;
+          }
+        });
+    // A root that nobody calls would make a call itself.
+    hear(3, new Message.Statement(own(3, 1).publishRelays(List.of(id(0)))));
+    hear(3, new Message.Summary(List.of(0)));
+    hear(1, new Message.Statement(Fixtures.olderAlive(1, one.publishRelays(List.of(id(0))))));
+    hear(2, new Message.Statement(two.publishRelays(List.of(id(0)))));
+    Message keepAlive = new Message.Ping(0, id(0));
+    hear(1, keepAlive);
+    hear(2, keepAlive);
+    assertThat(out.to(1, Message.Summary.class)).hasSize(1);
+    assertThat(out.to(2, Message.Summary.class)).isEmpty();
+
+    hear(1, out.to(1, Message.Summary.class).get(0));
+    out.clear();
+    hear(1, keepAlive);
+    assertThat(out.to(1, Message.Summary.class)).isEmpty();
   }
 
   @Test

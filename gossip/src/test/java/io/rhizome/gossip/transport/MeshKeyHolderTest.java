@@ -403,19 +403,8 @@ class MeshKeyHolderTest {
         .alive();
   }
 
-  /** Returns an alive record as release 0.4 signs it, whose newest protocol is 2. */
   private SignedRecord olderAlive(int of, int epoch) {
-    SignedRecord now = alive(of, epoch);
-    byte[] value = now.value().toArray();
-    value[1] = 2;
-    SignedRecord bare =
-        new SignedRecord(id(of), now.key(), now.version(), Bytes.of(value), Bytes.EMPTY);
-    return new SignedRecord(
-        id(of),
-        now.key(),
-        now.version(),
-        bare.value(),
-        Bytes.of(Fixtures.authority(of).sign(bare.signedBytes())));
+    return Fixtures.olderAlive(of, alive(of, epoch));
   }
 
   private static NodeState state(int port) {

@@ -31,6 +31,7 @@ public final class SiteMap {
   private final Set<Peer> followed = new LinkedHashSet<>();
 
   private SiteLinks links = SiteLinks.ONE_SITE;
+  private boolean dialsOutOnly;
   private boolean everMetered;
   private long heardNanos = Long.MIN_VALUE / 2;
 
@@ -49,6 +50,11 @@ public final class SiteMap {
     classified = null;
   }
 
+  /** Sets whether this node has relays. The next {@link #classifyAll} applies it. */
+  public void setDialsOutOnly(boolean relayed) {
+    dialsOutOnly = relayed;
+  }
+
   public String ownSite() {
     return links.siteOf(self);
   }
@@ -56,8 +62,12 @@ public final class SiteMap {
   /** Classifies all members again, and forgets the sites that have none. */
   public void classifyAll(PeerIndex members) {
     OptionalLong version = links.version();
+    // The inputs do not cover the members' relays. All links of a leaf are metered anyway.
+    boolean relaysMatter = dialsOutOnly && everMetered && !isLeaf();
     Inputs inputs =
-        version.isEmpty() ? null : new Inputs(version.getAsLong(), members.size(), usable.churn());
+        version.isEmpty() || relaysMatter
+            ? null
+            : new Inputs(version.getAsLong(), members.size(), usable.churn());
     if (inputs != null && inputs.equals(classified)) {
       return;
     }
@@ -83,8 +93,17 @@ public final class SiteMap {
       peer.leaf = leaf;
     }
     groupOf(peer).add(peer);
-    usable.setMetered(peer, peer.site != null && links.isMetered(peer.id));
+    usable.setMetered(
+        peer, peer.site != null && (links.isMetered(peer.id) || isBehindMeteredRelays(peer)));
     everMetered |= peer.metered;
+  }
+
+  /** Two sites that only dial out meet at a relay, whatever their own link would cost. */
+  private boolean isBehindMeteredRelays(Peer peer) {
+    return dialsOutOnly
+        && peer.dialsOutOnly()
+        && peer.contact.relays().stream()
+            .allMatch(relay -> !links.siteOf(relay).equals(ownSite()) && links.isMetered(relay));
   }
 
   void remove(Peer peer) {
