@@ -36,6 +36,10 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
     disabledReason = "takes minutes: .ci/nightly upgrades")
 final class SelfUpgradeIT {
   private static final Duration LIMIT = Duration.ofMinutes(3);
+
+  /** One command sends the package, and waits for its unpacking, a restart and the trial. */
+  private static final Duration UPGRADE_LIMIT = Duration.ofMinutes(10);
+
   private static final int JOB_ITEMS = 200;
 
   /** Fewer than four priced sites are no leaves. */
@@ -70,7 +74,17 @@ final class SelfUpgradeIT {
     long pid = desktop.pid();
 
     Command upgraded =
-        mesh.operate(1, "upgrade", releases.packForDebian(release).toString(), "--trial", "1m");
+        Command.run(
+                mesh.directory(),
+                UPGRADE_LIMIT,
+                List.of(
+                    releases.launcher().toString(),
+                    "upgrade",
+                    releases.packForDebian(release).toString(),
+                    "--trial=1m",
+                    "--node=" + desktop.address(),
+                    "--operator-key=" + mesh.operatorKey()))
+            .orThrow();
 
     System.out.println(upgraded.err() + upgraded.out());
     assertThat(upgraded.out()).contains("completed", "1 of 2 nodes run it", "upgrades.allow");
