@@ -34,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** Runs node 0 with scripted packets from nodes 1, 2 and 3. */
@@ -106,14 +107,14 @@ class SwimTest {
     assertThat(out.packets).isEmpty();
   }
 
-  @Test
-  void answersTheKeepAliveOfAnOlderMeteredSiteWithAChecksumUntilItCalls() {
+  /** Puts node 3 and this node at sites of their own, and all others at the given ones. */
+  private void meterAllLinks(Function<NodeId, String> sites) {
     swim.setLinks(
         now,
         new SiteLinks() {
           @Override
           public String siteOf(NodeId node) {
-            return node.toString();
+            return node.equals(id(0)) || node.equals(id(3)) ? node.toString() : sites.apply(node);
           }
 
           @Override
@@ -124,6 +125,22 @@ class SwimTest {
     // A root that nobody calls would make a call itself.
     hear(3, new Message.Statement(own(3, 1).publishRelays(List.of(id(0)))));
     hear(3, new Message.Summary(List.of(0)));
+  }
+
+  @Test
+  void answersOnlyOneMemberOfAnOlderSiteWithAChecksum() {
+    meterAllLinks(node -> "ship");
+    hear(1, new Message.Statement(Fixtures.olderAlive(1, one.publishRelays(List.of(id(0))))));
+    hear(2, new Message.Statement(Fixtures.olderAlive(2, two.publishRelays(List.of(id(0))))));
+    hear(1, new Message.Ping(0, id(0)));
+    hear(2, new Message.Ping(0, id(0)));
+
+    assertThat(List.of(1, 2)).flatMap(node -> out.to(node, Message.Summary.class)).hasSize(1);
+  }
+
+  @Test
+  void answersTheKeepAliveOfAnOlderMeteredSiteWithAChecksumUntilItCalls() {
+    meterAllLinks(NodeId::toString);
     hear(1, new Message.Statement(Fixtures.olderAlive(1, one.publishRelays(List.of(id(0))))));
     hear(2, new Message.Statement(two.publishRelays(List.of(id(0)))));
     Message keepAlive = new Message.Ping(0, id(0));
