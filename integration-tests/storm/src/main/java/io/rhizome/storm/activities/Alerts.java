@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.storm.activities.dishonest.Dishonesty;
 import io.rhizome.storm.edges.StandIn;
 import io.rhizome.storm.edges.Webhook;
+import io.rhizome.storm.faults.ProcessFaults;
 import io.rhizome.storm.stage.Activity;
 import io.rhizome.storm.stage.Fault;
 import io.rhizome.storm.stage.Outage;
@@ -219,6 +220,22 @@ public final class Alerts implements Activity {
                                 .anyMatch(node -> outage.separates(sender, node))));
   }
 
+  /** Returns whether the only node sent a notice and went down, all while its disk took nothing. */
+  private boolean hadNoPlaceToLast(Notice notice) {
+    List<Outage> outages = stage.outagesSince(notice.arrival());
+    List<Duration> stops =
+        outages.stream()
+            .filter(ProcessFaults::endsTheProcess)
+            .map(Outage::start)
+            .filter(stop -> stop.compareTo(notice.arrival()) >= 0)
+            .toList();
+    return mesh.nodes().size() == 1
+        && outages.stream()
+            .filter(outage -> outage.kind().equals("disk"))
+            .filter(disk -> disk.overlaps(notice.arrival(), notice.arrival()))
+            .anyMatch(disk -> stops.stream().anyMatch(stop -> disk.overlaps(stop, stop)));
+  }
+
   private boolean mayHoldAgain(Notice firing, Duration since) {
     return firing.label("kind").equals("node-absent")
         ? !stage.wasReachable(node(firing.sender()), node(firing.label("subject")), since)
@@ -242,6 +259,7 @@ public final class Alerts implements Activity {
     List<String> unmet = new ArrayList<>();
     latest.values().stream()
         .filter(notice -> notice.isFiring() && !isKnownToNoMember(notice))
+        .filter(notice -> !hadNoPlaceToLast(notice))
         .filter(notice -> !Dishonesty.explains(stage, notice.label("kind")))
         .forEach(notice -> unmet.add("an alert is not resolved: " + notice));
     absences.stream()

@@ -21,6 +21,7 @@ public final class ProcessFaults {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(20);
   private static final Duration START_LIMIT = Duration.ofMinutes(1);
 
+  private static final String FREEZE = "SIGSTOP to ";
   private static final Set<String> OF_THE_MACHINE = Set.of("disk", "clock");
 
   private ProcessFaults() {}
@@ -78,9 +79,7 @@ public final class ProcessFaults {
   private static Outage freeze(Stage stage, List<MeshNode> nodes, Random random) {
     nodes.forEach(node -> node.program().process().freeze());
     return new Outage(
-            "process",
-            "SIGSTOP to " + nodes,
-            () -> nodes.forEach(node -> node.program().process().thaw()))
+            "process", FREEZE + nodes, () -> nodes.forEach(node -> node.program().process().thaw()))
         .stops(nodes)
         .namedBy(names(nodes));
   }
@@ -135,6 +134,11 @@ public final class ProcessFaults {
         world.violation("a node starts again", node.program().toString());
       }
     }
+  }
+
+  /** Returns whether the nodes of an outage lose their memory. */
+  public static boolean endsTheProcess(Outage outage) {
+    return outage.kind().equals("process") && !outage.toString().startsWith(FREEZE);
   }
 
   static List<String> names(List<MeshNode> nodes) {
