@@ -221,7 +221,7 @@ public final class Alerts implements Activity {
   }
 
   /** Returns whether the only node sent a notice and went down, all while its disk took nothing. */
-  private boolean hadNoPlaceToLast(Notice notice) {
+  private boolean couldNotBeSaved(Notice notice) {
     List<Outage> outages = stage.outagesSince(notice.arrival());
     List<Duration> stops =
         outages.stream()
@@ -259,7 +259,7 @@ public final class Alerts implements Activity {
     List<String> unmet = new ArrayList<>();
     latest.values().stream()
         .filter(notice -> notice.isFiring() && !isKnownToNoMember(notice))
-        .filter(notice -> !hadNoPlaceToLast(notice))
+        .filter(notice -> !couldNotBeSaved(notice))
         .filter(notice -> !Dishonesty.explains(stage, notice.label("kind")))
         .forEach(notice -> unmet.add("an alert is not resolved: " + notice));
     absences.stream()

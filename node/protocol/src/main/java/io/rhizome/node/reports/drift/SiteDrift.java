@@ -62,8 +62,7 @@ public final class SiteDrift {
 
   private void add(
       DriftSubject subject, List<DriftSamples> ofNodes, long timeMillis, long nowMillis) {
-    if (!detectors.containsKey(subject)
-        && !makeRoom(timeMillis - DriftDetector.IDLE_MILLIS, nowMillis)) {
+    if (!detectors.containsKey(subject) && !makeRoom(timeMillis - DriftDetector.IDLE_MILLIS)) {
       return;
     }
     DriftDetector detector =
@@ -87,11 +86,11 @@ public final class SiteDrift {
   /**
    * If the site is full, forgets the subject that has been unused longest, and since before a time.
    */
-  private boolean makeRoom(long unusedSinceMillis, long nowMillis) {
+  private boolean makeRoom(long unusedSinceMillis) {
     if (detectors.size() >= MAX_SUBJECTS) {
       states()
-          .min(byLastUse(nowMillis))
-          .filter(oldest -> lastUseMillis(oldest, nowMillis) < unusedSinceMillis)
+          .min(Comparator.comparingLong(DetectorState::getUpdatedMillis))
+          .filter(oldest -> oldest.getUpdatedMillis() < unusedSinceMillis)
           .ifPresent(
               oldest -> {
                 detectors.remove(oldest.getSubject());
@@ -99,10 +98,6 @@ public final class SiteDrift {
               });
     }
     return detectors.size() < MAX_SUBJECTS;
-  }
-
-  private static Comparator<DetectorState> byLastUse(long nowMillis) {
-    return Comparator.comparingLong(state -> lastUseMillis(state, nowMillis));
   }
 
   private Stream<DetectorState> states() {
@@ -155,7 +150,7 @@ public final class SiteDrift {
     boolean wanted =
         state(offered.getSubject())
             .map(own -> DriftDetector.precedence(nowMillis).compare(offered, own) > 0)
-            .orElseGet(() -> makeRoom(lastUseMillis(offered, nowMillis), nowMillis));
+            .orElseGet(() -> makeRoom(offered.getUpdatedMillis()));
     if (wanted) {
       detectors.put(offered.getSubject(), new DriftDetector(offered));
       changed.add(offered.getSubject());
@@ -206,7 +201,7 @@ public final class SiteDrift {
   public List<DriftStatus> statuses(long nowMillis) {
     Map<String, DetectorState> lastUsed = new HashMap<>();
     states()
-        .sorted(byLastUse(nowMillis))
+        .sorted(Comparator.comparingLong(state -> lastUseMillis(state, nowMillis)))
         .forEach(state -> lastUsed.put(state.getSubject().getModel(), state));
     List<DriftStatus> statuses = new ArrayList<>();
     detectors.forEach(

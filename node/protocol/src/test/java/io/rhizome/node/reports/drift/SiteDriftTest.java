@@ -128,6 +128,18 @@ final class SiteDriftTest {
   }
 
   @Test
+  void aClockThatIsBehindEvictsNoReferenceOfAFullSite() {
+    minute = 1_000_000;
+    for (int version = 1; version <= SiteDrift.MAX_SUBJECTS; version++) {
+      send(version, 1, random::nextGaussian);
+    }
+    node.addRequest(version(999), false, 0).addNumber("x", 1);
+    site.onReports(List.of(Report.newBuilder().addAllDriftSamples(node.take()).build()), 0);
+
+    assertThat(site.state(version(1))).isPresent();
+  }
+
+  @Test
   void aClockThatIsBehindRevivesNoReplacedVersion() {
     minute = 1_000_000;
     send(1, 600, random::nextGaussian);
