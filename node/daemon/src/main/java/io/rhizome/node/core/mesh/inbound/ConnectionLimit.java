@@ -6,6 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.util.AttributeKey;
+import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Promise;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.scheduler.admission.AcceptQueue;
@@ -80,6 +81,16 @@ public final class ConnectionLimit {
     }
   }
 
+  /**
+   * Closes a connection after {@link #SHORT_LIFE}, unless it is taken over again. Call on its event
+   * loop.
+   */
+  public static void handBack(Channel connection) {
+    if (connection.isOpen()) {
+      closeAfter(SHORT_LIFE, connection, connection.eventLoop());
+    }
+  }
+
   /** Installs the limit on a gRPC port's socket, and limits the time of handshakes. */
   public <C extends Channel> C onGrpc(C socket, Duration handshakeSilence) {
     return on(
@@ -109,8 +120,12 @@ public final class ConnectionLimit {
   }
 
   /** A gRPC server sends GOAWAY, and lets the open calls finish first. */
-  private static void close(Channel connection) {
-    var unused = connection.close();
+  private static void closeAfter(Duration delay, Channel connection, EventExecutor timer) {
+    Runnable close =
+        () -> {
+          var unused = connection.close();
+        };
+    connection.attr(END).set(timer.schedule(close, delay.toNanos(), TimeUnit.NANOSECONDS));
   }
 
   /** Runs a task on a channel's event loop, unless the node has stopped that loop. */
@@ -170,12 +185,9 @@ public final class ConnectionLimit {
           .closeFuture()
           .addListener(closed -> runOn(port.channel(), () -> onClosed(port, standing)));
       if (standing != Standing.KEPT) {
-        Future<?> end =
-            port.executor()
-                .schedule(() -> close(connection), shortLife.toNanos(), TimeUnit.NANOSECONDS);
         connection.attr(STANDING).set(standing);
-        connection.attr(END).set(end);
-        connection.closeFuture().addListener(closed -> end.cancel(false));
+        closeAfter(shortLife, connection, port.executor());
+        connection.closeFuture().addListener(closed -> takeOver(connection));
       }
       port.fireChannelRead(connection);
       if (connection.isOpen()) {

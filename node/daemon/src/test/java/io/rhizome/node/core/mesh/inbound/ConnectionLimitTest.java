@@ -141,6 +141,24 @@ class ConnectionLimitTest {
   }
 
   @Test
+  void closesAConnectionThatWasHandedBackOnlyAfterAWholeIdleTime() {
+    EmbeddedChannel connection = new EmbeddedChannel();
+    connection.freezeTime();
+    for (int request = 0; request < 3; request++) {
+      ConnectionLimit.takeOver(connection);
+      ConnectionLimit.handBack(connection);
+      connection.advanceTimeBy(ConnectionLimit.SHORT_LIFE.toSeconds() - 1, TimeUnit.SECONDS);
+      connection.runScheduledPendingTasks();
+      assertThat(connection.isOpen()).isTrue();
+    }
+
+    connection.advanceTimeBy(1, TimeUnit.SECONDS);
+    connection.runScheduledPendingTasks();
+
+    assertThat(connection.isOpen()).isFalse();
+  }
+
+  @Test
   void aCallOutlivesAConnectionThatIsNotKept() throws Exception {
     SocketAddress address = listen(Patience.LIMIT);
     ManagedChannel client = NettyChannelBuilder.forAddress(address).usePlaintext().build();

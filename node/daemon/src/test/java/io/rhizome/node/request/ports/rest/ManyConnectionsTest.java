@@ -107,4 +107,13 @@ class ManyConnectionsTest {
 
     assertThat(answer.join().statusCode()).isEqualTo(200);
   }
+
+  @Test
+  void losesNoResponseOfHttp2ToTheEndOfASpareConnection() throws Exception {
+    takeKeptConnections();
+
+    for (int i = 0; i < 200; i++) {
+      assertThat(node.begin(INFER, BODY.getBytes(US_ASCII)).join().statusCode()).isEqualTo(200);
+    }
+  }
 }

@@ -88,7 +88,10 @@ public final class RestConnections {
     }
   }
 
-  /** Java 17's HTTP client fails its open streams at a GOAWAY, so that is sent only after them. */
+  /**
+   * At a GOAWAY, Java 17's HTTP client drops even a complete response that it has not read yet. So
+   * a spare connection ends only after an idle time. An excess one must make room at once.
+   */
   private static void closeAfterLastStream(ServiceRequestContext ctx, Channel connection) {
     connection.attr(OPEN_STREAMS).setIfAbsent(new AtomicInteger());
     AtomicInteger open = connection.attr(OPEN_STREAMS).get();
@@ -98,8 +101,13 @@ public final class RestConnections {
             .whenComplete()
             .thenRun(
                 () -> {
-                  if (open.decrementAndGet() == 0) {
+                  if (open.decrementAndGet() > 0) {
+                    return;
+                  }
+                  if (isExcess(ctx)) {
                     var unusedEnd = ctx.initiateConnectionShutdown();
+                  } else {
+                    ConnectionLimit.handBack(connection);
                   }
                 });
   }
