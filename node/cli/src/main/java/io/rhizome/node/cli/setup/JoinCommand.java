@@ -119,7 +119,8 @@ public final class JoinCommand implements Callable<Integer> {
 
   @Option(
       names = "--service",
-      description = "Run the node as a systemd service, now and after every boot. Needs root.")
+      description =
+          "Run the node as a systemd service, now and after every boot. With a token, it needs root.")
   boolean service;
 
   /** The token that the code has given. It serves again if the node's name is taken. */
