@@ -32,6 +32,9 @@ public final class ConnectionLimit {
   /** The time after which a connection that is not kept is closed, unless it is in use. */
   public static final Duration SHORT_LIFE = Duration.ofSeconds(10);
 
+  /** The time for a client to read its response while half of the spare connections are open. */
+  static final Duration CROWDED_IDLE_TIME = Duration.ofMillis(250);
+
   private static final Logger log = LoggerFactory.getLogger(ConnectionLimit.class);
 
   /** The new connections that even a slow event loop takes between two polls of its open ones. */
@@ -47,6 +50,8 @@ public final class ConnectionLimit {
       AttributeKey.valueOf(ConnectionLimit.class, "STANDING");
   private static final AttributeKey<Future<?>> END =
       AttributeKey.valueOf(ConnectionLimit.class, "END");
+  private static final AttributeKey<Duration> IDLE_TIME =
+      AttributeKey.valueOf(ConnectionLimit.class, "IDLE_TIME");
 
   private final int maxKept;
   private final Duration shortLife;
@@ -56,7 +61,7 @@ public final class ConnectionLimit {
   public enum Standing {
     /** The connection stays open while it is idle. */
     KEPT,
-    /** The connection is served, and then closed. */
+    /** The connection is served, and closed when it is idle. */
     SPARE,
     /** The connection is closed after a rejection, so that the port can answer others. */
     EXCESS
@@ -82,12 +87,12 @@ public final class ConnectionLimit {
   }
 
   /**
-   * Closes a connection after {@link #SHORT_LIFE}, unless it is taken over again. Call on its event
+   * Closes a spare connection after its idle time, unless it is taken over again. Call on its event
    * loop.
    */
   public static void handBack(Channel connection) {
     if (connection.isOpen()) {
-      closeAfter(SHORT_LIFE, connection, connection.eventLoop());
+      closeAfter(connection.attr(IDLE_TIME).get(), connection, connection.eventLoop());
     }
   }
 
@@ -186,6 +191,7 @@ public final class ConnectionLimit {
           .addListener(closed -> runOn(port.channel(), () -> onClosed(port, standing)));
       if (standing != Standing.KEPT) {
         connection.attr(STANDING).set(standing);
+        connection.attr(IDLE_TIME).set(shortLived > maxKept / 8 ? CROWDED_IDLE_TIME : shortLife);
         closeAfter(shortLife, connection, port.executor());
         connection.closeFuture().addListener(closed -> takeOver(connection));
       }

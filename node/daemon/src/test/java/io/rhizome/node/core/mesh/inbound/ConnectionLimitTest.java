@@ -142,8 +142,7 @@ class ConnectionLimitTest {
 
   @Test
   void closesAConnectionThatWasHandedBackOnlyAfterAWholeIdleTime() {
-    EmbeddedChannel connection = new EmbeddedChannel();
-    connection.freezeTime();
+    EmbeddedChannel connection = spareConnections().get(0);
     for (int request = 0; request < 3; request++) {
       ConnectionLimit.takeOver(connection);
       ConnectionLimit.handBack(connection);
@@ -156,6 +155,34 @@ class ConnectionLimitTest {
     connection.runScheduledPendingTasks();
 
     assertThat(connection.isOpen()).isFalse();
+  }
+
+  @Test
+  void keepsHalfOfTheSpareConnectionsFromIdleClients() {
+    List<EmbeddedChannel> spare = spareConnections();
+    for (EmbeddedChannel connection : spare) {
+      ConnectionLimit.takeOver(connection);
+      ConnectionLimit.handBack(connection);
+      connection.advanceTimeBy(ConnectionLimit.CROWDED_IDLE_TIME.toNanos(), TimeUnit.NANOSECONDS);
+      connection.runScheduledPendingTasks();
+    }
+
+    assertThat(spare).map(Channel::isOpen).containsExactly(true, false);
+  }
+
+  /** Returns both spare connections of a port that keeps eight. */
+  private List<EmbeddedChannel> spareConnections() {
+    EmbeddedChannel port =
+        new ConnectionLimit(8, ConnectionLimit.SHORT_LIFE, loops).on(new EmbeddedChannel());
+    port.freezeTime();
+    List<EmbeddedChannel> open = Stream.generate(EmbeddedChannel::new).limit(10).toList();
+    for (EmbeddedChannel connection : open) {
+      connection.freezeTime();
+      port.writeInbound(connection);
+      connection.runPendingTasks();
+      port.runPendingTasks();
+    }
+    return open.subList(8, 10);
   }
 
   @Test

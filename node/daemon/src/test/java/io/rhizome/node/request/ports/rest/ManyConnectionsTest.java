@@ -14,6 +14,7 @@ import java.net.Socket;
 import java.net.http.HttpClient;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -106,6 +107,24 @@ class ManyConnectionsTest {
     node.executor.waiting.remove().run();
 
     assertThat(answer.join().statusCode()).isEqualTo(200);
+  }
+
+  @Test
+  void endsASpareConnectionOfHttp2AfterItsResponse() throws IOException {
+    takeKeptConnections();
+    for (int i = 0; i < ConnectionLimit.MAX_KEPT / 8; i++) {
+      assertThat(begin("", "Expect: 100-continue\r\n").getInputStream().read()).isEqualTo('H');
+    }
+    Socket spare = connect();
+    String settings = "000000040000000000";
+    String getRootOfLocalhost = "00000e010500000001" + "8286840109" + "6c6f63616c686f7374";
+
+    spare.getOutputStream().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII));
+    spare.getOutputStream().write(HexFormat.of().parseHex(settings + getRootOfLocalhost));
+
+    String headersOfFirstStream = "010400000001";
+    assertThat(HexFormat.of().formatHex(spare.getInputStream().readAllBytes()))
+        .contains(headersOfFirstStream);
   }
 
   @Test

@@ -74,7 +74,7 @@ public final class RestConnections {
     return server;
   }
 
-  /** Ends a connection that the port does not keep, after the response to this request. */
+  /** Ends a connection that the port does not keep, once this request has left it idle. */
   public static void closeUnlessKept(ServiceRequestContext ctx) {
     Channel connection = ctx.log().partial().channel();
     if (connection == null || ConnectionLimit.standing(connection) == Standing.KEPT) {
