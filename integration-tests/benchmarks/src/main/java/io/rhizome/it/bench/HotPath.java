@@ -61,7 +61,7 @@ enum HotPath {
     }
   },
 
-  TRANSFER(2, "a node fetches a model of 64 MiB from another, as in `fetch`") {
+  TRANSFER(2, "a node fetches a model of 64 MiB from another") {
     @Override
     Workload prepare(Checkout checkout, LocalMesh mesh, Duration window) throws IOException {
       OperatorKey operator = OperatorKey.read(mesh.operatorKey());
