@@ -38,6 +38,7 @@ final class Connection {
   private @Nullable Sender sender;
   private @Nullable IOException failure;
   private long nextExpected;
+  private long heardNanos;
   private int receivedBytes;
   private boolean inputEnded;
   private boolean closed;
@@ -106,6 +107,7 @@ final class Connection {
 
   private void establish(Connection other, long roundTripNanos) {
     peer = other;
+    heardNanos = Scheduler.nowNanos();
     sender = new Sender(this, other, roundTripNanos);
     readiness.onChange();
   }
@@ -195,6 +197,7 @@ final class Connection {
 
   /** Takes a segment, of which an empty one ends the stream, and answers it. */
   void onSegment(long number, byte[] bytes) {
+    heardNanos = Scheduler.nowNanos();
     forgotten |= closed && bytes.length > 0;
     if (forgotten) {
       sendReset();
@@ -210,7 +213,38 @@ final class Connection {
       readiness.onChange();
     }
     long next = nextExpected;
-    reply(other -> Objects.requireNonNull(other.sender).onAcknowledged(next));
+    reply(
+        other -> {
+          other.heardNanos = Scheduler.nowNanos();
+          Objects.requireNonNull(other.sender).onAcknowledged(next);
+        });
+  }
+
+  /**
+   * Probes the peer while it is silent, and fails if it stays so. That includes unacknowledged
+   * data, as under Linux's {@code TCP_USER_TIMEOUT}.
+   */
+  void keepAlive(int idleSeconds, int intervalSeconds, int probes) {
+    if (closed || forgotten) {
+      return;
+    }
+    long silentSeconds = TimeUnit.NANOSECONDS.toSeconds(Scheduler.nowNanos() - heardNanos);
+    if (silentSeconds >= idleSeconds + (long) intervalSeconds * probes) {
+      fail(new SocketException("Connection timed out"));
+    } else if (silentSeconds >= idleSeconds && hasAddress()) {
+      reply(Connection::onProbe);
+    }
+    Scheduler.after(
+        TimeUnit.SECONDS.toNanos(intervalSeconds),
+        () -> keepAlive(idleSeconds, intervalSeconds, probes));
+  }
+
+  private void onProbe() {
+    if (forgotten) {
+      sendReset();
+    } else {
+      reply(other -> other.heardNanos = Scheduler.nowNanos());
+    }
   }
 
   private void sendReset() {

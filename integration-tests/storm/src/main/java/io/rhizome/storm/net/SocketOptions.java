@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers the options of a socket, none of which has an effect. */
+/** Remembers the options of a socket. Only those of TCP keep-alive have an effect. */
 final class SocketOptions {
   private final Map<SocketOption<?>, Object> values = new HashMap<>();
 

@@ -16,6 +16,7 @@ import java.nio.channels.NotYetConnectedException;
 import java.nio.channels.SocketChannel;
 import java.nio.channels.spi.SelectorProvider;
 import java.util.Set;
+import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link Connection} as a channel that does not block. */
@@ -148,7 +149,10 @@ final class StreamChannel extends SocketChannel implements Readiness.Source {
 
   @Override
   public Set<SocketOption<?>> supportedOptions() {
-    return Set.of();
+    return Set.of(
+        ExtendedSocketOptions.TCP_KEEPIDLE,
+        ExtendedSocketOptions.TCP_KEEPINTERVAL,
+        ExtendedSocketOptions.TCP_KEEPCOUNT);
   }
 
   @Override
@@ -196,6 +200,14 @@ final class StreamChannel extends SocketChannel implements Readiness.Source {
     public void setTcpNoDelay(boolean on) {}
 
     @Override
-    public void setKeepAlive(boolean on) {}
+    public void setKeepAlive(boolean on) {
+      Integer idle = options.get(ExtendedSocketOptions.TCP_KEEPIDLE);
+      Integer interval = options.get(ExtendedSocketOptions.TCP_KEEPINTERVAL);
+      Integer probes = options.get(ExtendedSocketOptions.TCP_KEEPCOUNT);
+      // The kernel's own times are longer than a storm.
+      if (on && connected && idle != null && interval != null && probes != null) {
+        connection.keepAlive(idle, interval, probes);
+      }
+    }
   }
 }

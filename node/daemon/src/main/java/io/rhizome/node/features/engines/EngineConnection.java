@@ -47,6 +47,8 @@ final class EngineConnection extends ChannelInboundHandlerAdapter {
   private final Channel channel;
   private final EngineAddress engine;
   private final IdleConnections idle;
+  private final boolean loopback;
+  private final EngineSocketLimits limits;
 
   /** Requests leave the timer alone, so it may fire before {@link #closeAtNanos}. */
   private @Nullable Future<?> idleTimer;
@@ -87,6 +89,10 @@ final class EngineConnection extends ChannelInboundHandlerAdapter {
     this.engine = engine;
     this.channel = channel;
     this.idle = idle;
+    loopback =
+        channel.remoteAddress() instanceof InetSocketAddress address
+            && address.getAddress().isLoopbackAddress();
+    limits = new EngineSocketLimits(channel, loopback);
   }
 
   boolean isOpen() {
@@ -101,6 +107,7 @@ final class EngineConnection extends ChannelInboundHandlerAdapter {
     }
     receiver = next;
     written = false;
+    limits.onRequest();
     var unused = channel.writeAndFlush(request).addListener(this::onWritten);
   }
 
@@ -156,6 +163,7 @@ final class EngineConnection extends ChannelInboundHandlerAdapter {
   private void finish(HttpResponse response) {
     receiver = null;
     head = null;
+    limits.onEnd();
     // An engine may refuse a request while its body is still being sent.
     if (HttpUtil.isKeepAlive(response) && written && isOpen()) {
       setReading(true);
@@ -170,11 +178,7 @@ final class EngineConnection extends ChannelInboundHandlerAdapter {
   }
 
   private long idleNanos(HttpResponse response) {
-    return channel.remoteAddress() instanceof InetSocketAddress address
-            && address.getAddress().isLoopbackAddress()
-            && !response.headers().contains(KEEP_ALIVE)
-        ? LOOPBACK_IDLE_NANOS
-        : IDLE_NANOS;
+    return loopback && !response.headers().contains(KEEP_ALIVE) ? LOOPBACK_IDLE_NANOS : IDLE_NANOS;
   }
 
   private void closeIfIdleTooLong() {
@@ -202,6 +206,7 @@ final class EngineConnection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelInactive(ChannelHandlerContext context) {
     idle.remove(engine, this);
+    limits.onEnd();
     if (idleTimer != null) {
       idleTimer.cancel(false);
     }

@@ -6,7 +6,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
-import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.codec.http.FullHttpRequest;
@@ -38,12 +37,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class EngineConnections implements AutoCloseable {
   private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
-
-  /**
-   * The time for which sent bytes may stay unacknowledged. An idle connection may lead to a machine
-   * that has gone, and Linux would repeat the request for a quarter of an hour.
-   */
-  private static final int SEND_TIMEOUT_MILLIS = 7_000;
 
   private final EventLoops loops;
   private final Executor blocking;
@@ -160,8 +153,6 @@ final class EngineConnections implements AutoCloseable {
       handler.setHandshakeTimeoutMillis(CONNECT_TIMEOUT_MILLIS);
       channel.pipeline().addFirst(handler);
     }
-    // A transport other than epoll ignores this option.
-    channel.config().setOption(EpollChannelOption.TCP_USER_TIMEOUT, SEND_TIMEOUT_MILLIS);
     open.add(channel);
     return connection;
   }
