@@ -40,6 +40,11 @@ record ListedProblems(List<Entry> problems, List<String> missing) {
     return mesh.admin(node, "problems").map(ListedProblems::parse);
   }
 
+  /** Returns the problems of one site, which the node asks even across a metered link. */
+  static Optional<ListedProblems> ofSite(Mesh mesh, MeshNode node, String site) {
+    return mesh.admin(node, "problems?site=" + site).map(ListedProblems::parse);
+  }
+
   private static ListedProblems parse(JsonNode answer) {
     List<Entry> problems = new ArrayList<>();
     for (JsonNode problem : answer.path("problems")) {

@@ -122,20 +122,46 @@ public final class Problems implements Activity {
   }
 
   private void judge(Outage outage, MeshNode asked, ListedProblems listed) {
-    Symptom symptom = symptom(outage);
-    List<String> words = wordsAt(asked, outage);
-    if (listed.problems().stream()
-        .anyMatch(
-            problem ->
-                problem.names(words)
-                    && (symptom.kinds().isEmpty() || symptom.kinds().contains(problem.kind())))) {
+    if (names(outage, asked, listed)) {
       world.reached("a problem names a lasting fault: " + outage.kind());
-    } else if (!isExcused(outage, asked, listed)) {
+    } else if (!isExcused(outage, asked, listed)
+        && !showsBehindThinLink(outage, asked)
+        && isDue(outage, asked)) {
       world.violation(
           "nothing is silent",
           "%s has lasted %d s, and %s has only %s"
               .formatted(outage, world.now().minus(outage.start()).toSeconds(), asked, listed));
     }
+  }
+
+  private boolean names(Outage outage, MeshNode asked, ListedProblems listed) {
+    Set<String> kinds = symptom(outage).kinds();
+    List<String> words = wordsAt(asked, outage);
+    return listed.problems().stream()
+        .anyMatch(
+            problem -> problem.names(words) && (kinds.isEmpty() || kinds.contains(problem.kind())));
+  }
+
+  /**
+   * Returns whether the fault shows when its site is asked by name. Only that is promised for the
+   * reports from behind a link that counts as thin.
+   */
+  private boolean showsBehindThinLink(Outage outage, MeshNode asked) {
+    return !symptom(outage).equals(ABSENCE)
+        && stage.outagesSince(Duration.ZERO).stream().anyMatch(other -> other.kind().equals("thin"))
+        && outage.victims().stream()
+            .map(MeshNode::site)
+            .distinct()
+            .filter(site -> countsAsMetered(asked, site))
+            .flatMap(site -> ListedProblems.ofSite(stage.mesh(), asked, site).stream())
+            .anyMatch(listed -> names(outage, asked, listed));
+  }
+
+  private boolean countsAsMetered(MeshNode asked, String site) {
+    return stage.mesh().admin(asked, "mesh").stream()
+        .flatMap(mesh -> mesh.path("nodes").findParents("metered").stream())
+        .anyMatch(
+            node -> node.path("metered").asBoolean() && node.path("site").asText().equals(site));
   }
 
   /** A node at one end of a cut names the nodes at the other end. */
