@@ -120,7 +120,7 @@ public final class JoinCommand implements Callable<Integer> {
   @Option(
       names = "--service",
       description =
-          "Run the node as a systemd service, now and after every boot. With a token, it needs root.")
+          "Run the node as a systemd service, now and after every boot. Needs root with a token.")
   boolean service;
 
   /** The token that the code has given. It serves again if the node's name is taken. */

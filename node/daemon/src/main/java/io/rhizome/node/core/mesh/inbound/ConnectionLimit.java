@@ -32,7 +32,7 @@ public final class ConnectionLimit {
   /** The time after which a connection that is not kept is closed, unless it is in use. */
   public static final Duration SHORT_LIFE = Duration.ofSeconds(10);
 
-  /** The time for a client to read its response while half of the spare connections are open. */
+  /** The idle time of a spare connection that was accepted while half of them were open. */
   static final Duration CROWDED_IDLE_TIME = Duration.ofMillis(250);
 
   private static final Logger log = LoggerFactory.getLogger(ConnectionLimit.class);

@@ -112,6 +112,7 @@ class ManyConnectionsTest {
   @Test
   void endsASpareConnectionOfHttp2AfterItsResponse() throws IOException {
     takeKeptConnections();
+    // These only shorten the idle time, which ConnectionLimitTest checks.
     for (int i = 0; i < ConnectionLimit.MAX_KEPT / 8; i++) {
       assertThat(begin("", "Expect: 100-continue\r\n").getInputStream().read()).isEqualTo('H');
     }
