@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm.activities.operator;
 
+import io.rhizome.storm.activities.dishonest.Dishonesty;
 import io.rhizome.storm.stage.Outage;
 import io.rhizome.storm.stage.Stage;
 import io.rhizome.storm.world.MeshNode;
@@ -22,6 +23,7 @@ final class Paths {
 
   /**
    * Whether a node had a path to each voter of a majority whose members had paths to each other.
+   * One of them must be honest or the node itself, because a node refuses a feed with forgeries.
    *
    * @param voters the voters that are members
    * @param votes the number of all voters
@@ -33,6 +35,7 @@ final class Paths {
                 voter -> members.contains(voter) && !hadFaultyDisk(voter) && connects(node, voter))
             .toList();
     return reached.size() > votes / 2
+        && reached.stream().anyMatch(voter -> voter.equals(node) || !had(Dishonesty.KIND, voter))
         && reached.stream().allMatch(one -> reached.stream().allMatch(two -> connects(one, two)));
   }
 
@@ -43,8 +46,12 @@ final class Paths {
 
   /** A node with a faulty disk neither votes nor saves policy. */
   boolean hadFaultyDisk(MeshNode node) {
+    return had("disk", node);
+  }
+
+  private boolean had(String kind, MeshNode node) {
     return outages.stream()
-        .anyMatch(outage -> outage.kind().equals("disk") && outage.victims().contains(node));
+        .anyMatch(outage -> outage.kind().equals(kind) && outage.victims().contains(node));
   }
 
   /** A relay may be one of the two nodes, which then accepts the other's connection. */
