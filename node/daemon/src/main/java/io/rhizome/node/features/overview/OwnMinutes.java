@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -49,8 +50,8 @@ final class OwnMinutes {
   }
 
   /** Counts for the next minute, if an earlier run of the node has closed the current one. */
-  synchronized void resumeAfter(long closedMinute) {
-    if (closedMinute == openMinute) {
+  synchronized void resume(LongPredicate isClosed) {
+    if (isClosed.test(openMinute)) {
       openMinute++;
     }
   }

@@ -100,7 +100,7 @@ final class RollupDriver implements RoundDriver.Rounds, AutoCloseable {
         Rollups rollups =
             new Rollups(view.self(), history, runtime.random().nextLong(), runtime.wallMillis());
         rollups.watchNodes(reports -> nodeWatcher.accept(reports));
-        rollups.newestOwnMinute().ifPresent(own::resumeAfter);
+        own.resume(rollups::hasOwnReport);
         opened = new Opened(history, rollups);
       } catch (IOException e) {
         throw new UncheckedIOException(e);

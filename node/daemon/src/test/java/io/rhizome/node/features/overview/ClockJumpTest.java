@@ -10,10 +10,12 @@ import io.rhizome.node.reports.ReportingNode;
 import io.rhizome.node.reports.history.History;
 import io.rhizome.node.reports.rollup.Rollups;
 import io.rhizome.v1.MeshEvent;
+import io.rhizome.v1.Report;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +39,22 @@ class ClockJumpTest {
         Rollups asked = pull.peer().equals(PEER.id()) ? peer : owner;
         owner.onPage(pull, asked.onPull(OWNER.id(), pull.request()), now);
       }
+    }
+  }
+
+  @Test
+  void aReportFromTheFutureDoesNotHideWhichMinutesAreClosed(@TempDir Path directory)
+      throws IOException {
+    try (HistoryDirectory disk = new HistoryDirectory(directory)) {
+      Rollups rollups = new Rollups(PEER, History.open(disk, History.MAX_BYTES), 1, NOW);
+      long minute = Minutes.of(NOW);
+      Report.Builder report = Report.newBuilder().setSite("rome").setNodeMinutes(1);
+
+      rollups.addOwn(report.setMinute(minute + Minutes.PER_HOUR).build());
+      rollups.addOwn(report.setMinute(minute).build());
+
+      assertThat(rollups.hasOwnReport(minute)).isTrue();
+      assertThat(rollups.hasOwnReport(minute + 1)).isFalse();
     }
   }
 

@@ -101,15 +101,14 @@ public final class Rollups {
     this.siteMinutes = new SiteMinutes(history, self.site());
   }
 
-  /** The newest minute that this node has closed, in this run or an earlier one. */
-  public OptionalLong newestOwnMinute() {
-    return history.newestMinute(new FeedSource.OfNode(self));
+  /** Returns whether this node has closed a minute, in this run or an earlier one. */
+  public boolean hasOwnReport(long minute) {
+    return history.nodesIn(new FeedSource.OfNode(self), minute) > 0;
   }
 
   /** Keeps this node's report of a minute, unless it has one. */
   public void addOwn(Report report) {
-    if (!history.isFull()
-        && history.nodesIn(new FeedSource.OfNode(self), report.getMinute()) == 0) {
+    if (!history.isFull() && !hasOwnReport(report.getMinute())) {
       history.put(HistoryRecord.newBuilder().setReport(report).setOfNode(true).build());
     }
   }
