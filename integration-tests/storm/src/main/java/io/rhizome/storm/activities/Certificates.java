@@ -8,9 +8,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.rhizome.client.calls.NodeAddress;
-import io.rhizome.gossip.NodeId;
 import io.rhizome.node.keys.HostNames;
-import io.rhizome.node.keys.Identity;
 import io.rhizome.node.keys.MeshAuthority;
 import io.rhizome.storm.stage.Activity;
 import io.rhizome.storm.stage.Outage;
@@ -96,8 +94,7 @@ public final class Certificates implements Activity {
 
   /** Returns the failure of a call to a node's stable name, or null if there is none. */
   public static @Nullable Throwable connect(Mesh mesh, MeshNode node) throws IOException {
-    NodeId id = Identity.load(node.directory().resolve("identity/node.key")).nodeId();
-    return connect(mesh, node, HostNames.stableName(id));
+    return connect(mesh, node, HostNames.stableName(node.readId()));
   }
 
   /** Returns the failure of a call that verifies a node as {@code host}, or null. */

@@ -12,6 +12,7 @@ import io.rhizome.storm.world.Mesh;
 import io.rhizome.storm.world.MeshNode;
 import io.rhizome.storm.world.Program;
 import io.rhizome.storm.world.World;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -257,10 +258,11 @@ public final class Remedies implements Activity {
 
   /**
    * Accepts the verdict of a reverted rollout, and the drift of the pipelines' model, whose inputs
-   * change when their messages pause or end.
+   * change when their messages pause or end. Certifies a node whose renewers have all left the
+   * mesh.
    */
   @Override
-  public List<String> unmet() {
+  public List<String> unmet() throws IOException {
     List<String> unmet = new ArrayList<>();
     MeshNode via = stage.members().get(0);
 
@@ -272,10 +274,22 @@ public final class Remedies implements Activity {
         } else if (line.equals("drift reset " + PlainModel.MODEL.name())) {
           world.reached("a remedy accepts a drift");
           unmet.add("a drift was open: " + stage.mesh().operate(via, line.split(" ", -1)));
+        } else if (problem.kind().equals("certificate-expiry") && hasLostItsRenewers(problem)) {
+          world.reached("a remedy replaces a certificate's renewers");
+          unmet.add("a certificate was due: " + stage.mesh().operate(via, line.split(" ", -1)));
         }
       }
     }
     return unmet;
+  }
+
+  private boolean hasLostItsRenewers(ListedProblems.Entry problem) throws IOException {
+    for (MeshNode member : stage.members()) {
+      if (problem.remedy().contains(member.readId().shortName())) {
+        return false;
+      }
+    }
+    return problem.remedy().contains("if they are gone");
   }
 
   private List<ListedProblems.Entry> problemsAt(MeshNode node) {

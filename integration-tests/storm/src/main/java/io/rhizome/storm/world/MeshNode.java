@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm.world;
 
+import io.rhizome.gossip.NodeId;
+import io.rhizome.node.keys.Identity;
 import io.rhizome.storm.disk.VirtualDisk;
 import io.rhizome.storm.jvm.Host;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,6 +51,11 @@ public final class MeshNode {
 
   public Path directory() {
     return disk.root();
+  }
+
+  /** Reads the node's present id from its key. */
+  public NodeId readId() throws IOException {
+    return Identity.load(directory().resolve("identity/node.key")).nodeId();
   }
 
   public String address() {

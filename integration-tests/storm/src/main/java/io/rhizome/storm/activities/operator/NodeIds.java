@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm.activities.operator;
 
-import io.rhizome.node.keys.Identity;
 import io.rhizome.storm.world.MeshNode;
 import java.io.IOException;
 import java.util.HashMap;
@@ -14,7 +13,7 @@ final class NodeIds {
 
   /** Reads a node's id from its key, and forgets its earlier one. */
   String read(MeshNode node) throws IOException {
-    String id = Identity.load(node.directory().resolve("identity/node.key")).nodeId().toString();
+    String id = node.readId().toString();
     nodes.values().remove(node);
     nodes.put(id, node);
     return id;
