@@ -62,7 +62,7 @@ public final class Bundles implements Activity {
 
   private record Key(String id, String secret) {}
 
-  private record Bundle(Path file, int version, Key deleted, MeshNode entry) {}
+  private record Bundle(Path file, int version, Key deleted, MeshNode entry, Duration written) {}
 
   public Bundles(Stage stage) {
     this.stage = stage;
@@ -151,7 +151,8 @@ public final class Bundles implements Activity {
     if (!write.succeeded() && wasWell(office, start) && stage.members().contains(entry)) {
       world.violation("a node writes a bundle of its own model", write.toString());
     }
-    return Optional.of(new Bundle(file, version, key, entry)).filter(any -> write.succeeded());
+    return Optional.of(new Bundle(file, version, key, entry, start))
+        .filter(any -> write.succeeded());
   }
 
   private void offerDamaged(Bundle bundle) throws IOException, BundleException {
@@ -230,8 +231,10 @@ public final class Bundles implements Activity {
     return unmet;
   }
 
+  /** A bundle is encrypted for the keys that the site's nodes had when it was written. */
   private List<MeshNode> findBehind(Bundle bundle) {
     return stage.at(bundle.entry.site()).stream()
+        .filter(node -> stage.hasKeptItsKey(node, bundle.written))
         .filter(node -> founders.contains(node) && !hasEffect(bundle, node))
         .toList();
   }

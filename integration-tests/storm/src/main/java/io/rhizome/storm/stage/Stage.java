@@ -8,8 +8,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -29,6 +31,9 @@ public final class Stage {
   private final Set<MeshNode> retired = new LinkedHashSet<>();
   private final Set<MeshNode> awaited = new LinkedHashSet<>();
   private final Set<MeshNode> dismissed = new LinkedHashSet<>();
+
+  /** The time at which a node last got a new key. */
+  private final Map<MeshNode, Duration> keyTimes = new HashMap<>();
 
   /** The node of each attached engine. */
   private final List<MeshNode> engines = new ArrayList<>();
@@ -134,6 +139,16 @@ public final class Stage {
   /** Takes a removal back, because the mesh refused it. */
   public void keep(MeshNode node) {
     removed.remove(node);
+  }
+
+  /** Records that {@code node replace-key} has succeeded. */
+  public void noteNewKey(MeshNode node) {
+    keyTimes.put(node, world.now());
+  }
+
+  /** Whether a node has kept its key from a time until now. */
+  public boolean hasKeptItsKey(MeshNode node, Duration since) {
+    return keyTimes.getOrDefault(node, Duration.ZERO).compareTo(since) <= 0;
   }
 
   /** Records that an activity has attached an engine to a node. */

@@ -177,6 +177,7 @@ final class NodeChanges {
                   node.host(), via, "node", "replace-key", node.directory().toString()),
           failed -> false);
       node.pin(ids.read(node));
+      stage.noteNewKey(node);
     } finally {
       outage.end(world);
     }
