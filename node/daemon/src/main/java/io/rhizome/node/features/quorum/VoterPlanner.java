@@ -209,7 +209,7 @@ final class VoterPlanner {
     if (next.isPresent()) {
       Optional<NodeId> gone =
           voters.stream().filter(id -> !staying.contains(id)).sorted().findFirst();
-      return gone.isPresent() ? change(new Step.Remove(gone.get())) : invite(next.get());
+      return gone.isPresent() ? remove(gone.get(), voters) : invite(next.get());
     }
     if (VoterChoice.next(staying, nodes, wanted, 0).isPresent()) {
       return Optional.empty(); // A missing voter will be stable soon.
@@ -223,11 +223,21 @@ final class VoterPlanner {
     return movable && settled(voting) == voters.size() ? moveOne(voting, nodes) : Optional.empty();
   }
 
+  /**
+   * Removes a voter only if a majority of the others can commit that. Raft uses a new voter set
+   * before it is committed, so the removed voter's return would no longer restore the majority.
+   */
+  private Optional<Step> remove(NodeId gone, Collection<NodeId> voters) {
+    long present =
+        voters.stream().filter(id -> !id.equals(gone) && usableSince.containsKey(id)).count();
+    return present > (voters.size() - 1) / 2 ? change(new Step.Remove(gone)) : Optional.empty();
+  }
+
   /** Retires a voter that is leaving, after a successor has joined if there is one. */
   private Optional<Step> handOver(NodeId leaver, Collection<NodeId> voters, List<Candidate> nodes) {
     Optional<NodeId> gone = voters.stream().filter(this::isGone).sorted().findFirst();
     if (gone.isPresent()) {
-      return change(new Step.Remove(gone.get()));
+      return remove(gone.get(), voters);
     }
     SortedSet<NodeId> staying = new TreeSet<>(voters);
     staying.remove(leaver);

@@ -30,6 +30,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class VoterPlannerTest {
   private static final long GONE_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -109,6 +111,22 @@ final class VoterPlannerTest {
     pass(59, left, first(3));
     assertThat(planner.nextStep(first(3), 3)).isEmpty();
     pass(5, left, first(3));
+    assertThat(planner.nextStep(first(3), 3)).contains(new VoterPlanner.Step.Remove(nodes.get(2)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void keepsAnAbsentVoterWhileTheOthersLackAMajority(boolean leaderLeaves) {
+    planner.setLeaving(leaderLeaves ? first(1) : first(0));
+    SortedSet<NodeId> usable = first(4);
+    usable.remove(nodes.get(2));
+    pass(59, usable, first(3));
+    usable.remove(nodes.get(1));
+    pass(5, usable, first(3));
+    assertThat(planner.nextStep(first(3), 3)).isEmpty();
+
+    usable.add(nodes.get(1));
+    pass(1, usable, first(3));
     assertThat(planner.nextStep(first(3), 3)).contains(new VoterPlanner.Step.Remove(nodes.get(2)));
   }
 
