@@ -231,16 +231,18 @@ public final class Bundles implements Activity {
     return unmet;
   }
 
-  /** A bundle is encrypted for the keys that the site's nodes had when it was written. */
   private List<MeshNode> findBehind(Bundle bundle) {
     return stage.at(bundle.entry.site()).stream()
-        .filter(node -> stage.hasKeptItsKey(node, bundle.written))
         .filter(node -> founders.contains(node) && !hasEffect(bundle, node))
         .toList();
   }
 
+  /**
+   * A node with a later key cannot read the bundle, and gets only the deletion, from its voters.
+   */
   private boolean hasEffect(Bundle bundle, MeshNode node) {
-    return statusFor(bundle.deleted, node) == 401 && newestServed(node) >= bundle.version;
+    return statusFor(bundle.deleted, node) == 401
+        && (newestServed(node) >= bundle.version || !stage.hasKeptItsKey(node, bundle.written));
   }
 
   private String describe(Bundle bundle, MeshNode node) {

@@ -289,7 +289,7 @@ public final class Remedies implements Activity {
         return false;
       }
     }
-    return problem.remedy().contains("if they are gone");
+    return problem.remedy().matches(".* one of [a-z2-7]{8}.*; if they are gone.*");
   }
 
   private List<ListedProblems.Entry> problemsAt(MeshNode node) {
