@@ -264,6 +264,11 @@ public final class QuorumMember implements AutoCloseable {
     PolicyStatus status = store().status();
     planner.observe(usable.keySet(), status.voters());
     planner.requireVerification(membersThatMustVerify());
+    planner.setSuspected(
+        usable.values().stream()
+            .filter(member -> member.status() == Member.Status.SUSPECT)
+            .map(Member::id)
+            .toList());
     planner.setLeaving(
         usable.values().stream().filter(NodeAdvertisement::isRetiring).map(Member::id).toList());
     VotingPolicyStore voter = stores.voter();

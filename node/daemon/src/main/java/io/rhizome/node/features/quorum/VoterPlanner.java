@@ -55,6 +55,7 @@ final class VoterPlanner {
   private Set<NodeId> lastVoters = Set.of();
   private Set<NodeId> leaving = Set.of();
   private Set<NodeId> outdated = Set.of();
+  private Set<NodeId> suspected = Set.of();
   private @Nullable Move move;
   private long changedAtNanos;
   private long invitedAtNanos;
@@ -107,6 +108,11 @@ final class VoterPlanner {
     if (surplus != null && !voters.contains(surplus)) {
       surplus = null;
     }
+  }
+
+  /** Notes the usable nodes that gossip suspects. No removal relies on their votes. */
+  void setSuspected(Collection<NodeId> nodes) {
+    suspected = Set.copyOf(nodes);
   }
 
   /** Notes the usable nodes that are being retired. They hand over their votes, and get none. */
@@ -207,9 +213,7 @@ final class VoterPlanner {
     staying.removeIf(this::isGone);
     Optional<NodeId> next = VoterChoice.next(staying, nodes, wanted, STABLE_NANOS);
     if (next.isPresent()) {
-      Optional<NodeId> gone =
-          voters.stream().filter(id -> !staying.contains(id)).sorted().findFirst();
-      return gone.isPresent() ? remove(gone.get(), voters) : invite(next.get());
+      return staying.containsAll(voters) ? invite(next.get()) : removeGoneVoter(voters);
     }
     if (VoterChoice.next(staying, nodes, wanted, 0).isPresent()) {
       return Optional.empty(); // A missing voter will be stable soon.
@@ -227,24 +231,35 @@ final class VoterPlanner {
    * Removes a voter only if a majority of the others can commit that. Raft uses a new voter set
    * before it is committed, so the removed voter's return would no longer restore the majority.
    */
-  private Optional<Step> remove(NodeId gone, Collection<NodeId> voters) {
-    long present =
-        voters.stream().filter(id -> !id.equals(gone) && usableSince.containsKey(id)).count();
-    return present > (voters.size() - 1) / 2 ? change(new Step.Remove(gone)) : Optional.empty();
+  private Optional<Step> removeGoneVoter(Collection<NodeId> voters) {
+    return voters.stream()
+        .filter(id -> isGone(id) && haveMajorityWithout(id, voters))
+        .sorted()
+        .findFirst()
+        .flatMap(id -> change(new Step.Remove(id)));
+  }
+
+  private boolean haveMajorityWithout(NodeId removed, Collection<NodeId> voters) {
+    long present = voters.stream().filter(id -> !id.equals(removed) && isPresent(id)).count();
+    return present > (voters.size() - 1) / 2;
+  }
+
+  private boolean isPresent(NodeId id) {
+    return id.equals(self)
+        || (usableSince.containsKey(id) && !suspected.contains(id) && enrolled.isNode(id));
   }
 
   /** Retires a voter that is leaving, after a successor has joined if there is one. */
   private Optional<Step> handOver(NodeId leaver, Collection<NodeId> voters, List<Candidate> nodes) {
-    Optional<NodeId> gone = voters.stream().filter(this::isGone).sorted().findFirst();
-    if (gone.isPresent()) {
-      return remove(gone.get(), voters);
+    if (voters.stream().anyMatch(this::isGone)) {
+      return removeGoneVoter(voters);
     }
     SortedSet<NodeId> staying = new TreeSet<>(voters);
     staying.remove(leaver);
     if (VoterChoice.next(staying, nodes, voters.size(), 0).isPresent()) {
       return VoterChoice.next(staying, nodes, voters.size(), STABLE_NANOS).flatMap(this::invite);
     }
-    if (staying.isEmpty() || !usableSince.keySet().containsAll(staying)) {
+    if (staying.isEmpty() || !staying.stream().allMatch(this::isPresent)) {
       return Optional.empty();
     }
     surplus = leaver;
@@ -315,7 +330,7 @@ final class VoterPlanner {
 
     NodeId chosen = away.orElseGet(() -> VoterChoice.surplus(voting, self));
     List<Candidate> rest = voting.stream().filter(node -> !node.id().equals(chosen)).toList();
-    if (settled(rest) < voters.size() - 1) {
+    if (settled(rest) < voters.size() - 1 || !haveMajorityWithout(chosen, voters)) {
       return Optional.empty();
     }
     surplus = chosen;

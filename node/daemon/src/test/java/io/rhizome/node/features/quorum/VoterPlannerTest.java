@@ -127,7 +127,24 @@ final class VoterPlannerTest {
 
     usable.add(nodes.get(1));
     pass(1, usable, first(3));
+    planner.setSuspected(List.of(nodes.get(1)));
+    assertThat(planner.nextStep(first(3), 3)).isEmpty();
+
+    planner.setSuspected(List.of());
     assertThat(planner.nextStep(first(3), 3)).contains(new VoterPlanner.Step.Remove(nodes.get(2)));
+  }
+
+  @Test
+  void removesADeadVoterBeforeARunningOneWithoutTheRight() {
+    for (int dead : List.of(1, 2)) {
+      limit(Vote.NO, 1, 2);
+      SortedSet<NodeId> usable = first(4);
+      usable.remove(nodes.get(dead));
+      pass(10, usable, first(3));
+
+      assertThat(planner.nextStep(first(3), 3))
+          .contains(new VoterPlanner.Step.Remove(nodes.get(dead)));
+    }
   }
 
   @Test
