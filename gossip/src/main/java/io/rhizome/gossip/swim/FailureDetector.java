@@ -190,14 +190,14 @@ final class FailureDetector {
         probes.onAnswered(now, probe);
         if (from.link() == PacketSource.Link.DATAGRAM || probe.pingedOnce()) {
           long sent = probe.sentNanos(ack.nonce());
-          onRoundTrip(probe.peer, now - sent, from.link(), ack.coordinate());
+          onRoundTrip(probe.peer, sent, now - sent, from.link(), ack.coordinate());
         }
         relaySelector.onAnswer();
         sender.onAnswer(from.link());
         table.links().onAnswer(now, probe.peer, from.link(), out);
       } else {
         if (probe.relayedBy() == null && !sender.isOpen(now, probe.peer)) {
-          recordRoundTrip(probe.peer, now - probe.startedNanos);
+          recordRoundTrip(probe.peer, probe.startedNanos, now - probe.startedNanos);
         }
         probes.onRelayed(now, probe, from.id());
       }
@@ -211,7 +211,8 @@ final class FailureDetector {
     }
   }
 
-  private void onRoundTrip(Peer peer, long nanos, PacketSource.Link link, Coordinate theirs) {
+  private void onRoundTrip(
+      Peer peer, long sentNanos, long nanos, PacketSource.Link link, Coordinate theirs) {
     peer.coordinate = theirs;
     if (link == PacketSource.Link.DATAGRAM) {
       vivaldi.observe(peer.id, theirs, nanos);
@@ -221,6 +222,7 @@ final class FailureDetector {
     }
     recordRoundTrip(
         peer,
+        sentNanos,
         link == PacketSource.Link.DATAGRAM || peer.metered
             ? nanos
             : withoutOutage(peer.rttNanos, nanos));
@@ -238,10 +240,10 @@ final class FailureDetector {
         : Math.min(sampleNanos, 2 * knownNanos + RETRANSMISSION_NANOS);
   }
 
-  private void recordRoundTrip(Peer peer, long nanos) {
+  private void recordRoundTrip(Peer peer, long sentNanos, long nanos) {
     RemoteSite site = peer.site;
     if (site != null) {
-      site.onRoundTrip(nanos, peer.coordinate);
+      site.onRoundTrip(sentNanos, nanos, peer.coordinate);
     }
     if (site != null && peer.metered) {
       table.links().adoptSiteRoundTrip(peer, site);

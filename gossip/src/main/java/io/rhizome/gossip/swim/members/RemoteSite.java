@@ -22,12 +22,23 @@ public final class RemoteSite {
   /** The members if the site is a leaf; otherwise empty. */
   final Set<Peer> leafMembers = new LinkedHashSet<>();
 
+  /** The time at which the ping of the last sample was sent. */
+  private long sampleSentNanos;
+
   RemoteSite(String name) {
     this.name = name;
   }
 
-  /** Adds a sample. Samples may be minutes apart, so each has half the weight. */
-  public void onRoundTrip(long nanos, @Nullable Coordinate theirs) {
+  /**
+   * Adds a sample. Samples may be minutes apart, so each has half the weight. A ping that a later
+   * one has overtaken is ignored: it waited at its member, which may have been suspended, and not
+   * on the link.
+   */
+  public void onRoundTrip(long sentNanos, long nanos, @Nullable Coordinate theirs) {
+    if (rttNanos >= 0 && sentNanos - sampleSentNanos < 0) {
+      return;
+    }
+    sampleSentNanos = sentNanos;
     rttNanos = Math.max(1, rttNanos < 0 ? nanos : (rttNanos + nanos) / 2);
     coordinate = theirs == null ? coordinate : theirs;
   }
