@@ -3,8 +3,8 @@
 import { launchBrowser } from "./browser.mjs";
 
 const SHOTS = {
-  overview: { route: "#/overview", colorScheme: "light", lastElement: ".halves" },
-  mesh: { route: "#/mesh", colorScheme: "dark", lastElement: ".with-aside:has(.flow)" },
+  overview: { route: "#/overview", colorScheme: "light", lastElement: ".halves:has-text('unavailable')" },
+  mesh: { route: "#/mesh", colorScheme: "dark", lastElement: ".with-aside:has(.flow:not(.lost))" },
   why: { route: "#/why?model=inspector&bytes=131072", colorScheme: "light", lastElement: ".decision" },
 };
 const viewport = { width: 1280, height: 860 };
