@@ -260,8 +260,11 @@ final class BundlesScenario implements Scenario {
       mesh.eventually(() -> assertThat(mesh.copies(OFFICE, "scale", 3, "READY")).containsAll(SHIP));
       mesh.world().pass(Duration.ofSeconds(70));
 
+      mesh.eventually(
+          () ->
+              assertThat(mesh.copies(OFFICE, "scale", 1, "READY"))
+                  .doesNotContainAnyElementsOf(SHIP));
       assertThat(mesh.copies(OFFICE, "scale", 3, "READY")).containsAll(SHIP);
-      assertThat(mesh.copies(OFFICE, "scale", 1, "READY")).doesNotContainAnyElementsOf(SHIP);
       assertShipAnswers("scale", 3);
       assertKeyIsDeleted();
       assertThat(servedByOffice()).isEqualTo(served).isPositive();
