@@ -146,7 +146,7 @@ public final class Stage {
     keyTimes.put(node, world.now());
   }
 
-  /** Whether a node has kept its key from a time until now. */
+  /** Returns whether a node has kept its key from a time until now. */
   public boolean hasKeptItsKey(MeshNode node, Duration since) {
     return keyTimes.getOrDefault(node, Duration.ZERO).compareTo(since) <= 0;
   }
