@@ -38,7 +38,8 @@ public final class DeliveryLog {
           ProblemKind.NODE_LIMIT_NEAR,
           "notices of open alerts",
           MAX_ENTRIES,
-          "beyond that, a receiver may get a notice twice or miss a resolution; use fewer receivers, or divide the sites among more regions");
+          "beyond that, a receiver may get a notice twice or miss a resolution; use fewer"
+              + " receivers, or divide the sites among more regions");
 
   private final ByteString self;
 
@@ -186,9 +187,11 @@ public final class DeliveryLog {
       return false;
     }
     if (notice.getResolved()) {
+      // An alert that began after its own notice began under a wrong clock.
+      long sinceMillis = Math.min(last.getSinceMillis(), last.getTimeMillis());
       return last.getResolved()
           ? !owed.containsKey(key) && last.getTimeMillis() > notice.getAlert().getSinceMillis()
-          : !isOwn(last) && last.getSinceMillis() > notice.getTimeMillis();
+          : !isOwn(last) && sinceMillis > notice.getTimeMillis();
     }
     long observedMillis =
         notice.getObservedMillis() > 0 ? notice.getObservedMillis() : notice.getTimeMillis();

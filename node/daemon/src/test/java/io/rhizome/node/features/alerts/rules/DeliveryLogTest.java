@@ -3,8 +3,12 @@ package io.rhizome.node.features.alerts.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.rhizome.gossip.NodeId;
+import io.rhizome.mesh.v1.AlertNotice;
 import io.rhizome.mesh.v1.AlertState;
+import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class DeliveryLogTest {
@@ -14,6 +18,28 @@ final class DeliveryLogTest {
     assertThat(logOf(14_000, true).limitProblem()).isEmpty();
     assertThat(logOf(14_000, false).limitProblem().orElseThrow().summary())
         .startsWith("14000 of at most 16384");
+  }
+
+  @Test
+  void resolvesAnAlertThatAnotherNodeRaisedUnderAClockThatWasAhead() {
+    long nowMillis = 1_800_000_000_000L;
+    AlertReceiver pager =
+        AlertReceiver.of(
+            "pager", JsonNodeFactory.instance.objectNode().put("url", "http://127.0.0.1/"));
+    AlertNotice.Builder notice = AlertNotice.newBuilder().setTimeMillis(nowMillis);
+    notice.getAlertBuilder().setSinceMillis(nowMillis + Duration.ofDays(30).toMillis());
+    DeliveryLog sender =
+        new DeliveryLog(NodeId.ofPublicKey(new byte[1]), AlertState.getDefaultInstance());
+    sender.begin(pager, List.of(notice.build())).onTaken(nowMillis);
+    DeliveryLog heir = logOf(0, false);
+    heir.merge(sender.entries());
+
+    notice.setResolved(true);
+    assertThat(heir.covers(pager, notice.setTimeMillis(nowMillis + 1).build(), nowMillis + 1))
+        .isFalse();
+    assertThat(heir.covers(pager, notice.setTimeMillis(nowMillis - 1).build(), nowMillis + 1))
+        .as("the end of an earlier alert")
+        .isTrue();
   }
 
   private static DeliveryLog logOf(int deliveries, boolean resolved) {
