@@ -27,7 +27,7 @@ final class ScenariosIT {
       List.of(
           "VoterLoss,PolicyRecovery,FirstMachine,Enrollment,Retirement,Reports,DamagedFiles,Idle,LateNat,Firewall,LinkFlap",
           "Comeback,Placement,DefaultPlacement,Rollouts,ColdModel,SiteLimits,BrokenLink,Leave,VoterDisk,Founding,Cuts,CutOffViews",
-          "FleetDuties,Bundles,Rights,DishonestMember,CertificateTerms,Revocations");
+          "FleetDuties,Bundles,Rights,DishonestMember,CertificateTerms,Revocations,NarrowingLink");
 
   @TestFactory
   List<DynamicTest> scenariosPass() {

@@ -18,8 +18,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -61,6 +63,9 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
   private final ConnectionPool pool;
   private final GossipAddresses gossipAddresses;
   private volatile @Nullable OwnRelay ownRelay;
+
+  /** The connections of the running probes, oldest first. Whoever removes one reports its end. */
+  private final Queue<PeerConnection> probing = new ConcurrentLinkedQueue<>();
 
   /**
    * Reviews run between {@link #start} and {@link #close}. Guarded by this, as are the next two.
@@ -147,6 +152,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
   @Override
   public void onLateAnswer(PeerPath path) {
     table.onPingAnswered(nanos(), path);
+    cancelNeedlessProbes(path.peer());
     reviewWithin(EVIDENCE_NANOS);
   }
 
@@ -296,18 +302,42 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
             path,
             view.member(path.peer()).orElseThrow(),
             view.member(path.firstHop()).orElseThrow());
+    probing.add(connection);
     PathProbe.run(
         connection,
         probe.padded(),
         fault -> {
+          if (!probing.remove(connection)) {
+            return;
+          }
           log.debug(
               "the probe of the path {} {} after {} ms",
               describe(path),
               fault == null ? "passes" : fault.text(),
               TimeUnit.NANOSECONDS.toMillis(nanos() - probe.startedNanos()));
           table.onProbed(nanos(), probe, fault, connection.connectRttNanos());
+          if (fault == null && path.isDirect()) {
+            cancelNeedlessProbes(path.peer());
+          }
           reviewWithin(0);
         });
+  }
+
+  /**
+   * Ends the probes that a slow path has caused. They would fill its link, so that further pings
+   * came late and caused further probes.
+   */
+  private void cancelNeedlessProbes(NodeId id) {
+    MembershipView view = view();
+    List<PeerPath> wanted =
+        view.member(id).map(peer -> table.ranking(nanos(), view, peer).toProbe()).orElse(List.of());
+    for (PeerConnection connection : probing) {
+      PeerPath path = connection.path();
+      if (path.peer().equals(id) && !wanted.contains(path) && probing.remove(connection)) {
+        table.onProbeCancelled(nanos(), path);
+        connection.channel().shutdownNow();
+      }
+    }
   }
 
   /** Probes an address because its member asks for that. The result is evidence here too. */

@@ -392,6 +392,14 @@ public final class PathTable {
     }
   }
 
+  /** Records that a probe has ended without a finding. */
+  synchronized void onProbeCancelled(long nowNanos, PeerPath path) {
+    PeerState state = peers.get(path.peer());
+    if (state != null) {
+      state.schedule.onEnded(nowNanos, path, true, links.apply(path.peer()));
+    }
+  }
+
   /** The link may have healed after a probe's last packet. Small calls do not refute a stall. */
   private static boolean isOutdated(Probe probe, PathFault fault, @Nullable Finding before) {
     return before instanceof Finding.Works works

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rhizome.storm.scenarios;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rhizome.simulator.SimUplink;
+import io.rhizome.storm.world.Mesh;
+import io.rhizome.storm.world.Scenario;
+import io.rhizome.storm.world.World;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A site changes from a cable to a satellite, so all its pings come late. The nodes do not fill the
+ * link with probes, and no request fails.
+ */
+final class NarrowingLinkScenario implements Scenario {
+  private static final long BYTES_PER_SECOND = 32_000;
+  private static final int REQUESTS_PER_SECOND = 8;
+  private static final List<Integer> HOLDERS = List.of(1, 3, 5);
+  private static final String REQUEST =
+      """
+      {"inputs": [{"name": "x", "datatype": "FP32", "shape": [1], "data": [1]}]}
+      """;
+
+  private final List<CompletableFuture<Void>> requests = new ArrayList<>();
+
+  @Override
+  public void play(World world) throws Exception {
+    try (ScriptedMesh mesh = ScriptedMesh.found(world, "a", "a", "b", "b", "c", "c")) {
+      mesh.start();
+      for (int holder : HOLDERS) {
+        mesh.pushBuiltIn(holder, "echo", "at-" + holder);
+        mesh.awaitHolders("at-" + holder, 1);
+      }
+      Random random = world.random("requests");
+      send(mesh, random, 10);
+
+      SimUplink uplink = mesh.mesh().uplink("c");
+      uplink.bandwidth(Byte.SIZE * BYTES_PER_SECOND, Duration.ofSeconds(1));
+      uplink.delay(Duration.ofMillis(450));
+      uplink.loss(0.02);
+      send(mesh, random, 25);
+      long before = uplink.bytes();
+      send(mesh, random, 10);
+      long offered = uplink.bytes() - before;
+      requests.forEach(CompletableFuture::join);
+      uplink.bandwidth(0, Duration.ZERO);
+      uplink.delay(Mesh.UPLINK_DELAY);
+      uplink.loss(0);
+
+      assertThat(offered).as("bytes in 10 s").isLessThan(10 * BYTES_PER_SECOND);
+    }
+  }
+
+  private void send(ScriptedMesh mesh, Random random, int seconds) {
+    World world = mesh.world();
+    for (int i = 0; i < seconds * REQUESTS_PER_SECOND; i++) {
+      int entry = 1 + random.nextInt(mesh.all().size());
+      String model = "at-" + HOLDERS.get(random.nextInt(HOLDERS.size()));
+      requests.add(
+          world.spawn(
+              "client",
+              () -> ScriptedMesh.succeeded(mesh.infer(entry, model, REQUEST, ScriptedMesh.LIMIT))));
+      world.pass(Duration.ofSeconds(1).dividedBy(REQUESTS_PER_SECOND));
+    }
+  }
+}
