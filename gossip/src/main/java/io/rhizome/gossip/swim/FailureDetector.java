@@ -17,6 +17,7 @@ import io.rhizome.gossip.swim.records.SuspectMessage;
 import io.rhizome.gossip.swim.spread.PacketPacker;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.function.Predicate;
 
@@ -190,14 +191,17 @@ final class FailureDetector {
         probes.onAnswered(now, probe);
         if (from.link() == PacketSource.Link.DATAGRAM || probe.pingedOnce()) {
           long sent = probe.sentNanos(ack.nonce());
-          onRoundTrip(probe.peer, sent, now - sent, from.link(), ack.coordinate());
+          sample(probe.peer, sent, now)
+              .ifPresent(
+                  nanos -> onRoundTrip(probe.peer, sent, nanos, from.link(), ack.coordinate()));
         }
         relaySelector.onAnswer();
         sender.onAnswer(from.link());
         table.links().onAnswer(now, probe.peer, from.link(), out);
       } else {
         if (probe.relayedBy() == null && !sender.isOpen(now, probe.peer)) {
-          recordRoundTrip(probe.peer, probe.startedNanos, now - probe.startedNanos);
+          sample(probe.peer, probe.startedNanos, now)
+              .ifPresent(nanos -> recordRoundTrip(probe.peer, probe.startedNanos, nanos));
         }
         probes.onRelayed(now, probe, from.id());
       }
@@ -209,6 +213,10 @@ final class FailureDetector {
           PacketSender.replyTo(relay.asker(), out),
           List.of(new Message.Ack(relay.nonce(), vivaldi.coordinate())));
     }
+  }
+
+  private static OptionalLong sample(Peer peer, long sentNanos, long now) {
+    return peer.lateAcks.sample(sentNanos, now, peer.rttNanos);
   }
 
   private void onRoundTrip(

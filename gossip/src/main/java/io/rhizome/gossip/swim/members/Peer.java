@@ -20,6 +20,7 @@ public final class Peer {
   public final long prefix;
 
   public final PeerLink link = new PeerLink();
+  public final LateAcks lateAcks = new LateAcks();
   private SignedRecord alive;
   private @Nullable SignedRecord leave;
   private long incarnation;

@@ -24,6 +24,7 @@ final class CutOffViewsScenario implements Scenario {
     try (ScriptedMesh mesh = ScriptedMesh.found(world, "a", "a", "b", "c")) {
       mesh.start();
       askAll(mesh).forEach(CompletableFuture::join);
+      suspendAndWake(mesh, 3);
       world.network().links().partition(List.of("node-2"), List.of("node-1", "node-3", "node-4"));
       List<CompletableFuture<Void>> questions = new ArrayList<>();
       for (int seconds : PAUSE_SECONDS) {
@@ -33,6 +34,17 @@ final class CutOffViewsScenario implements Scenario {
       questions.forEach(CompletableFuture::join);
       assertThat(mesh.metric(ASKED, "rhizome_members", "status=\"alive\"")).isEqualTo(1);
     }
+  }
+
+  /** The node's late acks must not count as round trips, from which all time-outs derive. */
+  private static void suspendAndWake(ScriptedMesh mesh, int node) throws Exception {
+    mesh.node(node).program().process().freeze();
+    mesh.world().pass(Duration.ofSeconds(40));
+    mesh.node(node).program().process().thaw();
+    mesh.awaitMembers();
+    assertThat(mesh.admin(ASKED, "mesh").findValues("rtt_micros"))
+        .isNotEmpty()
+        .allMatch(micros -> micros.asLong() < 200_000);
   }
 
   private static List<CompletableFuture<Void>> askAll(ScriptedMesh mesh) {
