@@ -34,8 +34,14 @@ final class CallPaths implements FailoverCall.Paths {
   private Status whyNone = NO_PATH;
   private int moves;
 
-  /** True if a direct path has failed because the peer's host did not answer at all. */
-  private boolean hostIsSilent;
+  /**
+   * The first direct path on which the peer's host did not answer at all, and the start of that
+   * attempt.
+   */
+  private @Nullable PeerPath unanswered;
+
+  private long unansweredSinceNanos;
+  private boolean reopened;
 
   /** The connection of the latest attempt, and the time at which the attempt began. */
   private @Nullable PeerConnection connection;
@@ -93,7 +99,25 @@ final class CallPaths implements FailoverCall.Paths {
         }
       }
     }
-    return null;
+    return reopenCrowdedPath(nowNanos) ? next(onBetterPath) : null;
+  }
+
+  /**
+   * Allows one more try of a path whose connection timed out while others on it got bytes. Its link
+   * may have become slower than its last measurement says.
+   */
+  private boolean reopenCrowdedPath(long nowNanos) {
+    PeerPath path = unanswered;
+    if (reopened || path == null) {
+      return false;
+    }
+    reopened =
+        driver.pool().all().stream()
+            .anyMatch(
+                other ->
+                    other.path().equals(path)
+                        && other.silentNanos(nowNanos) < nowNanos - unansweredSinceNanos);
+    return reopened && tried.remove(path);
   }
 
   private long countCircuits() {
@@ -122,7 +146,7 @@ final class CallPaths implements FailoverCall.Paths {
           ? paths.stream().filter(PeerPath::isDirect).toList()
           : ranking.direct();
     }
-    return hostIsSilent
+    return unanswered != null
             && !member.relaying().dialsOutOnly()
             && PeerPaths.hasAnswered(member)
             && !driver.table().isMetered(peer)
@@ -218,7 +242,10 @@ final class CallPaths implements FailoverCall.Paths {
       return;
     }
     PathFault fault = PathFault.of(status);
-    hostIsSilent |= path.isDirect() && fault == PathFault.UNREACHABLE;
+    if (unanswered == null && path.isDirect() && fault == PathFault.UNREACHABLE) {
+      unanswered = path;
+      unansweredSinceNanos = startedNanos;
+    }
     attempt.onLost(path);
     driver.onFailed(path, fault);
   }

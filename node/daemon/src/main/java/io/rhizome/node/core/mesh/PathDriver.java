@@ -152,7 +152,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
   @Override
   public void onLateAnswer(PeerPath path) {
     table.onPingAnswered(nanos(), path);
-    cancelNeedlessProbes(path.peer());
+    cancelNeedlessProbes(path, /* mayStall= */ true);
     reviewWithin(EVIDENCE_NANOS);
   }
 
@@ -317,7 +317,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
               TimeUnit.NANOSECONDS.toMillis(nanos() - probe.startedNanos()));
           table.onProbed(nanos(), probe, fault, connection.connectRttNanos());
           if (fault == null && path.isDirect()) {
-            cancelNeedlessProbes(path.peer());
+            cancelNeedlessProbes(path, /* mayStall= */ !probe.padded());
           }
           reviewWithin(0);
         });
@@ -326,14 +326,25 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
   /**
    * Ends the probes that a slow path has caused. They would fill its link, so that further pings
    * came late and caused further probes.
+   *
+   * @param mayStall true to spare one probe of the path, since only full packets refute a stall. It
+   *     must have heard from the peer, which it does at once unless the path is slow.
    */
-  private void cancelNeedlessProbes(NodeId id) {
+  private void cancelNeedlessProbes(PeerPath answered, boolean mayStall) {
     MembershipView view = view();
     List<PeerPath> wanted =
-        view.member(id).map(peer -> table.ranking(nanos(), view, peer).toProbe()).orElse(List.of());
+        view.member(answered.peer())
+            .map(peer -> table.ranking(nanos(), view, peer).toProbe())
+            .orElse(List.of());
+    boolean spareNext = mayStall;
     for (PeerConnection connection : probing) {
       PeerPath path = connection.path();
-      if (path.peer().equals(id) && !wanted.contains(path) && probing.remove(connection)) {
+      boolean needed = !path.peer().equals(answered.peer()) || wanted.contains(path);
+      if (path.equals(answered)) {
+        needed = spareNext && connection.silentNanos(nanos()) < Long.MAX_VALUE;
+        spareNext &= !needed;
+      }
+      if (!needed && probing.remove(connection)) {
         table.onProbeCancelled(nanos(), path);
         connection.channel().shutdownNow();
       }

@@ -392,7 +392,7 @@ public final class PathTable {
     }
   }
 
-  /** Records that a probe has ended without a finding. */
+  /** Records that a probe has ended without a finding. The next needs no pause. */
   synchronized void onProbeCancelled(long nowNanos, PeerPath path) {
     PeerState state = peers.get(path.peer());
     if (state != null) {

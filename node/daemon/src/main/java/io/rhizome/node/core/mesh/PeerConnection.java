@@ -111,11 +111,12 @@ final class PeerConnection implements PathWatch {
     this.nanoClock = nanoClock;
     this.link = link;
     this.listener = listener;
-    madeNanos = nanoClock.getAsLong();
-    usedNanos = madeNanos;
     Opened opened = open.apply(this);
     channel = opened.channel();
     calls = opened.calls();
+    // The two times are equal until bytes arrive.
+    madeNanos = calls.readNanos();
+    usedNanos = madeNanos;
   }
 
   /** Watches a new socket of the channel, and returns it. */

@@ -4,20 +4,29 @@ package io.rhizome.node.core.mesh;
 import static io.rhizome.node.core.mesh.RelayViews.id;
 import static io.rhizome.node.core.mesh.RelayViews.member;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.CallOptions;
 import io.grpc.Status;
+import io.netty.channel.ConnectTimeoutException;
 import io.rhizome.gossip.Endpoint;
 import io.rhizome.gossip.MembershipView;
 import io.rhizome.node.GossipMembers;
 import io.rhizome.node.base.runtime.EventLoops;
 import io.rhizome.node.base.runtime.NodeRuntime;
 import io.rhizome.node.core.identity.MeshTls;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Node 1 chooses paths to node 2, and node 3 can relay. No call starts, so nothing connects. */
+/** Node 1 chooses paths to node 2, and node 3 can relay. No call starts. */
 class CallPathsTest {
   private static final Endpoint ADDRESS = new Endpoint("127.0.0.1", 1);
 
@@ -50,6 +59,52 @@ class CallPathsTest {
 
       paths.onFailed(Status.UNAVAILABLE);
       assertThat(paths.next(() -> {})).isNull();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void connectsOnceMoreOnlyIfThePathHasCarriedOtherBytes(boolean heard, @TempDir Path dir)
+      throws Exception {
+    try (GossipMembers nodes = new GossipMembers(dir, 1);
+        EventLoops loops = NodeRuntime.system().eventLoops(1);
+        ServerSocket peer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Endpoint address = new Endpoint(peer.getInetAddress().getHostAddress(), peer.getLocalPort());
+      MembershipView pair =
+          RelayViews.view(member(id(1), "a", ADDRESS), member(id(2), "b", address));
+      try (PathDriver driver =
+          new PathDriver(
+              loops,
+              new MeshTls(nodes.identity(0), nodes.enrolled()),
+              () -> pair,
+              1 << 20,
+              TestLinks.none())) {
+        CallOptions direct = CallOptions.DEFAULT.withOption(MeshChannels.DIRECT_ONLY, true);
+        CallPaths paths =
+            new CallPaths(driver, id(2), Lane.REQUESTS, direct, new AttemptPath(), RelayRule.ANY);
+        Status timedOut = Status.UNAVAILABLE.withCause(new ConnectTimeoutException());
+        PeerConnection other =
+            Objects.requireNonNull(
+                driver.pool().get(driver.nanos(), PeerPath.direct(id(2), address), Lane.CONTROL));
+        assertThat(paths.next(() -> {})).isNotNull();
+
+        if (heard) {
+          sendAByte(peer, other);
+          paths.onFailed(timedOut);
+          assertThat(paths.next(() -> {})).isNotNull();
+        }
+        paths.onFailed(timedOut);
+        assertThat(paths.next(() -> {})).isNull();
+      }
+    }
+  }
+
+  private static void sendAByte(ServerSocket peer, PeerConnection connection) throws IOException {
+    long before = connection.readNanos();
+    var unused = connection.channel().getState(true);
+    try (Socket accepted = peer.accept()) {
+      accepted.getOutputStream().write(0);
+      await().until(() -> connection.readNanos() != before);
     }
   }
 }

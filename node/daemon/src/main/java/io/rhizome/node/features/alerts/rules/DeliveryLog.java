@@ -38,8 +38,7 @@ public final class DeliveryLog {
           ProblemKind.NODE_LIMIT_NEAR,
           "notices of open alerts",
           MAX_ENTRIES,
-          "beyond that, a receiver may get a notice twice or miss a resolution; use fewer"
-              + " receivers, or divide the sites among more regions");
+          "beyond that, a receiver may get a notice twice or miss a resolution; use fewer receivers, or divide the sites among more regions");
 
   private final ByteString self;
 
@@ -187,7 +186,7 @@ public final class DeliveryLog {
       return false;
     }
     if (notice.getResolved()) {
-      // An alert that began after its own notice began under a wrong clock.
+      // If an alert's start is later than its notice, the clock was wrong at the start.
       long sinceMillis = Math.min(last.getSinceMillis(), last.getTimeMillis());
       return last.getResolved()
           ? !owed.containsKey(key) && last.getTimeMillis() > notice.getAlert().getSinceMillis()
