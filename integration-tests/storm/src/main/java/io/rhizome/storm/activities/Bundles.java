@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Carries a new version of a model and the deletion of a key to a site, if possible to one that is
@@ -242,7 +243,22 @@ public final class Bundles implements Activity {
    */
   private boolean hasEffect(Bundle bundle, MeshNode node) {
     return statusFor(bundle.deleted, node) == 401
-        && (newestServed(node) >= bundle.version || !stage.hasKeptItsKey(node, bundle.written));
+        && (newestServed(node) >= bundle.version
+            || !stage.hasKeptItsKey(node, bundle.written)
+            || cameLate(bundle, node));
+  }
+
+  /**
+   * A node that was down at the import ignores the bundle's model once its site has a newer one.
+   */
+  private boolean cameLate(Bundle bundle, MeshNode node) {
+    Duration end = bundle.written.plus(Stage.GRACE);
+    return !node.equals(bundle.entry)
+        && stage.outagesSince(bundle.written).stream()
+            .anyMatch(outage -> outage.isDown(node) && outage.overlaps(bundle.written, end))
+        && newestServed(node) > 0
+        && IntStream.rangeClosed(bundle.version + 1, version)
+            .anyMatch(newer -> stage.at(node.site()).stream().anyMatch(model(newer)::isStoredAt));
   }
 
   private String describe(Bundle bundle, MeshNode node) {

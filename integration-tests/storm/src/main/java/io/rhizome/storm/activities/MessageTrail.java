@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rhizome.storm.activities;
 
+import io.rhizome.storm.faults.ProcessFaults;
 import io.rhizome.storm.stage.Stage;
 import io.rhizome.storm.world.MeshNode;
 import java.time.Duration;
@@ -64,7 +65,18 @@ final class MessageTrail {
         last.firstMessage == null
             || last.heard.minus(last.firstMessage).compareTo(NOTES_PERIOD) < 0;
     boolean late = next.opened.minus(last.heard).compareTo(NOTES_LIFE) > 0;
-    return brief || late || wereApart(stage, last, next.node);
+    return brief || late || wereApart(stage, last, next.node) || lostItsNotes(stage, last, next);
+  }
+
+  /**
+   * Only an owner saves its notes. Another node has none if its process was gone at the owner's
+   * end.
+   */
+  private static boolean lostItsNotes(Stage stage, Connection last, Connection next) {
+    return !next.node.equals(last.node)
+        && stage.outagesSince(last.heard).stream()
+            .filter(outage -> ProcessFaults.endsTheProcess(outage) && outage.isDown(next.node))
+            .anyMatch(outage -> outage.overlaps(last.heard, next.opened));
   }
 
   /** Returns whether one fault kept all notes of a connection from the next owner. */

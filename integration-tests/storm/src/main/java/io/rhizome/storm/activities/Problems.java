@@ -2,6 +2,7 @@
 package io.rhizome.storm.activities;
 
 import io.rhizome.storm.activities.dishonest.Dishonesty;
+import io.rhizome.storm.faults.DamageFault;
 import io.rhizome.storm.stage.Activity;
 import io.rhizome.storm.stage.Outage;
 import io.rhizome.storm.stage.Stage;
@@ -42,7 +43,7 @@ public final class Problems implements Activity {
 
   /** The kinds of outage that can keep a node's reports from the node that is asked. */
   private static final Set<String> HIDING =
-      Set.of("process", "link", "nat", "thin", "clock", "move", "damage");
+      Set.of("process", "link", "nat", "thin", "clock", "move", "damage", DamageFault.OF_LOG);
 
   private final Stage stage;
   private final World world;

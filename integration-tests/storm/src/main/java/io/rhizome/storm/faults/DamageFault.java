@@ -27,10 +27,13 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A node loses power, and finds some of its files damaged. None of them is the last copy of what
- * was acknowledged, so no promise is lifted. A voter whose log is struck counts as down until it
- * has a new one.
+ * was acknowledged, so no promise is lifted. A voter whose log is struck has no vote until it has a
+ * new one.
  */
 public final class DamageFault implements Fault {
+  /** The kind of the outage in which a voter lacks its log. */
+  public static final String OF_LOG = "lost-log";
+
   private static final int MAX_FILES = 6;
   private static final int VOTERS = 3;
   private static final Duration MEAN_OFF_TIME = Duration.ofSeconds(4);
@@ -83,14 +86,14 @@ public final class DamageFault implements Fault {
     stage.riskAVote(true);
     return Optional.of(
         new Outage(
-                "damage",
+                OF_LOG,
                 text,
                 () -> {
                   back.join();
                   awaitVote(stage, node);
                   stage.riskAVote(false);
                 })
-            .stops(List.of(node)));
+            .affects(List.of(node)));
   }
 
   /** Chooses some files, and never both copies of one. */

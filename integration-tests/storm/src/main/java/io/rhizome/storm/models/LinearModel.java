@@ -6,6 +6,7 @@ import io.rhizome.storm.stage.Stage;
 import io.rhizome.storm.world.MeshNode;
 import io.rhizome.storm.world.Program;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,9 +40,13 @@ public record LinearModel(String name, long factor, int paddingBytes) {
   }
 
   /** Whether a node's store has the whole, undamaged file. */
-  public boolean isStoredAt(MeshNode node) throws IOException {
+  public boolean isStoredAt(MeshNode node) {
     Path blob = inStore(node, "blobs");
-    return Files.exists(blob) && Arrays.equals(Files.readAllBytes(blob), bytes());
+    try {
+      return Files.exists(blob) && Arrays.equals(Files.readAllBytes(blob), bytes());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Whether a node's store has the file, or a part of it. */

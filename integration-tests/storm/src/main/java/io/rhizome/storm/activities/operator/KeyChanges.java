@@ -51,28 +51,24 @@ final class KeyChanges {
     while (true) {
       Commands.Run run =
           commands.runUnless(
-              failed -> versionWithout(id, createdVersion, failed.via()).isPresent(),
-              "key",
-              "rm",
-              id,
-              "--json");
+              failed -> isGone(id, createdVersion, failed.via()), "key", "rm", id, "--json");
       if (run.program().succeeded()) {
         return commands.acknowledge(run).version();
       }
-      Optional<Long> version = versionWithout(id, createdVersion, run.via());
-      if (version.isPresent()) {
+      if (isGone(id, createdVersion, run.via())) {
         stage.world().reached("a failed command has taken effect");
-        return version.get();
+        return Ledger.DeletedKey.UNKNOWN_VERSION;
       }
     }
   }
 
-  private Optional<Long> versionWithout(String id, long createdVersion, MeshNode node) {
+  private boolean isGone(String id, long createdVersion, MeshNode node) {
     return stage
         .mesh()
         .admin(node, "policy/keys")
         .filter(keys -> !keys.findValuesAsText("id").contains(id))
         .map(keys -> keys.path("version").asLong())
-        .filter(version -> version > createdVersion);
+        .filter(version -> version > createdVersion)
+        .isPresent();
   }
 }

@@ -16,7 +16,17 @@ final class Ledger {
   private final List<DeletedKey> deletedKeys = new ArrayList<>();
   private final TreeMap<Duration, Long> newestAt = new TreeMap<>(Map.of(Duration.ZERO, 0L));
 
-  record DeletedKey(String id, String secret, long version) {}
+  record DeletedKey(String id, String secret, long version) {
+    /** The version of a deletion that was not acknowledged, whose commit may still be pending. */
+    static final long UNKNOWN_VERSION = Long.MAX_VALUE;
+
+    @Override
+    public String toString() {
+      return "the key "
+          + id
+          + (version == UNKNOWN_VERSION ? "" : ", which version " + version + " lacks");
+    }
+  }
 
   Ledger(Violations violations) {
     history = new PolicyHistory<>(violations);

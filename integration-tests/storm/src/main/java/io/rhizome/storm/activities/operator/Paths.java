@@ -2,6 +2,7 @@
 package io.rhizome.storm.activities.operator;
 
 import io.rhizome.storm.activities.dishonest.Dishonesty;
+import io.rhizome.storm.faults.DamageFault;
 import io.rhizome.storm.stage.Outage;
 import io.rhizome.storm.stage.Stage;
 import io.rhizome.storm.world.MeshNode;
@@ -33,6 +34,7 @@ final class Paths {
         voters.stream()
             .filter(
                 voter -> members.contains(voter) && !hadFaultyDisk(voter) && connects(node, voter))
+            .filter(voter -> !had(DamageFault.OF_LOG, voter))
             .toList();
     return reached.size() > votes / 2
         && reached.stream().anyMatch(voter -> voter.equals(node) || !had(Dishonesty.KIND, voter))

@@ -4,6 +4,7 @@ package io.rhizome.storm.activities.operator;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.rhizome.node.policy.EpochStatement;
 import io.rhizome.simulator.invariants.Invariant;
+import io.rhizome.storm.faults.DamageFault;
 import io.rhizome.storm.stage.Stage;
 import io.rhizome.storm.world.Mesh;
 import io.rhizome.storm.world.MeshNode;
@@ -111,7 +112,7 @@ final class PolicyWatch {
     }
     if (before == null || before.version() != now.version() || !before.program.equals(program)) {
       checkDocuments(node);
-      checkKeys(node, RECENT_KEYS);
+      checkKeys(node, recentKeys(node));
     }
     checkLeader(now.status);
     if (now.version() < ledger.newestAt(due)) {
@@ -161,7 +162,7 @@ final class PolicyWatch {
     return stage.outagesSince(since).stream()
         .anyMatch(
             outage ->
-                Set.of("disk", "damage").contains(outage.kind())
+                Set.of("disk", "damage", DamageFault.OF_LOG).contains(outage.kind())
                     && outage.victims().contains(node));
   }
 
@@ -184,18 +185,22 @@ final class PolicyWatch {
         .onShown(node.toString(), policy.path("version").asLong(), policy.path("resources"));
   }
 
-  /** Tries the latest deleted keys that a node has heard of, in this run or an earlier one. */
-  private void checkKeys(MeshNode node, int most) {
+  /** Returns the latest deleted keys that a node has heard of, in this run or an earlier one. */
+  private List<Ledger.DeletedKey> recentKeys(MeshNode node) {
     long version =
         Math.max(Objects.requireNonNull(sights.get(node)).version(), shown.getOrDefault(node, 0L));
     List<Ledger.DeletedKey> keys =
         ledger.deletedKeys().stream().filter(key -> key.version() <= version).toList();
-    for (Ledger.DeletedKey key : keys.subList(Math.max(0, keys.size() - most), keys.size())) {
+    return keys.subList(Math.max(0, keys.size() - RECENT_KEYS), keys.size());
+  }
+
+  private void checkKeys(MeshNode node, List<Ledger.DeletedKey> keys) {
+    for (Ledger.DeletedKey key : keys) {
       if (mesh.statusWithKey(node, key.secret()) == 200) {
         world.violation(
             "a deleted key stops working",
-            "%s has shown version %d, and takes the key %s, which version %d lacks"
-                .formatted(node, version, key.id(), key.version()));
+            "%s takes %s, with %s"
+                .formatted(node, key, Objects.requireNonNull(sights.get(node)).status));
       }
     }
   }
@@ -267,7 +272,7 @@ final class PolicyWatch {
           }
         });
     if (unmet.isEmpty()) {
-      now.keySet().forEach(node -> checkKeys(node, Integer.MAX_VALUE));
+      now.keySet().forEach(node -> checkKeys(node, ledger.deletedKeys()));
     }
     return unmet;
   }
