@@ -337,7 +337,7 @@ final class PathDriver implements ConnectionPool.Owner, AutoCloseable {
             .map(peer -> table.ranking(nanos(), view, peer).toProbe())
             .orElse(List.of());
     boolean spareNext = mayStall;
-    for (PeerConnection connection : probing) {
+    for (PeerConnection connection : List.copyOf(probing)) {
       PeerPath path = connection.path();
       boolean needed = !path.peer().equals(answered.peer()) || wanted.contains(path);
       if (path.equals(answered)) {
