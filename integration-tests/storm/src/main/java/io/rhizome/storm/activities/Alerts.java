@@ -43,6 +43,9 @@ public final class Alerts implements Activity {
 
   private static final int MAX_BLIPS = 3;
 
+  /** Shorter than the way from any node to the pager. */
+  private static final Duration WAKING = Duration.ofMillis(1);
+
   /** The usual window of errors, five minutes, would take most of the time for recovery. */
   private static final String DOCUMENTS =
       """
@@ -222,18 +225,30 @@ public final class Alerts implements Activity {
 
   /** Returns whether the only node sent a notice and went down, all while its disk took nothing. */
   private boolean couldNotBeSaved(Notice notice) {
-    List<Outage> outages = stage.outagesSince(notice.arrival());
+    Duration sent = earliestSending(notice);
+    List<Outage> outages = stage.outagesSince(sent);
     List<Duration> stops =
         outages.stream()
             .filter(ProcessFaults::endsTheProcess)
             .map(Outage::start)
-            .filter(stop -> stop.compareTo(notice.arrival()) >= 0)
+            .filter(stop -> stop.compareTo(sent) >= 0)
             .toList();
     return mesh.nodes().size() == 1
         && outages.stream()
             .filter(outage -> outage.kind().equals("disk"))
-            .filter(disk -> disk.overlaps(notice.arrival(), notice.arrival()))
+            .filter(disk -> disk.overlaps(sent, notice.arrival()))
             .anyMatch(disk -> stops.stream().anyMatch(stop -> disk.overlaps(stop, stop)));
+  }
+
+  /** A silent pager reads its sockets when it wakes, so the sender may have died by the arrival. */
+  private Duration earliestSending(Notice notice) {
+    Duration justBefore = notice.arrival().minus(WAKING);
+    return stage.outagesSince(justBefore).stream()
+        .filter(outage -> outage.kind().equals("receiver"))
+        .filter(outage -> outage.overlaps(justBefore, notice.arrival()))
+        .map(Outage::start)
+        .findFirst()
+        .orElse(notice.arrival());
   }
 
   private boolean mayHoldAgain(Notice firing, Duration since) {
